@@ -107,8 +107,8 @@ export type {
   ShrinkResult,
 };
 
-// These four load their code on first use: every scenario file imports this module, also in patched builds, which have
-// no cli/.
+// The four functions below load their code on first use, because every scenario file imports this module, even in
+// patched builds, which have no cli/.
 
 /**
  * Reduces the failure in a repro file to a small run that fails in the same way, and writes that run as a new repro.

@@ -5,9 +5,12 @@ import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
 import type { Check, RunData } from "./scenario.ts";
 
 export type RemembersOptions = {
-  /** The `f` of the writes. Each must have a unique value, and be `ok` if the service accepted it. */
+  /**
+   * The function name (`f`) of the write operations. Each write must have a unique value, and be `ok` if the service
+   * accepted it.
+   */
   readonly write: string;
-  /** The `f` of the reads. A read's result is the list of values that it saw for its key. */
+  /** The function name (`f`) of the read operations. A read's result is the list of values that it saw for its key. */
   readonly read: string;
   /** Whether a read returns only the last value written, or all of them. */
   readonly keeps: "last" | "all";
@@ -42,7 +45,10 @@ function judge({ history }: RunData, { write, read, keeps }: RemembersOptions): 
   return unknownVerdict("remembers", operations.length, `no ${read} came after an acknowledged ${write}`);
 }
 
-/** The newest acknowledged write, unless the read shows it or one that may have replaced it. */
+/**
+ * Returns the newest write that was acknowledged before the read, if that write is lost. Returns undefined if the read
+ * shows that write, or another write that may have replaced it.
+ */
 function lastLost(
   writes: readonly Operation[],
   before: readonly Operation[],

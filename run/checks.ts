@@ -1,4 +1,7 @@
-/** Checks for scenarios: verdicts, and checkers with the budget of the run. It imports no model (named-checks.ts does). */
+/**
+ * Building blocks for a scenario's checks: constructors of verdicts, and functions that apply a history checker within
+ * the run's budget. This file imports no model; named-checks.ts does.
+ */
 import type { Insight } from "../checkers/linearizability/plain/checker.ts";
 import { applyChecker } from "../checkers/apply.ts";
 import type { HistoryChecker } from "../checkers/checker.ts";
@@ -14,12 +17,12 @@ import {
 import { type Verdict, withComparison, withMismatch } from "../checkers/verdict.ts";
 import type { Check, RunData } from "./scenario.ts";
 
-/** Memory that the checkers of one run may hold. */
+/** Maximum memory, in bytes, that a history checker may use in one run. */
 const BYTES_MAX = 200_000_000;
 
 export type ModelOptions = { readonly [name: string]: PlainJson };
 
-/** The check "linearizable" with one of checkers/linearizability/registers.ts. */
+/** Returns the check "linearizable" for a checker from checkers/linearizability/registers.ts. */
 export function linearizableAs(checker: HistoryChecker): Check {
   return { name: "linearizable", needsFinal: false, check: (run) => checkRun(run, checker, {}) };
 }
@@ -41,14 +44,15 @@ export function checkRun(run: RunData, checker: HistoryChecker, options: ModelOp
       hints: (run.insight as Insight | undefined)?.hints ?? [],
     });
   } catch (error) {
-    // A client of the scenario recorded what no model can read: that is not a verdict about the system.
+    // The scenario's client recorded a malformed history. That says nothing about the system, so the verdict is
+    // unknown.
     if (error instanceof HistoryError)
       return unknownVerdict(model, run.history.length, `the history is contradictory: ${error.message}`);
     throw error;
   }
 }
 
-/** Reports that this many operations were checked and found correct. */
+/** Returns a verdict that this many operations were checked and found correct. */
 export function validVerdict(checker: string, operations: number): Verdict {
   return { kind: "valid", checker, operations };
 }
@@ -69,7 +73,10 @@ export function invalidVerdict(
   return { kind: "invalid", checker: property, operations, evidence };
 }
 
-/** Of a monitor: `sentence` is what it says of its first violation, without time and numbers around it. */
+/**
+ * Builds the invalid verdict of a monitor. `sentence` describes the first violation, without the time and counts that
+ * `lines` add.
+ */
 export function violatedVerdict(
   property: string,
   operations: number,
@@ -81,7 +88,7 @@ export function violatedVerdict(
   return { kind: "invalid", checker: property, operations, evidence };
 }
 
-/** Reports that the check could not decide. The run does not pass. */
+/** Returns a verdict that the check could not decide. A run with such a verdict does not pass. */
 export function unknownVerdict(checker: string, operations: number, reason: string): Verdict {
   return {
     kind: "unknown",
@@ -93,7 +100,8 @@ export function unknownVerdict(checker: string, operations: number, reason: stri
 }
 
 /**
- * The reads that end the history found every acknowledged write, or one that came after it; see checkers/durability.ts.
+ * Returns the check "durable-writes": the reads at the end of the history must find every acknowledged write, or a
+ * later write of the same key. See checkers/durability.ts.
  */
 export function durableWrites(): Check {
   return { name: "durable-writes", needsFinal: true, check: ({ history }) => judgeDurability(history) };
@@ -105,7 +113,7 @@ function judgeDurability(history: readonly HistoryEvent[]): Verdict {
     const { type, key, value } = history[i]!;
     if (type === "ok" && key !== undefined && !values.has(key)) values.set(key, value);
   }
-  // A run that ended before its final reads has failed for another reason, and says nothing here.
+  // A run that ended before its final reads has failed for another reason, and gives no evidence about durability.
   const written = new Set(history.filter(({ f }) => f !== "get").map(({ key }) => key ?? ""));
   if ([...written].some((key) => !values.has(key))) {
     return unknownVerdict("durable-writes", history.length, "the final reads did not take place");

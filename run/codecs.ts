@@ -1,16 +1,21 @@
-/** Reports a message that its codec changes or refuses, which would otherwise show only by its consequences. */
+/**
+ * Reports a message that its codec alters or rejects, which would otherwise be visible only through its consequences.
+ */
 import { showCompactly } from "../checkers/differences.ts";
 import { compareText } from "../checkers/values.ts";
 import type { Run } from "./run.ts";
 
-/** Besides those with a new form, one message in this many is checked. A prime does not fall in step with a protocol. */
+/**
+ * One message in this many gets a round trip through its codec, as does every message with a new shape. The period is
+ * prime, so that it does not align with a protocol's cycle.
+ */
 const SAMPLE_PERIOD = 101;
 const FORM_DEPTH = 4;
 
 export function checkCodecs({ control: { network, world }, scenario, warnings }: Run): void {
-  // An older version drops new fields by design.
+  // Skip upgrade tests, in which an older version drops new fields by design.
   if (scenario.upgrade !== undefined) return;
-  /** By type of message; null once the type has been reported. */
+  /** The hashes of the field shapes seen so far, by message type. The value is null once the type has been reported. */
   const known = new Map<string, Set<number> | null>();
   let count = 0;
   network.checkCodecsWith((host, type, message, sender, receiver) => {
@@ -33,12 +38,12 @@ export function checkCodecs({ control: { network, world }, scenario, warnings }:
     if (scenario.hasProductionLimits !== true) return void warnings.add(details);
     const property = "codec-round-trip";
     world.trace("property.violated", host, { property, details });
-    // The run goes on, so that the check does not change its digest.
+    // Record the violation without stopping the run, so that this check does not change the run's digest.
     world.properties.violations.push({ property, host, timeUs: world.nowUs, eventIndex: world.eventCount, details });
   });
 }
 
-/** Adds a hash of each field's place, type and magnitude. That costs far less than to encode the message. */
+/** Adds to `forms` a hash of each field's path, type and magnitude. That costs far less than encoding the message. */
 function addForms(forms: Set<number>, value: unknown, place: number, depth: number): void {
   forms.add((place + formOf(value)) & 0xfff_ffff);
   if (typeof value !== "object" || value === null || depth === 0 || ArrayBuffer.isView(value)) return;
@@ -61,12 +66,15 @@ function formOf(value: unknown): number {
         : 14;
 }
 
-/** To read the name of a function is slow, and most values have one of two. */
+/** Returns the name of a value's class. Reading a function's name is slow, so objects and arrays have a fast path. */
 function classOf({ constructor: type }: NonNullable<unknown>): string {
   return type === Object ? "Object" : type === Array ? "Array" : (type?.name ?? "");
 }
 
-/** Describes the first field that does not arrive as it was sent. A decoder may add fields, such as defaults. */
+/**
+ * Describes the first field that differs between the sent and the decoded value, or returns null. A decoder may add
+ * fields, such as defaults.
+ */
 function changeIn(sent: unknown, got: unknown, parents: readonly unknown[]): string | null {
   if (sent === got || Object.is(sent, got) || parents.includes(sent)) return null;
   const changed = (): string => ` is ${shown(sent)}, but production delivers ${shown(got)}`;
@@ -93,7 +101,10 @@ function changeIn(sent: unknown, got: unknown, parents: readonly unknown[]): str
   return null;
 }
 
-/** A codec may sort the entries of a set or a map. */
+/**
+ * Returns the items of a collection for comparison. The entries of a set or map are sorted, since a codec may reorder
+ * them.
+ */
 function itemsOf(value: object): ArrayLike<unknown> {
   if ("length" in value) return value as ArrayLike<unknown>;
   if (value instanceof ArrayBuffer) return new Uint8Array(value);

@@ -1,4 +1,7 @@
-/** Waits with a deadline, for the phases after healing and for extensions. A missed deadline fails the run. */
+/**
+ * Functions that wait with a deadline, for the phases after healing and for extensions. A missed deadline fails the
+ * run.
+ */
 import { compare } from "../checkers/differences.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { assertInvariant } from "../sim/invariant.ts";
@@ -13,11 +16,14 @@ export const POLL_US = 50_000;
 type Waiting = {
   /** The time from which the deadlines count. Default: now. */
   readonly startUs?: number;
-  /** Whether the clients begin no operations during the wait. A failure says so. */
+  /** True if the clients begin no operations during the wait. It affects only the wording of a failure. */
   readonly isSilent?: boolean;
 };
 
-/** Runs until all conditions are true at the same time, or until one has passed its deadline. Records the verdicts. */
+/**
+ * Advances the simulation until all conditions are true at the same time, or until one has passed its deadline. Records
+ * the verdicts in `run.eventually`.
+ */
 export async function awaitConditions(
   run: Run,
   all: readonly Eventually[],
@@ -46,7 +52,7 @@ export async function awaitConditions(
       return;
     }
     const sinceUs = control.nowUs - startUs;
-    // A condition that needs time to be measured gets at least that, even if this phase began late.
+    // A condition gets at least its `measuredUs` from the start of this wait, even if its deadline is earlier.
     const late = pending.find(
       ({ dueUs, measuredUs = 0 }) => sinceUs >= Math.max(Math.min(dueUs, patientUs), firstUs + measuredUs),
     );
@@ -65,7 +71,7 @@ export async function awaitConditions(
   }
 }
 
-/** Lets the outstanding operations end, for at most `limits.livenessUsMax`, and begins no new ones. */
+/** Waits for the outstanding operations to end, for at most `limits.livenessUsMax`, and starts no new operations. */
 export async function endOperations(run: Run): Promise<void> {
   const { control, workload, limits } = run;
   const endUs = control.nowUs + limits.livenessUsMax;
@@ -73,7 +79,7 @@ export async function endOperations(run: Run): Promise<void> {
   while (run.goesOn && !workload.isIdle && control.nowUs < endUs) await run.runUntil(control.nowUs + POLL_US);
 }
 
-/** Ends the run at a missed deadline, unless an extension lets it go on. */
+/** Ends the run at a missed deadline, unless an extension lets it continue. */
 export async function missDeadline(run: Run, verdict: Verdict, wait: Wait): Promise<void> {
   for (const extension of run.extensions) if (await extension.missedDeadline?.(run, verdict, wait)) return;
   run.isOverdue = run.goesOn;

@@ -15,9 +15,12 @@ import type { Limits, Scenario, ScenarioContext } from "./scenario.ts";
 import type { Settings } from "./settings.ts";
 import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
 
-/** A depth of 3 gives PCT two change points. Most bugs need few (Burckhardt et al., ASPLOS 2010). */
+/**
+ * The bug depth of the PCT scheduler (probabilistic concurrency testing). A depth of 3 gives two priority change
+ * points. Most bugs need few (Burckhardt et al., ASPLOS 2010).
+ */
 const PCT_DEPTH = 3;
-/** The number of events in a typical run. The change points are drawn from this range. */
+/** The number of events in a typical run. The PCT scheduler draws its priority change points from this range. */
 const PCT_EVENTS = 15_000;
 const SUPERVISOR_DELAY_US = 100_000;
 
@@ -37,19 +40,21 @@ function strategyOf({ ties, isFifo }: Settings): Strategy {
   return ties === "pct" ? { pct: { depth: PCT_DEPTH, eventsExpected: PCT_EVENTS } } : "random";
 }
 
-/** What is known about a run before its world exists. */
+/** The inputs from which the simulator's options for a run are built. */
 type RunSetup = {
   readonly scenario: Scenario;
   readonly input: WholeInput;
   readonly context: ScenarioContext;
   readonly options: SimulationOptions;
   readonly limits: Limits;
-  /** True if the run adds faults at the points that it reaches (nemesis/execute/aiming.ts). */
+  /** True if the run adds faults at the trigger points that earlier runs hit least (nemesis/execute/aiming.ts). */
   readonly isAimed: boolean;
   readonly follower: EventFollower | null;
 };
 
-/** Requests the optional points that a trigger of this run can wait for. */
+/**
+ * Returns which optional trigger points (observations, commands, code) the simulator must report for this run's faults.
+ */
 function pointsOf({ input, isAimed }: RunSetup): OptionalPoints {
   const isAwaited = (on: string): boolean => input.plan.faults.some(({ when }) => when?.on === on);
   return {
@@ -59,7 +64,10 @@ function pointsOf({ input, isAimed }: RunSetup): OptionalPoints {
   };
 }
 
-/** Observers belong to the scenario, so an error in an observer is reported as an error of the scenario. */
+/**
+ * Wraps an error of a listener to observations. The scenario installs such listeners, so it is reported as the
+ * scenario's error.
+ */
 function observerError(kind: string, error: unknown): ScenarioError {
   return new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
 }

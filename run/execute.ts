@@ -1,6 +1,7 @@
 /**
  * run(scenario, input): the pure function that everything else builds on. `simulate` has its four steps: draw what the
- * input leaves open (resolve.ts), set the run up (run.ts), go through its phases (phases.ts), and judge it (verdict/).
+ * input leaves open (resolve.ts), set the run up (run.ts), execute its phases (phases.ts), and decide the verdict
+ * (verdict/).
  */
 import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
@@ -75,7 +76,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   const { traffic, describeWrite } = await loadTraffic(parts.settings, options.isTracing);
   const provided = { extensions: extensionsOf(scenario), validate, traffic, describeWrite, aim: input.aim, warnings };
 
-  // Set the run up, go through its phases, and judge it.
+  // Set the run up, execute its phases, and decide the verdict.
   return withNodeEngine(engineOptionsOf(options), async (engine) => {
     let made: Run | undefined;
     const unwatch = collectWarnings(warnings);
@@ -84,7 +85,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
       watchForHangs(made);
       await goThroughPhases(made);
     } catch (thrown) {
-      // An error of the scenario or the system fails the run. Any other error is for the caller.
+      // An error of the scenario or the system fails the run. Any other error is rethrown to the caller.
       const error = runErrorOf(thrown);
       if (error === null) throw thrown;
       if (made === undefined) return unstarted(parts, error);
@@ -97,7 +98,10 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   });
 }
 
-/** Resolves the input, and adds to `warnings` the mistakes that the scenario makes while it draws. */
+/**
+ * Draws the missing parts of the input, and adds to `warnings` any warnings that the scenario's functions cause
+ * meanwhile.
+ */
 function resolveWatched(scenario: Scenario, input: RunInput, warnings: Set<string>): ReturnType<typeof resolveParts> {
   const unwatch = collectWarnings(warnings);
   try {
@@ -118,14 +122,15 @@ function engineOptionsOf(options: RunOptions): Parameters<typeof withNodeEngine>
 }
 
 /**
- * For a scenario with `timing: "auto"`, executes it once without faults and returns it with what that run showed. Other
- * scenarios are returned as they are. `run` does this by itself; `resolveInput` is synchronous, and needs the result.
+ * For a scenario with `timing: "auto"`, executes it without faults, and returns a copy with the learned timing. Other
+ * scenarios are returned unchanged. `run` does this automatically, but `resolveInput` is synchronous, so call this
+ * function first.
  */
 export function learnTiming(scenario: Scenario): Promise<Scenario> {
   return withProfile(scenario, execute);
 }
 
-/** Whether a campaign executes this run again, with deep checks. That is true for one seed in a hundred. */
+/** True if a campaign executes this run a second time, with deep checks. That applies to one seed in a hundred. */
 export function isSampled(scenario: string, seed: string): boolean {
   return hashText(`${scenario}/${seed}`).lo % 100 === 0;
 }

@@ -13,41 +13,48 @@ import type { PlannedOperation, Scenario, ScenarioContext, Watch } from "./scena
 import type { Course } from "./verdict/denials.ts";
 
 /**
- * Every hook is optional. They are listed in the order in which a run reaches them. Each simulation gets new
- * extensions, so the hooks from `setUp` on may share state. `execute` and `confirm` are called on another instance.
+ * The hooks of an optional feature of a run. All are optional, and they are listed in the order in which a run reaches
+ * them. Each simulation gets new extensions, so the hooks from `setUp` on may share state. `execute` and `confirm` are
+ * called on a separate instance.
  */
 export type Extension = {
-  // Around the simulation.
+  // Hooks that wrap or replace the whole simulation.
   /** Executes the input in another way. Returns null to let the core simulate it. */
   readonly execute?: (input: RunInput, options: RunOptions, execute: Execute) => Promise<RunOutcome> | null;
   /** Simulates the input, and again if the verdict needs confirmation (reruns.ts). */
   readonly confirm?: Confirm;
 
-  // While the run is set up.
+  // Hooks that are called while the run is set up.
   /** Called once the world and the clients' workload exist. The run has no hosts, monitors or nemesis yet. */
   readonly setUp?: (run: Run) => void;
-  /** Returns the program that a node runs until the scenario's own is installed. */
+  /** In an upgrade test, returns the old program that a node runs until it is upgraded to the scenario's program. */
   readonly oldProgram?: (node: string, context: ScenarioContext) => Program | undefined;
   /** Wraps the program of each host. */
   readonly program?: (program: Program, context: ScenarioContext) => Program;
   /** A monitor that is added to the scenario's, even in a run whose monitors are switched off. */
   readonly monitor?: Required<Watch>["monitors"][number];
 
-  // While the run executes events.
+  // Hooks that are called while the run executes events.
   /** Called at each boot of a client, before the scenario's `client` function. */
   readonly clientBoots?: (host: Host) => void;
   /** Wraps phases of the run, to add work before or after them. A hook must stop once `run.goesOn` is false. */
   readonly phases?: { readonly [phase in Phase]?: Around<Promise<void>> };
-  /** Returns the final reads to perform in place of these. */
+  /** Returns the final reads to perform instead of `reads`, which are the scenario's. */
   readonly finalOperations?: (reads: readonly PlannedOperation[]) => readonly PlannedOperation[];
-  /** Whether this final read may never complete, so that it does not count towards the minimum of operations. */
+  /**
+   * Returns true if this final read is allowed to block forever, so that it does not count towards the minimum number
+   * of operations.
+   */
   readonly mayWait?: (read: PlannedOperation) => boolean;
-  /** Called when a deadline has passed, and `missed` has been recorded. Resolves to true to let the run go on. */
+  /**
+   * Called when a deadline has passed, and the verdict `missed` has been recorded. Resolves to true to let the run
+   * continue.
+   */
   readonly missedDeadline?: (run: Run, missed: Verdict, wait: Wait) => Promise<boolean>;
   /** Describes the open calls if the run hangs, or returns null. It may be called in the middle of an event. */
   readonly describeOpenCalls?: () => string | null;
 
-  // When the run has ended.
+  // Hooks that are called after the run has ended.
   /** Returns what the extension contributes to the verdict. */
   readonly findings?: (run: Run) => Findings;
   /** Returns advice for the user, given the names of the properties that have failed. */
@@ -58,43 +65,46 @@ export type Extension = {
 
 export type Execute = (scenario: Scenario, input: RunInput, options: RunOptions) => Promise<RunOutcome>;
 
-/** Replaces a step of the run. The hook calls `step` to carry the step out, and may skip it. */
+/** A hook that wraps a step of the run. It calls `step` to execute the step, or may skip it. */
 export type Around<T> = (run: Run, step: () => T) => T;
 
 /** The phases that an extension can wrap, in their order. phases.ts describes them. */
 export type Phase = "start" | "chaos" | "heal" | "silence" | "liveness" | "finalReads";
 
-/** A wait that has passed its deadline. */
+/** Describes a wait after healing that has missed its deadline. */
 export type Wait = {
   /** The time from which the deadline counts. */
   readonly startUs: number;
   /** The field of `limits` that holds the deadline. Absent for a condition, which has its own `withinUs`. */
   readonly limit?: "livenessUsMax" | "finalUsMax";
-  /** What was wrong at the deadline. */
+  /** A description of what was still wrong at the deadline. */
   readonly reason: string;
-  /** Returns what is still wrong, or null. */
+  /** Returns a description of what is still wrong now, or null once the system has recovered. */
   readonly pending: () => string | null;
-  /** Returns the kinds of failure that name what is still wrong. */
+  /** Returns short labels for what is still wrong, by which campaigns group failures. */
   readonly kinds?: () => readonly string[] | undefined;
 };
 
-/** What an extension has found in a run. */
+/** An extension's contribution to the verdict of a run. */
 export type Findings = {
-  /** The verdicts of the extension's own properties. They count like the verdicts of the deadlines. */
+  /** The verdicts of the extension's own properties. They are ranked like the verdicts of liveness conditions. */
   readonly verdicts?: readonly Verdict[];
   /** Unknown verdicts, if the run has not tested what the extension is for. They count only if nothing has failed. */
   readonly untested?: readonly Verdict[];
-  /** Why the run cannot be judged at all. The run is then unknown, and no property is reported. */
+  /** The reason why the run can get no verdict at all. The run is then unknown, and no property is reported. */
   readonly undecided?: Undecided | undefined;
-  /** Sentences that are added to the reason if the run does not hold. */
+  /** Sentences that are added to the reason if the run fails or is unknown. */
   readonly notes?: readonly string[];
-  /** The gaps that this run has covered, by the `unless` of their entry in the scenario's `leftOut`. */
+  /** The `unless` keys of entries in the scenario's `leftOut` that this run has tested after all. */
   readonly covered?: readonly string[];
-  /** For each property that blames certain calls: the unsupported features that programs used during each call. */
+  /**
+   * For each property that blames certain calls: one list per call, with the add-ons and APIs that the simulator
+   * refused during it.
+   */
   readonly refusalsInBlamed?: Course["refusalsInBlamed"];
 };
 
-/** Carries out `step` inside the hooks of the run's extensions. The first extension is the outermost. */
+/** Executes `step` inside the hooks of the run's extensions. The first extension's hook is the outermost. */
 export function around<T>(run: Run, hookOf: (extension: Extension) => Around<T> | undefined, step: () => T): T {
   const hooks = run.extensions.flatMap((extension) => hookOf(extension) ?? []);
   const from = (i: number): T => (i < hooks.length ? hooks[i]!(run, () => from(i + 1)) : step());

@@ -17,23 +17,23 @@ import { usualLoops } from "./stuck/usual-loops.ts";
 import { upgrade } from "./upgrade/upgrade.ts";
 
 /**
- * Hooks are called in this order. Where they wrap a step, the first is the outermost. Each function returns null for a
- * scenario that cannot use its feature.
+ * The factories of all extensions. Hooks are called in this order, and where they wrap a step, the first is the
+ * outermost. A factory returns null for a scenario that cannot use its feature.
  */
 const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
-  // These replace the simulation, or prepare the scenario for it.
+  // These two extensions replace the simulation, or prepare the scenario for it.
   realTime,
   fittedTiming,
 
   // The confirming reruns (reruns.ts). Each hook sees the outcome that the hooks below it have already confirmed.
   // Keep their order: it decides which simulation is returned, and so the verdicts and digests of stored repros.
-  batchedValidation, // Its choice of batching must hold for every simulation that can be returned.
-  usualLoops, // It repeats only a run that still fails with a loop after the reruns below.
-  evenPace, // It repeats only a run that still does not hold after the two below, which can clear or fail a run.
-  usualWaits, // It needs the last writes, which a run reaches only after liveness has been decided.
-  declinedWrites, // It decides liveness. It also precedes overtime, which would treat that deadline as missed.
+  batchedValidation, // Outermost, because its choice of batching must apply to every simulation that can be returned.
+  usualLoops, // Reruns only a run that still fails with an endless loop after the reruns below.
+  evenPace, // Reruns only a run that still does not pass after the next two, which can change its verdict.
+  usualWaits, // Needs the last writes, which a run reaches only after liveness has been decided.
+  declinedWrites, // Decides liveness. It must precede overtime, which would treat that deadline as missed.
 
-  // Overtime keeps the whole outcome of the deadline, so it precedes every other `outcome` hook.
+  // Overtime reports the outcome as it was at the missed deadline, so it must precede every other `outcome` hook.
   overtime,
   actions,
   upgrade,

@@ -1,19 +1,26 @@
-/** `checksLeaks`: what a host may still hold at the end of a run. */
+/**
+ * Implements `checksLeaks`, which limits the files, sockets and timers that a host may still hold at the end of a run.
+ */
 import { countsOf } from "../checkers/values.ts";
 import type { Control } from "../sim/control.ts";
 import type { Eventually, Scenario, ScenarioContext } from "./scenario.ts";
 
 export const LEAK_PROPERTY = "no-leak";
 
-/** How many of each resource one host may hold once all is quiet. Tighter bounds find slower leaks. */
+/**
+ * The maximum number of each resource that one host may hold once the system is idle. Tighter bounds find slower leaks.
+ */
 export type ResourceBounds = {
-  /** Open files. Default: 16. */
+  /** Maximum number of open files. Default: 16. */
   readonly files?: number;
-  /** Open files that have been deleted or replaced, and still take room. Default: 0. */
+  /** Maximum number of open files that have been deleted or replaced, and still use disk space. Default: 0. */
   readonly deletedFiles?: number;
-  /** Datagram sockets, listeners and connections. Default: 4, and 2 more for each host of the run. */
+  /** Maximum number of datagram sockets, listeners and connections. Default: 4, and 2 more for each host of the run. */
   readonly sockets?: number;
-  /** Pending timers, except those of Go programs. Default: 8, and 2 more for each host of the run. */
+  /**
+   * Maximum number of pending timers, not counting those of Go programs. Default: 8, and 2 more for each host of the
+   * run.
+   */
   readonly timers?: number;
 };
 
@@ -36,7 +43,10 @@ export function resourceBounds({ checksLeaks }: Scenario, context: ScenarioConte
   return { files, deletedFiles, sockets, timers };
 }
 
-/** Background work comes and goes, so each count has to be within its bound once, and not all at the same time. */
+/**
+ * Returns the liveness condition `no-leak`. Background work holds resources temporarily, so each count must be within
+ * its bound at some poll, but not all at the same poll.
+ */
 export function noLeak(control: Control, bounds: Required<ResourceBounds>, withinUs: number): Eventually {
   let suspects = RESOURCES.flatMap((resource) => control.hosts.map((host) => ({ host, resource })));
   return {

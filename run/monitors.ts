@@ -1,4 +1,7 @@
-/** Hands the records of a run to monitors, stops the run at a violation, and makes verdicts of what they found. */
+/**
+ * Delivers the observations of a run to monitors, stops the run at a violation, and turns the monitors' violations into
+ * verdicts.
+ */
 import { departureText, placeOfRule } from "../checkers/design-rule.ts";
 import { type Comparison, compare } from "../checkers/differences.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
@@ -10,16 +13,19 @@ import { unknownVerdict, validVerdict, violatedVerdict } from "./checks.ts";
 import type { RunInput } from "./result.ts";
 import type { Watch, WatchOptions } from "./scenario.ts";
 
-/** Violations that a verdict shows. */
+/** Maximum number of violations that a verdict shows. */
 const SHOWN_MAX = 5;
-/** A bug may flood the network. Its departure from the design must be reported before the run's time is up. */
+/**
+ * Maximum number of observations for which a run continues after a design rule is broken. A bug may flood the network,
+ * and must be reported before the run times out.
+ */
 const RECORDS_AFTER_DEPARTURE_MAX = 50_000;
 
 type Listener = (record: unknown, moment: Moment) => void;
 
 /**
- * The listeners of each kind. A system observes under a kind what its record.ts says: here alone it is taken at its
- * word.
+ * Groups the listeners of all tables by kind of observation. This is the one place that trusts, without a check, that
+ * records have the types which the system's record.ts declares.
  */
 function byKind(tables: readonly object[]): ReadonlyMap<string, readonly Listener[]> {
   const found = new Map<string, Listener[]>();
@@ -40,10 +46,13 @@ function momentOf(control: Control, machine: Machine, incarnation: number): Mome
 
 type Delivery = { readonly before: (machine: Machine) => void; readonly after: (host: string) => void };
 
-/** How many records of each kind were delivered so far. */
+/** The number of records delivered so far, by kind of observation. */
 type Heard = ReadonlyMap<string, { count: number }>;
 
-/** Hands each record to all listeners of its kind, in the order of the tables, between `before` and `after`. */
+/**
+ * Delivers each observation to all listeners of its kind, in the order of `tables`, between the hooks `steps.before`
+ * and `steps.after`. Returns live counts of the records delivered.
+ */
 function deliver(control: Control, nodes: readonly string[], tables: readonly object[], steps: Delivery): Heard {
   const listeners = byKind(tables);
   const heard: Heard = new Map([...listeners.keys()].map((kind) => [kind, { count: 0 }]));
@@ -52,15 +61,15 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
     const tally = heard.get(kind)!;
     control.world.onObservation(kind, (host, incarnation, record, hostIndex) => {
       tally.count++;
-      const machine = control.hosts[hostIndex]!; // only hosts of this run observe
+      const machine = control.hosts[hostIndex]!; // only hosts of this run publish observations
       steps.before(machine);
       const moment = momentOf(control, machine, incarnation);
       for (const listener of ofKind) listener(record, moment);
       steps.after(host);
     });
   }
-  // What a change of a host brings to light stops the run at the next record: a change may be one of several that a
-  // fault makes at once.
+  // A violation found at a boot, crash or pause stops the run only at the next observation, because one fault may
+  // change several hosts at once.
   control.onLifecycle((host, change) => {
     if (!nodes.includes(host)) return;
     const machine = control.host(host);
@@ -85,7 +94,7 @@ export function listenTo<Records>(
 }
 
 export type MonitorWatch = {
-  /** The value for `Watch.monitors`. */
+  /** The monitors in the form that a scenario's `watch` returns as `Watch.monitors`. */
   readonly monitors: NonNullable<Watch["monitors"]>;
   /**
    * Notifies the monitors of any new damage to this host's disk. This is automatic before each of the host's
@@ -112,7 +121,8 @@ export function watchMonitors<Records>(
     for (const monitor of monitors) monitor.forgive?.(host, incarnationNumber, control.nowUs);
   };
   const counts = monitors.map(() => 0);
-  // Compared at once: the values may be live state, which changes until the run has stopped.
+  // Compute each violation's comparison immediately, because its values may be live state that changes until the run
+  // stops.
   const findings = new Map<Violation, Finding>();
   let recordsLeft = Number.POSITIVE_INFINITY;
   const stopAtNew = (host: string): void => {
@@ -143,7 +153,9 @@ export function watchMonitors<Records>(
   return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
 }
 
-/** What a departure from the design does in a run with this input. */
+/**
+ * Returns the monitor options that decide whether a broken design rule fails this run, causes a warning, or is ignored.
+ */
 export function designOptions(
   input: Pick<RunInput, "designRules">,
   { warnsOfDesign, separatesDesignRules }: Behaviours,
@@ -157,25 +169,34 @@ export function designOptions(
 
 type Finding = { readonly comparison: Comparison; readonly timeUs: number };
 
-/** In an older repro, a design rule counts as an obligation. */
+/**
+ * Returns the design rule that a violation breaks, or undefined if it breaks a correctness obligation. In an older
+ * repro ("exact"), design rules count as obligations.
+ */
 function departureOf({ designRule }: Violation, options: WatchOptions): Error | undefined {
   return options.designRules === "exact" ? undefined : designRule;
 }
 
-/** The broken obligations, or else the departures from the design if they fail this run. */
+/**
+ * Returns the violations that fail the run: those of correctness obligations if there are any, or else those of design
+ * rules, if these are enforced.
+ */
 function reportedOf(violations: readonly Violation[], options: WatchOptions): readonly Violation[] {
   const broken = violations.filter((each) => departureOf(each, options) === undefined);
   return broken.length > 0 || options.designRules === "off" || options.onDeparture !== undefined ? broken : violations;
 }
 
-/** Boots and crashes count only for a monitor that listens to nothing else. */
+/**
+ * Returns the number of records that a monitor received. Host events, such as boots and crashes, count only if it
+ * listens to nothing else.
+ */
 function heardBy(listens: object, heard: Heard): number {
   const kinds = Object.keys(listens);
   const own = kinds.filter((kind) => !kind.startsWith("host."));
   return (own.length > 0 ? own : kinds).reduce((sum, kind) => sum + heard.get(kind)!.count, 0);
 }
 
-/** Asks the monitor once, at the end. */
+/** Finishes a monitor and returns its verdict. Call it once, at the end of the run. */
 function verdictOf(
   monitor: Omit<Monitor<unknown>, "listens">,
   timeUs: number,
@@ -193,7 +214,7 @@ function verdictOf(
     const finding = findings.get(first);
     const departure = departureOf(first, options);
     const designRule = departure && placeOfRule(departure);
-    // What follows a departure comes from a model that no longer describes the system.
+    // Show only the first violation of a design rule: later ones come from a model that no longer describes the system.
     const lines = violations.slice(0, designRule ? 1 : SHOWN_MAX).flatMap(linesOf);
     if (designRule) {
       lines[0] = departureText(designRule, lines[0]!);
@@ -202,7 +223,7 @@ function verdictOf(
     const comparison = { ...(finding?.comparison ?? compare(first)), ...(first.kinds?.length && { kinds }) };
     const verdict = violatedVerdict(first.property ?? name, judged, first.message, lines, comparison);
     if (verdict.kind !== "invalid") return verdict;
-    // If the run went on, no later fault or step can be the cause.
+    // If the run continued after the violation, record its time, so that no later fault or step is taken for the cause.
     const atUs = (finding === undefined ? first.timeUs : designRule ? finding.timeUs : undefined) ?? timeUs;
     const added = { ...(atUs < timeUs && { timeUs: atUs }), ...(designRule && { designRule }) };
     return { ...verdict, evidence: { ...verdict.evidence, ...added, ...(finding && { sort: "safety" }) } };
@@ -214,7 +235,7 @@ function verdictOf(
   return idle === null ? validVerdict(name, judged) : thin(unknownVerdict(name, judged, idle));
 }
 
-/** The sentence, with whatever the violation says of itself besides: its numbers, its time, or its rule and host. */
+/** Formats a violation: its message, with its numbers, its time, or its property and host, whichever it has. */
 function linesOf({ message, property, host, timeUs, evidence }: Violation): string[] {
   if (evidence !== undefined) {
     const numbers = Object.entries(evidence).map(([name, value]) => `${name}=${value}`);

@@ -1,4 +1,7 @@
-/** Checks by the name of their model. To look one up and validate its options, this file loads every checker. */
+/**
+ * Creates checks from the name of a model. To look the model up and validate its options, this file loads every
+ * checker.
+ */
 import { CHECKERS } from "../checkers/check.ts";
 import type { HistoryChecker } from "../checkers/checker.ts";
 import { type Insight, plainChecker } from "../checkers/linearizability/plain/checker.ts";
@@ -13,7 +16,10 @@ import { checkRun, type ModelOptions } from "./checks.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import type { Check } from "./scenario.ts";
 
-/** These models take the end of the history for the final state. The others hold for every prefix of a valid history. */
+/**
+ * The models that treat the end of the history as the final state, and so need the final reads. Other models accept
+ * every prefix of a valid history.
+ */
 const READ_THE_END: ReadonlySet<string> = new Set(["final-set", "total-queue", "convergence"]);
 
 /**
@@ -21,7 +27,7 @@ const READ_THE_END: ReadonlySet<string> = new Set(["final-set", "total-queue", "
  * model or option.
  */
 export function linearizable(model: string, options?: ModelOptions): Check;
-/** The same under a model of your own (docs/simulation/models.md). */
+/** Checks that the history is linearizable under a model of your own (docs/simulation/models.md). */
 export function linearizable<State>(model: PlainModel<State> | ModelBase<State>, options?: ModelOptions): Check;
 export function linearizable(model: string | object, options: ModelOptions = {}): Check {
   if (typeof model === "object") return underPlainModel(model as PlainModel, options);
@@ -29,7 +35,8 @@ export function linearizable(model: string | object, options: ModelOptions = {})
   return {
     name: "linearizable",
     needsFinal: readsTheEnd(model, options),
-    // To follow the calls slows every event. Reads of registers and keys show which writes took effect without that.
+    // Tracking the order of calls slows every event. Register and key-value models do not need it, because their reads
+    // show which writes took effect.
     ...(!/register|^kv/.test(model) && { needsInsight: true }),
     check: (run) => checkRun(run, checker, options),
   };

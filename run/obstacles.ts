@@ -1,4 +1,6 @@
-/** What a test asks for and no generated plan can give it: a fault kind or a strategy, each with the reason. */
+/**
+ * Finds the fault kinds and strategies that a test requests but that no generated plan can exercise, and explains why.
+ */
 import { isAllowed, isShown, lackOf, profileOf } from "../nemesis/draw/fitted/hosts.ts";
 import { type Stage, stageOf } from "../nemesis/draw/stage.ts";
 import { whyDefault } from "../nemesis/draw/strategies.ts";
@@ -18,10 +20,13 @@ import { namedKindsOf } from "./definition/fault-policy.ts";
 type Given = Partial<RunInput>;
 type Obstacle = { readonly kind: FaultKind; readonly role: "nodes" | "clients"; readonly reason: string };
 
-/** Hosts, kinds and budgets depend on the settings, so an obstacle counts only if this many seeds all have it. */
+/**
+ * The number of seeds to sample. Hosts, kinds and budgets depend on the settings, so a fault kind is reported as
+ * untestable only if it is so in all of them.
+ */
 const SEEDS = 40;
 
-/** One line for each reason. */
+/** Returns warnings about the fault kinds that cannot be tested, with one line for each reason. */
 export function kindWarnings(scenario: Scenario, given: Given): string[] {
   const kinds = new Map<string, FaultKind[]>();
   for (const { kind, role, reason } of obstaclesOf(scenario, given)) {
@@ -33,7 +38,10 @@ export function kindWarnings(scenario: Scenario, given: Given): string[] {
 
 const learned: WeakMap<Scenario, { readonly key: string; readonly warnings: readonly string[] }> = new WeakMap();
 
-/** Only the workers of a campaign learn a profile, so their runs report what it shows. */
+/**
+ * Returns the warnings about untestable fault kinds for a scenario with a learned profile. Runs must report them,
+ * because only a campaign's workers learn the profile.
+ */
 export function learnedWarnings(scenario: Scenario, input: RunInput): readonly string[] {
   if (scenario.faults.profile === undefined || input.plan !== undefined) return [];
   const key = JSON.stringify(input.settings ?? {});
@@ -41,14 +49,17 @@ export function learnedWarnings(scenario: Scenario, input: RunInput): readonly s
   return learned.get(scenario)!.warnings;
 }
 
-/** Whether one of these lines of `kindWarnings` is about the kind. */
+/** True if any of `warnings`, which come from `kindWarnings`, names this fault kind for this role. */
 export function isWarnedOf(warnings: readonly string[], kind: FaultKind, role: Obstacle["role"]): boolean {
   return warnings.some((line) => line.split(` cannot be tested on the ${role}`).at(-2)?.split(", ").includes(kind));
 }
 
-/** It runs no program, so a scenario that has not learned its profile yet may have more. */
+/**
+ * Returns the requested fault kinds that cannot be tested, each with the reason. It runs no program, so more may be
+ * found once the scenario has learned its profile.
+ */
 export function obstaclesOf(scenario: Scenario, given: Given = {}): Obstacle[] {
-  // Seedbed chooses the kinds of an application.
+  // Skip service scenarios, whose fault kinds Seedbed chooses itself.
   if (whyNoneDrawn(scenario, given) !== null || scenario.service !== undefined) return [];
   const unlisted = scenario.faults.kindsOfParts ? "a composition has only the kinds on which all parts agree" : null;
   return inEverySeed(scenario, given, (stage) =>
@@ -84,7 +95,8 @@ function whyUntested(kind: FaultKind, all: readonly string[], stage: Stage): str
   if (hosts.length === 0) return all.length === 0 ? "they have no hosts of their own" : "faults.spared has all of them";
   if (isLasting(kind) && !stage.mayHarm) return "faults.lastingHarmMax allows no permanent damage";
   if (kind === "group-crash" && stage.groups.length === 0) return "they are in no group";
-  // The swarm draws a kind whatever the programs do, and the summary names it if it had no effect.
+  // Without learned timing, plans include the kind whatever the programs do, and the summary reports it if it had no
+  // effect.
   if (!stage.isLearned) return null;
   const crashing = hosts.filter((host) => isShown(stage, kind, host));
   if (crashing.length === 0) return `only a crash shows the effect, so add "${KINDS[kind].pairs![0]![0]}"`;
@@ -111,7 +123,7 @@ function inEverySeed<T>(given: Scenario, input: Given, find: (stage: Stage) => T
     }
     return found;
   } catch (error) {
-    // The runs report it.
+    // Leave an error in the scenario's functions for its runs to report.
     if (error instanceof ScenarioError) return [];
     throw error;
   }

@@ -1,7 +1,7 @@
 /**
- * The nodes that need not recover. With `healing: core`, a random majority of nodes without lasting harm must recover
- * alone, and the others stay down, first those that the plan has taken away for that. A damaged node may also
- * refuse to start.
+ * Handles the nodes that need not recover after healing. With `healing: core`, a random majority of nodes without
+ * permanent damage must recover alone. The other nodes stay down, starting with any that the plan took down for that
+ * purpose. A damaged node may also refuse to start.
  */
 import { MINORITY_LAYER } from "../nemesis/draw/fitted/late.ts";
 import { ABANDONED_LAYER, LOST_LEADER_LAYER } from "../nemesis/draw/lasting-chains.ts";
@@ -14,12 +14,17 @@ import { policyOf } from "./definition/fault-policy.ts";
 import type { Run } from "./run.ts";
 import type { PlannedOperation } from "./scenario.ts";
 
-/** As the `unless` of a scenario's `leftOut`, it stands for the runs in which nodes stayed down. */
+/**
+ * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run in which some nodes stayed down
+ * after healing.
+ */
 export const OUTSIDERS = "a minority stays down";
 const REFUSAL_POLL_US = 50_000;
 const CRASHES: readonly string[] = ["kill", "power-loss"];
 
-/** With `faults.mayRefuseDamage`, a program whose disk has lasting damage may refuse to start. */
+/**
+ * Allows a program whose disk has permanent damage to refuse to start, if the scenario sets `faults.mayRefuseDamage`.
+ */
 export function allowRefusalsAfterDamage({ scenario, context, control }: Run): void {
   const { injectsNamedDamage, excusesDamagedMembers } = behavioursOf(context.settings);
   if (scenario.faults.mayRefuseDamage !== true || !injectsNamedDamage) return;
@@ -29,7 +34,7 @@ export function allowRefusalsAfterDamage({ scenario, context, control }: Run): v
   }
 }
 
-/** Ends all faults, but keeps the outsiders down. */
+/** Ends all faults. With `healing: core`, a minority of the nodes is kept down. */
 export function healAllButOutsiders(run: Run): void {
   const hosts = chooseOutsiders(run);
   if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
@@ -39,7 +44,10 @@ export function healAllButOutsiders(run: Run): void {
     if (hosts.includes(host) && replacesDownClients) run.workload.setClient(place, null);
 }
 
-/** The nodes that stay down after healing. The scenario must let each of them crash. */
+/**
+ * Chooses the minority of nodes that stays down after healing, or none. It picks only nodes that the scenario allows to
+ * crash.
+ */
 function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
   const { settings } = context;
   const nodes = watch.replicas ?? context.nodes;
@@ -60,7 +68,8 @@ function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch
   if (lost.length > 0) return ifRecoverable(lost);
   const abandoned = hostsOf(ABANDONED_LAYER);
   const absent = [...hostsOf(MINORITY_LAYER), ...abandoned];
-  // If any replica may lose its disk, one that has is a late joiner, and must finish its transfer with another peer.
+  // If every replica may lose its disk, do not prefer damaged nodes: a wiped node is a late joiner, which must finish
+  // its transfer with another peer.
   const mayJoinLate =
     abandoned.length > 0 && watch.replicas !== undefined && (faults.lastingHarmMax?.(settings) ?? 0) >= nodes.length;
   const harmed = new Set(mayJoinLate ? [] : nemesis.harmedNodes());
@@ -78,14 +87,20 @@ function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch
   return ifRecoverable(ranked.slice(0, nodes.length - (Math.floor(nodes.length / 2) + 1)).map(({ node }) => node));
 }
 
-/** Where nodes are clients, the first one that runs takes over the operations of those that stay down. */
+/**
+ * Reassigns the operations of clients on nodes that stay down to the first client that runs. It matters only if nodes
+ * are also clients.
+ */
 export function withoutOutsiders(run: Run, operations: readonly PlannedOperation[]): readonly PlannedOperation[] {
   const { replacesDownClients } = behavioursOf(run.context.settings);
   const isDown = run.context.clients.map((host) => replacesDownClients && run.keptDown?.hosts?.includes(host));
   return operations.map((each) => (isDown[each.process] ? { ...each, process: isDown.indexOf(false) } : each));
 }
 
-/** Leaves out the hosts that are held down, and the damaged ones that refuse to start, unless all others do. */
+/**
+ * Returns the hosts that are expected to work. Omits hosts that are kept down, and damaged hosts that refuse to start,
+ * unless that would leave none.
+ */
 export function running(control: Control, hosts: readonly string[]): string[] {
   const up = hosts.filter((host) => !control.host(host).isHeldDown);
   if (!behavioursOn(control.world).excusesDamagedMembers) return up;
@@ -93,7 +108,10 @@ export function running(control: Control, hosts: readonly string[]): string[] {
   return willing.length > 0 ? willing : up;
 }
 
-/** Like `run.runUntil`, but the first client that runs takes over the operations of any that refuses to start. */
+/**
+ * Like `run.runUntil`, but moves the operations of any client that refuses to start to the first client that runs. It
+ * may return before `timeUs`.
+ */
 export async function runReplacingRefusers(run: Run, timeUs: number): Promise<boolean> {
   const { control, context, workload } = run;
   const damaged = context.clients.filter((host) => control.host(host).crashes.mayRefuse());

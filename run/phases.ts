@@ -17,7 +17,7 @@ import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
 
 /** How often the catch-up phase counts the completed operations. */
 const CATCH_UP_STEP_US = 20_000;
-/** How long a scenario without liveness operations goes on after healing. */
+/** How long a run without liveness operations continues after healing. */
 const SETTLE_US = 1_000_000;
 
 export async function goThroughPhases(run: Run): Promise<void> {
@@ -37,15 +37,16 @@ export async function goThroughPhases(run: Run): Promise<void> {
   if (run.goesOn) await checkLeaks(run);
 }
 
-/** Carries out a phase inside the hooks that the run's extensions have for it. */
+/** Executes a phase inside the hooks that the run's extensions have for it. */
 function phase(run: Run, name: Phase, step: (run: Run) => Promise<void>): Promise<void> {
   return around(run, ({ phases }) => phases?.[name], step.bind(null, run));
 }
 
-/** The hosts boot, and run alone until the clients begin. */
+/** The boot phase: the hosts start, and run without client operations until the workload begins. */
 async function boot(run: Run): Promise<void> {
   const hasBooted = await run.runUntil(WORKLOAD_START_US);
-  // Reports that the worker has warmed up. A run with `untilUs` may only prepare the real one, so it does not count.
+  // Report that the worker has warmed up. A run with `untilUs` does not count, because it may only be a preparatory
+  // run.
   if (hasBooted && run.untilUs === Number.POSITIVE_INFINITY) noteWarm();
 }
 
@@ -71,7 +72,10 @@ async function chaos(run: Run): Promise<readonly PlannedOperation[]> {
   return [...workload.backlog, ...planned];
 }
 
-/** All faults end, and the hosts that are down boot again. Some runs keep a minority down (outsiders.ts). */
+/**
+ * The healing phase: all faults end, and the hosts that are down boot again. Some runs keep a minority down
+ * (outsiders.ts).
+ */
 async function heal(run: Run): Promise<void> {
   await phase(run, "heal", async () => {
     healAllButOutsiders(run);
@@ -80,7 +84,10 @@ async function heal(run: Run): Promise<void> {
   run.faultsEndUs = run.control.nowUs;
 }
 
-/** The scenario's `silently` conditions must come true before any new operation, which could repair the damage. */
+/**
+ * The silent phase: waits for the scenario's `silently` conditions before any new operation, which could repair the
+ * damage that they look for.
+ */
 async function silence(run: Run): Promise<void> {
   const conditions = run.watch.silently ?? [];
   if (conditions.length === 0) return;
@@ -90,7 +97,7 @@ async function silence(run: Run): Promise<void> {
   run.silentUs = run.control.nowUs - startUs;
 }
 
-/** Every client must complete its liveness operations before a deadline. */
+/** The liveness phase: every client must complete the scenario's `livenessOperations` before a deadline. */
 async function liveness(run: Run): Promise<void> {
   const { scenario, context, control, workload, limits, silentUs } = run;
   const operations = context.clients.flatMap((_, process) => scenario.livenessOperations?.(process, context) ?? []);
@@ -99,7 +106,8 @@ async function liveness(run: Run): Promise<void> {
     await run.runUntil(control.nowUs + SETTLE_US);
     return;
   }
-  // The system has already had the silence to recover, so that shortens the deadline, by at most two thirds.
+  // The system could already recover during the silent phase, so deduct that time from the deadline, but at most two
+  // thirds.
   const withinUs = Math.max(limits.livenessUsMax - silentUs, Math.ceil(limits.livenessUsMax / 3));
   const startUs = control.nowUs;
   await complete(run, operations, { name: "liveness", withinUs, silentUs });
@@ -112,9 +120,9 @@ function finalOperationsOf({ scenario, context, extensions }: Run): readonly Pla
 }
 
 /**
- * A pass needs a minimum of completed operations, the scenario's floor. If the faults have kept the run below it, the
- * workload continues until it is reached. This comes after the deadlines, so that a system gets no extra time to
- * recover.
+ * The catch-up phase. A pass needs a minimum of completed operations, the scenario's floor. If faults have kept the run
+ * below it, the workload continues until it is reached. This phase follows the deadlines, so that a system gets no
+ * extra time to recover.
  */
 async function catchUp(
   run: Run,
@@ -124,14 +132,14 @@ async function catchUp(
   const { scenario, control, workload, extensions } = run;
   const { operationsMin = 1, catchUpUsMax } = scenario.floors ?? {};
   if (catchUpUsMax === undefined) return;
-  // The final reads count towards the floor, because they complete in a run that holds.
+  // Count the final reads towards the minimum of operations, because they complete in any run that passes.
   const reads = allReads.filter((read) => !extensions.some(({ mayWait }) => mayWait?.(read)));
   const missing = (): number => {
     const shortfalls = shortfallsOf(scenario.floors, workload.history, reads);
     const total = operationsMin - reads.length - workload.counts.ok;
     return Math.max(total, ...shortfalls.map(({ floor, completed }) => floor - completed));
   };
-  // A workload that is too small for the floor, such as a shrunk one, runs as it would without this phase.
+  // Skip catch-up if the minimum is met, or if too few operations remain to meet it, as in a shrunk workload.
   if (missing() <= 0 || remaining.length < missing()) return;
   const endUs = control.nowUs + catchUpUsMax;
   const runWhile = async (isNeeded: () => boolean): Promise<void> => {
@@ -140,7 +148,8 @@ async function catchUp(
   };
   workload.assign(withoutOutsiders(run, remaining), { mustSucceed: false });
   await runWhile(() => missing() > 0);
-  // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
+  // The final reads expect an idle system, so let the outstanding operations end, and wait for the liveness conditions
+  // again.
   workload.assign([], { mustSucceed: false });
   await runWhile(() => true);
   await awaitConditions(run, run.watch.eventually ?? []);
@@ -164,7 +173,7 @@ async function checkLeaks(run: Run): Promise<void> {
   await awaitConditions(run, [noLeak(run.control, bounds, run.limits.livenessUsMax)], { isSilent: true });
 }
 
-/** Repeats each operation until it succeeds. If the deadline comes first, the run fails. */
+/** Retries each operation until it succeeds. If the deadline passes first, the run fails. */
 async function complete(run: Run, planned: readonly PlannedOperation[], bound: Bound): Promise<void> {
   const { control, workload, context } = run;
   const runUntil = runReplacingRefusers.bind(null, run);

@@ -1,4 +1,7 @@
-/** Where in the user's code an error was made: a file, a line and a column out of its stack. */
+/**
+ * Extracts source locations from stack traces, to show where in the user's code or the system under test something
+ * happened.
+ */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { showValue } from "../nemesis/issue.ts";
@@ -6,10 +9,10 @@ import { type Frame, frameAt } from "../runtime/user-code/caller.ts";
 import { guestCallSite } from "../runtime/engine/event-hooks.ts";
 import { layerOf } from "../runtime/sources/layers.ts";
 
-/** Where the tool is: what lies outside is the user's. */
+/** Seedbed's root directory. Files outside it and outside node_modules count as the user's code. */
 const TOOL = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 
-/** "TypeError: x is not a function (register.scenario.ts:12:9)" */
+/** Describes a thrown value in one line, such as "TypeError: x is not a function (register.scenario.ts:12:9)". */
 export function describeThrown(error: unknown): string {
   if (!(error instanceof Error)) return showValue(error);
   const place = placeOf(error);
@@ -18,8 +21,8 @@ export function describeThrown(error: unknown): string {
 }
 
 /**
- * The innermost frame in the user's code, else in a scenario or system that comes with the tool; null when there is
- * none.
+ * Returns "file:line:column" of an error's innermost frame in the user's code, or else in a built-in scenario or
+ * system. Returns null if there is no such frame.
  */
 export function placeOf(error: Error): string | null {
   const frames = framesOf(error);
@@ -27,23 +30,35 @@ export function placeOf(error: Error): string | null {
   return found === undefined ? null : `${shownPath(found.file)}:${found.line}:${found.column}`;
 }
 
-/** For a listener of the simulator: the place that called the simulator, or null unless that is the user's code. */
+/**
+ * Returns the "file:line" that called into the simulator, or null if that is not the user's code. Call it from a
+ * listener of the simulator.
+ */
 export function callingUserCode(): string | null {
   const isSimulator = (frame?: Frame): boolean => frame !== undefined && nameOf(frame).startsWith("sim/");
   const caller = framesOf(new Error()).find((frame, i, all) => isSimulator(all[i - 1]) && !isSimulator(frame));
   return caller !== undefined && isOfUser(caller) ? `${shownPath(caller.file)}:${caller.line}` : null;
 }
 
-/** A system sends through a layer or two of its own: the innermost frame alone would always be the same. */
+/**
+ * The number of stack frames shown for a call site. A system sends through its own transport layers, so the innermost
+ * frame alone would always be the same.
+ */
 const CALLERS_SHOWN = 3;
-/** Below the code of a guest lie its packages and the library of Node. */
+/**
+ * Maximum number of stack frames to capture. A guest program's own code can be many frames away, behind its packages
+ * and Node's library.
+ */
 const FRAMES_MAX = 50;
-/** The tool's files that only watch a built-in system. */
+/** Matches Seedbed's files that only observe a built-in system, and so are not code under test. */
 const BYSTANDER = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
-/** These only carry the user's calls, and so does the rest of the kit while it works for them. */
+/**
+ * Matches the RPC and journal helpers, which only relay the user's calls. If one is on a stack, no frame of systems/kit
+ * counts as code under test.
+ */
 const CARRIER = /^systems\/kit\/(rpc|json-journal)\./;
 
-/** Which frames of this stack are the code under test. */
+/** Returns a predicate for whether a frame of this stack belongs to the code under test. */
 function actingIn(stack: readonly Frame[]): (frame: Frame) => boolean {
   const isCarried = stack.some((frame) => CARRIER.test(nameOf(frame)));
   return (frame) =>
@@ -51,8 +66,8 @@ function actingIn(stack: readonly Frame[]): (frame: Frame) => boolean {
 }
 
 /**
- * A function that says which code under test called the simulator: "transport.ts:40 < node.ts:212", the innermost first.
- * It remembers the stacks that it has seen, because to follow source maps costs more than the rest of a run.
+ * Returns a function that names the code under test which called the simulator, innermost first, as in "transport.ts:40
+ * < node.ts:212". It caches its results by stack, because resolving source maps costs more than the rest of a run.
  */
 export function callSites(): () => string | undefined {
   const known = new Map<string, string | undefined>();
@@ -70,7 +85,7 @@ export function callSites(): () => string | undefined {
 
 function rawStack(): string {
   const { prepareStackTrace } = Error;
-  // One more, for the frame of this function.
+  // Capture one more frame, to make up for the frame of this function.
   Error.stackTraceLimit++;
   Error.prepareStackTrace = (_error, sites) =>
     sites.map((site) => `${site.getFileName()}:${site.getPosition()}`).join();
@@ -82,10 +97,11 @@ function rawStack(): string {
 
 function callersIn(error: Error): string | undefined {
   const frames = framesOf(error);
-  // Above the simulator are its listeners. For a patched copy of the tool, those of the original would pass for content.
+  // Skip the innermost frames, up to the simulator's: they are its listeners. In a patched copy of Seedbed, listeners
+  // from the original would be mistaken for code under test.
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
   const acting = frames.slice(simulator + 1).filter(actingIn(frames));
-  // A built-in scenario is named only where it acts by itself, as an operator does.
+  // Show frames of a built-in scenario only if there are no others, as when it acts as an operator.
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
   const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);
   const shown = (file: string): string => (file.startsWith(TOOL + path.sep) ? nameOf({ file }) : shownPath(file));
@@ -97,12 +113,12 @@ function shownPath(file: string): string {
   return relative.startsWith("..") ? file : relative.replaceAll(path.sep, "/");
 }
 
-/** True when code of the user was running when the error was made. */
+/** True if the error's stack has a frame in the user's code. */
 export function isFromUserCode(error: unknown): error is Error {
   return error instanceof Error && framesOf(error).some(isOfUser);
 }
 
-/** Whether the user's own code has called the function that is running. */
+/** True if the running function `callee` was called directly by the user's code. */
 export function isCalledByUser(callee: (...args: never[]) => unknown): boolean {
   const holder = { stack: "" };
   Error.captureStackTrace(holder, callee);
@@ -114,7 +130,10 @@ function isOfUser({ file }: Frame): boolean {
   return !file.startsWith(TOOL + path.sep) && !file.includes(`${path.sep}node_modules${path.sep}`);
 }
 
-/** A scenario, system or checker that comes with the tool. */
+/**
+ * True unless the frame is in Seedbed's infrastructure or in a dependency. Built-in scenarios, systems and checkers
+ * count, as does the user's code.
+ */
 function isOfContent(frame: Frame): boolean {
   const name = nameOf(frame);
   return layerOf(name)?.carries !== true && !name.startsWith("node_modules/");
@@ -124,19 +143,23 @@ function nameOf({ file }: Pick<Frame, "file">): string {
   return path.relative(TOOL, file).split(path.sep).join("/");
 }
 
-/** The lines that led to the place of an error, innermost first. */
+/** Returns "file:line" for each caller of the place where an error was created, innermost first. */
 export function callersOf(error: Error): string[] {
   const lines = ownFramesOf(error).map(({ file, line }) => `${shownPath(file)}:${line}`);
   return [...new Set(lines)].slice(1);
 }
 
-/** The frames in the user's code, or else in a built-in scenario or system, innermost first. */
+/**
+ * Returns an error's stack frames in the user's code, or else those in built-in scenarios and systems, innermost first.
+ */
 export function ownFramesOf(error: unknown): Frame[] {
   const frames = error instanceof Error ? framesOf(error) : [];
   return frames.filter(frames.some(isOfUser) ? isOfUser : isOfContent);
 }
 
-/** The calls of the code under test in a stack, innermost first: "Leader.advance (leader.ts:40)". */
+/**
+ * Returns an error's stack frames in the code under test, innermost first, each as in "Leader.advance (leader.ts:40)".
+ */
 export function callsOf(error: Error): string[] {
   const isActing = actingIn(framesOf(error));
   return String(error.stack)

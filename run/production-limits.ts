@@ -12,7 +12,9 @@ export function enforceProductionLimits({ network, world }: Control): void {
   });
 }
 
-/** A warning for each limit that was exceeded, from the marks of a run or a campaign. */
+/**
+ * Returns a warning if any datagram was too large for production, judging by the mark counts of a run or a campaign.
+ */
 export function limitWarnings(marks: { readonly [name: string]: number }): string[] {
   const count = marks[OVERSIZED_MARK] ?? 0;
   if (count === 0) return [];

@@ -12,7 +12,10 @@ import type { Scenario } from "./scenario.ts";
 /** One finished simulation. `run` is null if the simulation could not begin. */
 export type Simulation = { readonly outcome: RunOutcome; readonly run: Run | null };
 
-/** An extension may add fields of its own to `options`. Its hooks find them in `run.options` of that simulation. */
+/**
+ * Executes one simulation. An extension may add its own fields to `options`, and its hooks find them in `run.options`
+ * of that simulation.
+ */
 export type Simulate = <Options extends SimulationOptions>(
   scenario: Scenario,
   input: RunInput,
@@ -20,8 +23,9 @@ export type Simulate = <Options extends SimulationOptions>(
 ) => Promise<Simulation>;
 
 /**
- * Calls `simulate` once or more, and returns the simulation whose outcome counts. The hook must use its arguments, and
- * not the scenario that its extension was made for, because the rerun of an outer hook may have changed them.
+ * A hook that confirms a verdict: it calls `simulate` once or more, and returns the simulation whose outcome counts. It
+ * must use its arguments, and not the scenario that its extension was made for, because the rerun of an outer hook may
+ * have changed them.
  */
 export type Confirm = (
   simulate: Simulate,

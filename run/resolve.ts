@@ -37,7 +37,10 @@ import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 /** An input that has its settings, its plan and its workload. */
 export type WholeInput = Required<Omit<ResolvedInput, "tape">> & Pick<RunInput, "tape"> & Switches;
 
-/** The fields of an input that choose its checks. Every variant of a failure must keep them. */
+/**
+ * The fields of an input that select which checks apply. A variant of a failing input, such as a shrunk one, must keep
+ * them.
+ */
 type Switches = Pick<RunInput, "designRules" | "hasMonitors">;
 
 export function switchesOf({ designRules, hasMonitors }: RunInput): Switches {
@@ -60,7 +63,10 @@ export function resolveInput(scenario: Scenario, input: RunInput): WholeInput {
   }
 }
 
-/** Returns only the plan of a run. It is drawn for the settings that a run has when it is given a plan. */
+/**
+ * Draws only the fault plan of a run. It uses the settings that the run will have when that plan is passed as its
+ * input.
+ */
 export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   const removeGuards = installGuards();
   try {
@@ -71,10 +77,13 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   }
 }
 
-/** Every stored input has these settings, so an input that lacks one was written by hand. */
+/** The settings that every stored input has. An input that lacks one of them was written by hand. */
 const ALWAYS_STORED = ["nodes", "clients", "chaosUs", "latencyUs", "hasFaults", "healing", "ties", "isBuggified"];
 
-/** Draws the settings that the input omits. A stored input gets the earlier value of a setting that it lacks. */
+/**
+ * Draws the settings that the input omits. In a stored input, a missing setting gets its `inOlderRepros` value instead,
+ * if it has one.
+ */
 function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !== undefined): Settings {
   const { seed, settings = {}, plan, workload } = input;
   if (needsProfile(scenario) && drawsFromProfile(input))
@@ -110,7 +119,10 @@ export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   }
 }
 
-/** An invalid given plan is a usage error, and an invalid generated one is an error of the scenario. */
+/**
+ * Parses the given fault plan, or draws one. An invalid given plan throws PlanError, and an invalid result of the
+ * scenario's `plan` throws ScenarioError.
+ */
 function planOf(scenario: Scenario, input: RunInput, context: ScenarioContext): Plan {
   const known = planContext(scenario, context);
   if (input.plan !== undefined) return parsePlan(input.plan, known);
@@ -123,7 +135,10 @@ function planOf(scenario: Scenario, input: RunInput, context: ScenarioContext): 
   }
 }
 
-/** Caches the workload of a seed, which both the drawing of the plan and the run need. A context has one seed. */
+/**
+ * Caches each run's drawn workload, which both the plan generator and the run need. The key is the context, which
+ * belongs to one seed.
+ */
 const drawnWorkloads: WeakMap<ScenarioContext, readonly PlannedOperation[]> = new WeakMap();
 
 function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContext): readonly PlannedOperation[] {
@@ -142,7 +157,7 @@ function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContex
 
 type Naming = Pick<Scenario, "nodeNames" | "nodesAreClients">;
 
-/** Returns what the scenario's functions get to know of a run: its settings, and the names of its hosts. */
+/** Returns the context that is passed to the scenario's functions: the run's settings, and the names of its hosts. */
 export function contextOf(settings: Settings, { nodeNames, nodesAreClients }: Naming = {}): ScenarioContext {
   if (nodeNames !== undefined && settings.nodes !== nodeNames.length)
     throw new SettingError(
@@ -154,7 +169,7 @@ export function contextOf(settings: Settings, { nodeNames, nodesAreClients }: Na
   return { settings, nodes, clients: nodesAreClients === true ? nodes : names("c", settings.clients) };
 }
 
-/** The clients that have a host of their own. */
+/** Returns the names of the client hosts that are not also nodes. */
 export function clientHostsOf({ nodes, clients }: ScenarioContext): readonly string[] {
   return clients.filter((name) => !nodes.includes(name));
 }
@@ -191,7 +206,7 @@ function settingFor(scenario: Scenario, host: string): string | null {
   return `${name}=${usual[0] ?? count}`;
 }
 
-/** The choices of a common numeric setting, or the ends of its range, in ascending order. */
+/** Returns the choices of a common numeric setting, or the two ends of its range, in ascending order. */
 export function boundsOf(scenario: Scenario, name: "nodes" | "clients" | "chaosUs"): number[] {
   const setting = settingsSpec(scenario)[name]!;
   const values = setting.kind === "choice" ? setting.of : setting.kind === "integer" ? [setting.min, setting.max] : [];
@@ -206,12 +221,12 @@ function drawPlan(scenario: Scenario, input: RunInput, context: ScenarioContext)
   if (scenario.plan !== undefined) return scenario.plan(random, context);
   const { hasFaults } = context.settings;
   if (!hasFaults && !scenario.faults.kinds.includes("upgrade")) return { format: 1, faults: [] };
-  // A test of upgrades cannot pass without one, so its runs keep that fault even when they have no other.
+  // An upgrade test cannot pass without an upgrade, so its runs keep that fault even when `hasFaults` is false.
   if (!hasFaults) return drawFaults("swarm", random, { ...faultOptions(scenario, context), kinds: ["upgrade"] });
   return drawFaults(strategy, random, seedOptions(scenario, input, context));
 }
 
-/** The patterns that have faults in the default plan of a seed. */
+/** Returns the patterns, such as chains or storms, that contribute faults to the default plan of a seed. */
 export function patternsOf(given: Scenario, seed: string): Pattern[] {
   const scenario = guarded(underGuards(given, seed));
   const context = contextOf(settingsOf(scenario, { seed }), scenario);
@@ -224,7 +239,8 @@ export function patternsOf(given: Scenario, seed: string): Pattern[] {
 /** Adds to `faultOptions` what depends on the seed, such as the times at which its workload is busy. */
 function seedOptions(scenario: Scenario, { seed, aim }: RunInput, context: ScenarioContext): GenerateOptions {
   const options = faultOptions(scenario, context);
-  // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
+  // In an aimed run, halve the drawn faults to make room for the aimed ones, so that the system has as much time to
+  // work.
   const intensityPerMille = Math.ceil(options.intensityPerMille / (aim === undefined ? 1 : 2));
   const fitting = fittingOf(scenario, seed, context, () => workloadOf(scenario, { seed }, context));
   const storm = scenario.faults.storms === true && stormOf(context.settings);

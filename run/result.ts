@@ -16,11 +16,11 @@ import type { Choice, Print, Reseed } from "../sim/world.ts";
 import type { StateVisit } from "./states.ts";
 import type { ValidationResult } from "./specification/validation.ts";
 
-/** The input of a run. Only the seed is required; it generates whatever is omitted. */
+/** The input of a run. Only the seed is required; any omitted part is generated from it. */
 export type RunInput = {
   readonly seed: string;
   readonly settings?: { readonly [name: string]: SettingValue };
-  /** A plan as JSON; checked against the scenario before the run. */
+  /** A fault plan as JSON. It is validated against the scenario before the run. */
   readonly plan?: unknown;
   /**
    * How to generate the plan if neither the input nor the scenario has one (docs/simulation/nemesis.md). Default:
@@ -28,20 +28,28 @@ export type RunInput = {
    */
   readonly strategy?: Strategy;
   /**
-   * Adds aimed faults to the plan (docs/simulation/nemesis.md). It holds the hits of earlier runs, `{}` if there
-   * were none. The resolved input has the added faults in its plan instead.
+   * Makes the run add faults at the trigger points that earlier runs hit least (docs/simulation/nemesis.md). It holds
+   * the hit counts of those runs, or `{}` if there were none. The resolved input has the added faults in its plan
+   * instead.
    */
   readonly aim?: PairHits;
   readonly workload?: readonly PlannedOperation[];
   readonly choices?: readonly Choice[];
   readonly reseeds?: readonly Reseed[];
-  /** Latencies and other random outcomes by their times, in place of those of the seed. Shrinking records it. */
+  /**
+   * Recorded latencies and other random outcomes, indexed by time, which replace those of the seed. Shrinking records
+   * it.
+   */
   readonly tape?: TapeData;
-  /** Switches off the monitors, like the option of that name. The resolved input keeps it, and so does a repro. */
+  /**
+   * Switches off the monitors, like `RunOptions.hasMonitors`. Unlike that option, it is kept in the resolved input and
+   * in a repro.
+   */
   readonly hasMonitors?: false;
   /**
-   * Whether a departure from a design rule of a built-in system fails the run ("current"), gives a warning, or is
-   * ignored. Default: "warn", but an older repro keeps the rules of its release.
+   * What happens if a built-in system breaks a design rule, which checks how it works today rather than its
+   * correctness: the run fails ("current"), warns ("warn"), or ignores it ("off"). Default: "warn", but an older repro
+   * keeps the rules of its release.
    */
   readonly designRules?: "current" | "warn" | "off";
 };
@@ -57,11 +65,11 @@ export type ResolvedInput = {
   readonly workload?: readonly PlannedOperation[];
   readonly choices: readonly Choice[];
   readonly reseeds: readonly Reseed[];
-  /** Only if the input had one. */
+  /** The recorded random choices of the run. Present only if the given input had a tape. */
   readonly tape?: TapeData;
 };
 
-/** "held" is a pass. "unknown" means that a limit was reached or too little was tested. */
+/** The verdict of a run. "held" is a pass. "unknown" means that a limit was reached or too little was tested. */
 export type RunVerdict = "held" | "failed" | "unknown";
 
 export type PropertyResult = {
@@ -71,7 +79,10 @@ export type PropertyResult = {
   readonly reason: string;
   /** True if the verdict comes from internal state rather than from the client history. */
   readonly monitor: boolean;
-  /** The line of a script that failed, or the function of a loop that never ends. */
+  /**
+   * The source line at which a script failed, or the name of the function that loops forever. Absent for other
+   * properties.
+   */
   readonly place?: string;
 };
 
@@ -79,89 +90,140 @@ export type FaultCounts = { readonly [kind: string]: { readonly injected: number
 
 export type OperationCounts = { readonly ok: number; readonly fail: number; readonly info: number };
 
-/** What happened in a run, of the things that could. What the run had no chance to do is absent. */
+/**
+ * Records which monitors, channels and effects of faults a run exercised. A field is absent if the run had no chance to
+ * exercise it.
+ */
 export type Happened = {
-  /** Whether each monitor judged anything. */
+  /** Maps each required monitor's name to whether it checked anything. */
   readonly monitors?: { readonly [name: string]: boolean };
-  /** Whether a record was published on each channel that `watch` listens to. */
+  /** Maps each channel of observations that `watch` listens to, to whether any record was published on it. */
   readonly channels?: { readonly [kind: string]: boolean };
-  /** Where one of those is false: the add-ons and APIs that were refused, and the names that did not resolve. */
+  /**
+   * Possible reasons why a monitor or channel saw nothing: the add-ons and APIs that were refused, and the host names
+   * that did not resolve.
+   */
   readonly notes?: readonly string[];
   readonly connectionBroke?: boolean;
   readonly clientWasHit?: boolean;
-  /** What this run has not tested of the scenario's `leftOut`. */
+  /** The entries of the scenario's `leftOut` that this run has not tested. */
   readonly leftOut?: readonly string[];
-  /** Those of the scenario's `leftOut` that do not apply to this run, such as one that opened no connection. */
+  /**
+   * The entries of the scenario's `leftOut` that do not apply to this run, for example because it opened no connection.
+   */
   readonly inapplicable?: readonly string[];
-  /** Those of `leftOut` that are limits of Seedbed. A campaign reports one even if a single run has met it. */
+  /**
+   * The entries of `leftOut` that are limitations of Seedbed itself. A campaign reports each even if only one run has
+   * met it.
+   */
   readonly limits?: readonly string[];
 };
 
 export type Counts = { readonly [name: string]: number };
 
-/** The calls of one `f`, or of one function of a participant, without liveness and final operations. */
+/**
+ * Counts the calls of one operation name (`f`), or of one function of a participant. Liveness and final operations are
+ * not counted.
+ */
 export type OperationRow = {
   readonly planned: number;
   readonly invoked: number;
   readonly succeeded: number;
   readonly duringFaults: number;
   readonly threw: number;
-  /** If none succeeded, or no write did: the usual error, and in a campaign's report a seed that has it. */
+  /**
+   * The most frequent error, if no call of this row succeeded or no write of the run did. In a campaign's report,
+   * `seed` names a run that has it.
+   */
   readonly error?: string;
   readonly seed?: string;
 };
 
-/** What one run tested. A campaign adds up these counts (docs/simulation/scenarios.md#what-was-left-untested). */
+/**
+ * How much a run exercised the operations, faults and properties that its scenario declares. A campaign adds up these
+ * counts (docs/simulation/scenarios.md#what-was-left-untested).
+ */
 export type Tested = {
-  /** The names after the first 100 of a run share the row "(other operations)". An action has "actions.NAME". */
+  /**
+   * One row of counts per operation name. Names beyond a run's first 100 share the row "(other operations)". An
+   * action's row is "actions.NAME".
+   */
   readonly operations: { readonly [f: string]: OperationRow };
   /**
-   * Only in a campaign with `--verbose` or `--coverage`. For each public function of an imported package, as
-   * "PACKAGE NAME": 0 if it was not called.
+   * Maps each public function of an imported package, as "PACKAGE NAME", to a count that is 0 if it was never called.
+   * Present only in a campaign with `--verbose` or `--coverage`.
    */
   readonly functions?: Counts;
-  /** The runs that `functions` covers: the first few of each worker. */
+  /** The number of runs in which `functions` was measured: the first few of each worker. */
   readonly measuredRuns?: number;
-  /** The successful writes of the workload, and the successful reads of all phases. */
+  /** The number of successful writes of the workload. `reads` counts the successful reads of all phases. */
   readonly writes: number;
   readonly reads: number;
-  /** The runs in which an answer showed a write, and the workload's successful reads in the other runs. */
+  /**
+   * The number of runs in which a response showed the effect of a write. `emptyReads` counts the workload's successful
+   * reads in the other runs.
+   */
   readonly runsWithData?: number;
   readonly emptyReads?: number;
-  /** The nodes that are not Seedbed's own servers, each with the number of its runs. */
+  /** The number of runs in which each node took part. Seedbed's own servers are omitted. */
   readonly nodes?: Counts;
-  /** The runs that had each value of a setting with `isCovered`, as "NAME=VALUE". */
+  /** The number of runs with each value of a setting with `isCovered`, keyed by "NAME=VALUE". */
   readonly values?: Counts;
-  /** The runs that had a fault, and those that had one between the workload's first call and its last. */
+  /**
+   * The number of runs that had a fault. `runsWithOverlap` counts runs with a fault between the workload's first and
+   * last call.
+   */
   readonly runsWithFaults: number;
   readonly runsWithOverlap: number;
-  /** By kind: the faults in that period that had an effect. */
+  /**
+   * The number of faults, by kind, that had an effect while the workload was active, separately for nodes and clients.
+   */
   readonly faults: { readonly nodes: Counts; readonly clients: Counts };
-  /** The power losses of each host that wrote a file. */
+  /** Maps each host that wrote a file to its number of power losses. */
   readonly disks: Counts;
-  /** For each declared property: the runs in which it had something to check. */
+  /** Maps each declared property to the number of runs in which it had something to check. */
   readonly properties: Counts;
-  /** What a guarantee allowed: the counts of `watch` whose names begin with "excused". */
+  /** Counts of anomalies that a guarantee tolerated: the entries of `Watch.counts` whose names begin with "excused". */
   readonly excused: Counts;
-  /** The runs in which an obligation with a time bound could have failed: the counts that begin with "outlasted ". */
+  /**
+   * The number of runs that lasted long enough for each time-bounded obligation to fail: the entries of `Watch.counts`
+   * whose names begin with "outlasted ".
+   */
   readonly outlasted?: Counts;
-  /** The runs that are unknown only because they had too little to check. */
+  /** The number of runs that are unknown only because they had too little to check. */
   readonly thinRuns: number;
-  /** With `floors.allowsUndecided`: the undecided runs near which a campaign has decided enough others. */
+  /**
+   * The number of undecided runs that `floors.allowsUndecided` tolerates, because enough smaller variants of each held.
+   */
   readonly searchedRuns?: number;
-  /** What operations threw in runs without faults, or participants before the first fault, the most frequent first. */
+  /**
+   * The errors that operations threw in runs without faults, or that participants threw before the first fault, most
+   * frequent first.
+   */
   readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
-  /** The same in runs with faults, apart from timeouts and connection errors. The rarest is first. */
+  /** The errors that operations threw in runs with faults, apart from timeouts and connection errors, rarest first. */
   readonly errorsWithFaults?: Tested["errors"];
-  /** The errors in runs without faults that the start or a conflict excused, apart from timeouts and connection errors. */
+  /**
+   * The errors in runs without faults that were excused, for example by start-up or a conflict. Timeouts and connection
+   * errors are omitted.
+   */
   readonly errorsWithExcuse?: Tested["errors"];
-  /** A participant's calls that had not returned at the end of a run without faults. `error` describes the oldest. */
+  /**
+   * The participants' calls that had not returned at the end of a run without faults, by function. `error` describes
+   * the oldest.
+   */
   readonly openCalls?: Tested["errors"];
-  /** The same in runs with faults. */
+  /**
+   * The participants' calls that had not returned at the end of a run with faults, by function. `error` describes the
+   * oldest.
+   */
   readonly openCallsWithFaults?: Tested["errors"];
 };
 
-/** Something in a run that a user can act on, and that is no verdict. cli/report/remarks.ts words each kind. */
+/**
+ * Advice for the user about a run, which does not affect its verdict. cli/report/remarks.ts has the wording of each
+ * kind.
+ */
 export type Remark = {
   readonly kind: "untested-liveness" | "busy-timer" | "at-rest" | "uncaught-error";
   /** The functions, the timer, the message or the host that the remark is about. */
@@ -174,8 +236,8 @@ export type RunResult = {
   readonly seed: string;
   readonly verdict: RunVerdict;
   /**
-   * Null if the run could not start or the seed did not determine its outcome: the worker was killed, real time leaked
-   * into the run, or the stack overflowed.
+   * A hash of everything that happened in the run. Null if the run could not start or the seed did not determine its
+   * outcome: the worker was killed, real time leaked into the run, or the stack overflowed.
    */
   readonly digest: string | null;
   readonly events: number;
@@ -192,42 +254,59 @@ export type RunResult = {
   readonly unused?: readonly string[];
   /** How often each host exited or crashed by itself; absent if none did. */
   readonly restarts?: { readonly [host: string]: number };
-  /** Why a run that held tested little. `isStrict` is the scenario's `floors.mustTest`. */
+  /** Why a passing run tested little; absent if it tested enough. `isStrict` is the scenario's `floors.mustTest`. */
   readonly untested?: {
     readonly reasons: readonly string[];
     readonly isStrict: boolean;
-    /** The last error of each reason that is a crash loop. */
+    /** Maps each entry of `reasons` that reports a crash loop to that loop's last error. */
     readonly errors?: { readonly [reason: string]: string };
   };
-  /** Only for a run that held without a successful write: how many writes it invoked. */
+  /** The number of writes that were invoked. Present only if the run passed although no write succeeded. */
   readonly failedWrites?: number;
   readonly happened?: Happened;
-  /** Absent if the run could not begin, or used real processes. */
+  /**
+   * Counts of the operations, faults and properties that the run exercised. Absent if the run could not begin, or used
+   * real processes.
+   */
   readonly tested?: Tested;
-  /** Fractions that were passed to random streams, and messages that their codec cannot carry. */
+  /**
+   * Warnings about likely mistakes, such as a fraction passed to a random stream, or a message that its codec cannot
+   * carry.
+   */
   readonly warnings?: readonly string[];
-  /** The actions that a stored plan has once called, and that no program offers any longer. */
+  /** The names of the actions that a stored plan called when it was recorded, but that no program offers now. */
   readonly missingActions?: readonly string[];
-  /** In a run that held: each loop that never waited. */
+  /** A note for each loop that never waited but did not fail the run. Present only in a passing run. */
   readonly notes?: readonly string[];
-  /** What a user of a ready workload can act on, besides the verdict; absent if there is nothing. */
+  /** Advice for the user of a ready workload, which does not affect the verdict; absent if there is none. */
   readonly remarks?: readonly Remark[];
-  /** Only for a run of episodes: what it covered and found. */
+  /** The coverage and findings of a run of a service's episodes. Absent in other runs. */
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
   /** Reachability properties: whether each was true at some time in this run. */
   readonly sometimes: { readonly [name: string]: boolean };
-  /** The smallest distance reported for each reachability property; absent if none was reported. */
+  /**
+   * For each reachability property (`sometimes`), the smallest reported distance from being true; absent if none was
+   * reported.
+   */
   readonly distances?: { readonly [name: string]: number };
-  /** Abstract states in the order of their first visits; only with `hasStates`. */
+  /**
+   * The abstract states of the cluster, in the order of their first visits. Present only with the option `hasStates`.
+   */
   readonly states?: readonly StateVisit[];
-  /** Only for an aimed run: the points that it reached, and the faults that it injected there. */
+  /**
+   * The trigger points that the run reached, and the faults that it injected there. Present only if the input had
+   * `aim`.
+   */
   readonly aimed?: AimedCoverage;
   /** Statistics such as `leaderChanges`, `hottestKeyConcurrency` and `invokedInFaultWindow`. */
   readonly counts: { readonly [name: string]: number };
-  /** What the run has cost, by kind and subject (docs/campaigns/costs.md). Absent unless it was simulated. */
+  /**
+   * The run's costs, such as messages and syncs, by kind and subject (docs/campaigns/costs.md). Absent unless the run
+   * was simulated.
+   */
   readonly costs?: Counts;
-  /** Present if the run was validated against its specification. */
+  /** The result of validating the run against its TLA+ specification. Absent if it was not validated. */
   readonly specification?: ValidationResult;
   /** A hash of the files that each guest has loaded or read, by program name. With guests, the digest depends on the exact Node version. */
   readonly programs?: { readonly [name: string]: string };
@@ -238,28 +317,37 @@ export type RunResult = {
 export type RunOutcome = {
   readonly result: RunResult;
   readonly history: readonly HistoryEvent[];
-  /** What programs printed; the first 10,000 lines. */
+  /** The first 10,000 lines that the programs printed. */
   readonly prints: readonly Print[];
   readonly trace: readonly TraceRecord[];
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
-  /** When each fault was active, true microseconds. */
+  /** The period in which each fault was active, in simulated microseconds. */
   readonly faultWindows: readonly FaultWindow[];
   /** The individual packets that faults dropped or delayed; absent if the run could not start. */
   readonly fates?: readonly FaultFates[];
   /** The final state of the nodes; present only with `untilUs`. */
   readonly nodes?: readonly NodeState[];
-  /** Of the input before the run added to it, as a script does. The costs of runs with the same one are comparable. */
+  /**
+   * A hash of the settings, plan and workload before the run added to them, as a script does. Runs with equal hashes
+   * have comparable costs.
+   */
   readonly inputHash?: number;
-  /** A call threw an error that may not need the faults before it. A campaign then repeats the run without them. */
+  /**
+   * Set if a call threw an error after a fault that may not have caused it. A campaign then repeats the run without
+   * faults.
+   */
   readonly hasDoubtfulErrors?: true;
-  /** The code that guests have loaded, by package. The name "." stands for their own files. */
+  /** The code that guest programs have loaded, by package name. The name "." stands for the programs' own files. */
   readonly packages?: { readonly [name: string]: LoadedPackage };
 };
 
-/** Exported as `RunResult`: the result of a run, or one that a program builds. */
+/**
+ * The result of a run, exported as `RunResult`. A program that builds such a value may omit `planned`, `unstruck` and
+ * `thrown`.
+ */
 export type PublicRunResult = Omittable<RunResult, "planned" | "unstruck" | "thrown">;
 
-/** Exported as `RunOutcome`. */
+/** A run's result with its history, trace and evidence, exported as `RunOutcome`. */
 export type PublicRunOutcome = Omit<RunOutcome, "result" | "trace"> & {
   readonly result: PublicRunResult;
   readonly trace: readonly PublicTraceRecord[];
@@ -268,7 +356,7 @@ export type PublicRunOutcome = Omit<RunOutcome, "result" | "trace"> & {
 export type NodeState = {
   readonly name: string;
   readonly state: MachineState;
-  /** 1 is the first boot. */
+  /** The number of the node's latest boot, starting at 1. */
   readonly incarnation: number;
   readonly files: readonly FileSize[];
 };
@@ -277,13 +365,16 @@ export type Thrown = { readonly error: string; readonly times: number };
 
 export type FaultWindow = {
   readonly kind: string;
-  /** Only for an action. */
+  /** The name of the action, if this fault called one. */
   readonly name?: string;
-  /** The hosts that it was aimed at; none for a fault of links. */
+  /** The hosts that the fault targeted; none for a fault of links. */
   readonly hosts?: readonly string[];
-  /** The setting `healing: core` kept these hosts down. Only a failed run lists that, and no count includes it. */
+  /**
+   * Set if this window stands for the hosts that `healing: core` kept down. Only a failed run lists it, and fault
+   * counts exclude it.
+   */
   readonly isKeptDown?: true;
-  /** The fault had no effect. Only a failed run says so. */
+  /** Set if the fault had no effect. Only a failed run records this. */
   readonly isIdle?: true;
   readonly startUs: number;
   readonly endUs: number;

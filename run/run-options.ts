@@ -1,4 +1,4 @@
-/** How a run is executed and judged, besides its scenario and input. */
+/** Options for how a run is executed and checked, besides its scenario and input. */
 import type { YieldPolicy } from "../runtime/engine/barrier.ts";
 import type { Behaviours } from "../sim/behaviours.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
@@ -11,17 +11,23 @@ export type RunOptions = {
   readonly isTracingContents?: boolean;
   /** Verifies that messages are not modified and that `sync` handlers are synchronous. Does not change the digest. */
   readonly isDeepChecking?: boolean;
-  /** With `isDeepChecking`, compares what guests share only now and then. A change is found, but not who made it. */
+  /**
+   * Makes `isDeepChecking` cheaper, by comparing the state that guest programs share only periodically. A change is
+   * still found, but may be attributed to the wrong host.
+   */
   readonly isSampling?: boolean;
   /** Adds real delays and garbage collection pressure to guests, to verify that the digest does not change. */
   readonly isDisturbed?: boolean;
-  /** Set to false to see what the client history alone reveals. Default: true. */
+  /** If false, monitors are off, which shows what the client history alone reveals. Default: true. */
   readonly hasMonitors?: boolean;
   /** Records the abstract states that the run visits. Does not change the digest. */
   readonly hasStates?: boolean;
-  /** Continues after a monitor or an assertion is violated, to show what clients would observe. */
+  /** If true, the run continues after a monitor or an assertion is violated, to show what clients would observe. */
   readonly goesOnAfterMonitors?: boolean;
-  /** Validates each step against the specification; by default, only against a project's own. Keeps a pass's digest. */
+  /**
+   * Validates each step against the scenario's TLA+ specification. By default, this is on only for a project's own
+   * specification. It does not change the digest of a passing run.
+   */
   readonly isValidating?: boolean;
   /** Checks only the specification, and skips monitors, history checks, assertions and liveness. */
   readonly isSpecificationAlone?: boolean;
@@ -31,7 +37,10 @@ export type RunOptions = {
   readonly eventsMax?: number;
   /** The share of `limits.checkerStepsMax` that the checks get, from 0 to 1. Default: 1. */
   readonly stepsShare?: number;
-  /** A check of the history gives up after a tenth of its steps. Any other verdict is the usual one. Default: false. */
+  /**
+   * If true, a history check gives up as unknown after a tenth of its steps. Any verdict that it does reach is the
+   * usual one. Default: false.
+   */
   readonly isCheckedBriefly?: boolean;
   /** Reports only this property if nothing fails. Used for shrunk runs, which are too small to test the others. */
   readonly soleProperty?: string;
@@ -42,19 +51,28 @@ export type RunOptions = {
    * of a stopped run is not meaningful.
    */
   readonly untilUs?: number;
-  /** Shortens the deadlines of conditions after healing. For attempts of shrinking, whose result is proved without it. */
+  /**
+   * Caps the wait for conditions after healing, in microseconds. Shrinking uses it to try candidates quickly, and
+   * confirms its result without it.
+   */
   readonly patienceUs?: number;
   /** Overrides options of the scenario's disks, to see whether a failure depends on them. */
   readonly disk?: HostDiskOptions;
-  /** Begins an operation only when no client has one open, unless it has `isConcurrent`. For control runs. */
+  /**
+   * If true, an operation begins only when no client has one open, unless it has `isConcurrent`. Used for comparison
+   * runs without concurrency.
+   */
   readonly isSerial?: boolean;
-  /** The function of an endless loop that another run has shown. An event in it is stopped early. For shrinking. */
+  /**
+   * The name of a function in which an earlier run looped forever. A long event in that function is stopped early,
+   * which speeds up shrinking.
+   */
   readonly knownLoop?: string;
   readonly yieldPolicy?: YieldPolicy;
 };
 
 /** The options of one simulation. A confirming rerun may also carry options of its extension (reruns.ts). */
 export type SimulationOptions = RunOptions & {
-  /** Overrides behaviours that the world would take from the settings. */
+  /** Overrides the compatibility flags (`Behaviours`) that the simulator would derive from the settings. */
   readonly worldBehaviours?: Partial<Behaviours>;
 };

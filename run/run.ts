@@ -1,6 +1,6 @@
 /**
- * The state of one simulated run: its parts, what it has found so far, and whether it goes on. The constructor sets the
- * run up, and phases.ts drives it.
+ * The state of one simulated run: its parts, what it has found so far, and whether it continues. The constructor sets
+ * the run up, and phases.ts drives it.
  */
 import { behavioursOf } from "../sim/behaviours.ts";
 import type { Verdict } from "../checkers/verdict.ts";
@@ -47,7 +47,7 @@ export const LIMITS: Limits = {
   loopStepsMax: LOOP_STEPS_MAX,
 };
 
-/** What execute.ts provides for a run. */
+/** The dependencies that execute.ts passes to a new Run. */
 type Provided = {
   readonly engine: Engine;
   readonly extensions: readonly Extension[];
@@ -56,7 +56,10 @@ type Provided = {
   /** Describes the bytes that a program writes to a connection. Only a traced run has it. */
   readonly describeWrite: DescribeWrite | undefined;
   readonly traffic: Traffic;
-  /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/execute/aiming.ts). */
+  /**
+   * The hit counts of earlier runs, if this run adds faults at the least-hit points (nemesis/execute/aiming.ts).
+   * Otherwise undefined.
+   */
   readonly aim: PairHits | undefined;
   readonly warnings: Set<string>;
 };
@@ -65,7 +68,7 @@ export class Run {
   readonly scenario: Scenario;
   /** The input that repeats this run. An extension may replace it, to record what it has added. */
   input: WholeInput;
-  /** The input as it was before the first event. */
+  /** The run's input as it was before the first event, without anything that an extension has added since. */
   readonly drawn: WholeInput;
   readonly options: SimulationOptions;
   readonly extensions: readonly Extension[];
@@ -76,16 +79,16 @@ export class Run {
   /** Whether monitors and the conditions after healing can fail the run. */
   readonly hasMonitors: boolean;
 
-  // The parts of the run.
+  // The components of the run, which the constructor creates.
   /** The simulated world, with its hosts, network, disks and clocks. */
   readonly control: Control;
-  /** The nodes under test. It omits any node whose program Seedbed itself provides. */
+  /** The names of the nodes under test. Nodes whose program Seedbed itself provides are omitted. */
   readonly testedNodes: string[] = [];
   /** Invokes the clients' operations, and records the history. */
   readonly workload: Workload;
   /** Counts the messages and bytes, for the costs of the run. */
   readonly traffic: Traffic;
-  /** Guesses the order in which calls took effect, to speed a checker up. Null unless a check asks for that. */
+  /** Estimates the order in which calls took effect, to speed up a checker. Null unless a check sets `needsInsight`. */
   readonly order: CallOrder | null;
   /** The monitors, conditions and fault targets that the scenario's `watch` has returned. */
   readonly watch: Watch;
@@ -93,7 +96,7 @@ export class Run {
   readonly topics: readonly Topic[];
   /** Injects and heals the faults of the plan. */
   readonly nemesis: Nemesis;
-  /** Adds faults at the points that the run reaches. Null unless the input has `aim`. */
+  /** Adds faults at the trigger points that earlier runs hit least. Null unless the input has `aim`. */
   readonly aiming: Aiming | null;
   /** Finds programs that cannot restart, and loops that never wait. */
   readonly stuck: StuckPrograms;
@@ -101,16 +104,20 @@ export class Run {
   readonly states: readonly StateVisit[] | null;
   readonly validation: RunValidation | null;
 
-  // What the phases have found.
+  // The results that the phases record as the run proceeds.
   /** When healing ended, or null until then. */
   faultsEndUs: number | null = null;
-  /** How long the phase of silence took. */
+  /**
+   * The duration of the silent phase after healing, in which clients start no operations. It is 0 if there was none.
+   */
   silentUs = 0;
   /** The verdict of the liveness operations, or of the final reads if those have failed. */
   liveness: Verdict | null = null;
   /** The verdict of each condition that had a deadline, by its name. */
   readonly eventually: Map<string, Verdict> = new Map();
-  /** How long the system took to meet each deadline after healing. */
+  /**
+   * How long the system took to recover after healing, in microseconds, keyed by the name of the liveness condition.
+   */
   readonly recoveryUs: Map<string, number> = new Map();
   readonly warnings: Set<string>;
   /** The faults that the scenario's `watch` has injected itself, outside of the plan. */
@@ -121,17 +128,20 @@ export class Run {
   /** The results of the checks, if an extension has had to run them before the end of the run. */
   checked: Checked | undefined;
 
-  // Why the run ends before its last phase.
+  // The reasons for which a run can end before its last phase.
   error: RunError | null = null;
-  /** A deadline has passed. */
+  /** True if the run has ended at a missed deadline. */
   isOverdue = false;
-  /** The run has reached `untilUs`. */
+  /** True if the run has stopped at `untilUs`. */
   isStopped = false;
-  /** The run has reached `limits.eventsMax`. */
+  /** True if the run has reached `limits.eventsMax`. */
   isOutOfEvents = false;
   #hasViolation = false;
 
-  /** Sets the run up. Each step uses the parts that were made before it, and their order is part of the digest. */
+  /**
+   * Sets the run up. Each step uses the parts that were created before it, and reordering the steps would change
+   * digests.
+   */
   constructor(scenario: Scenario, input: WholeInput, options: SimulationOptions, provided: Provided) {
     const limits = { ...LIMITS, ...scenario.limits };
     // A run that only looks for the violation of one check of the history needs no monitors.
@@ -150,7 +160,7 @@ export class Run {
       (input.hasMonitors ?? options.hasMonitors ?? true) && options.isSpecificationAlone !== true && !isCheckSought;
     const aim = this.context.settings.hasFaults ? provided.aim : undefined;
 
-    // The world, and the hosts in it.
+    // Create the simulated world and its hosts.
     this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
     this.control = this.#createControl(provided, aim !== undefined);
     this.#watchNetwork();
@@ -159,7 +169,7 @@ export class Run {
     for (const { setUp } of this.extensions) setUp?.(this);
     this.#addHosts();
 
-    // The observers: monitors, abstract states and the specification.
+    // Attach the observers: monitors, abstract states and the specification.
     const { control, context } = this;
     const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.stopEarly;
     const earlierTopics = control.world.observedTopics();
@@ -169,7 +179,7 @@ export class Run {
     this.validation =
       (scenario.specification && provided.validate?.(scenario.specification, control, context, onViolation)) ?? null;
 
-    // The faults.
+    // Set up fault injection.
     this.nemesis = this.#createNemesis();
     this.stuck.limitBackOff();
     this.aiming = aim === undefined ? null : this.#createAiming(aim);
@@ -192,7 +202,7 @@ export class Run {
     return this.goesOn;
   };
 
-  /** Ends the run after the current event. The caller has recorded why. */
+  /** Ends the run after the current event. The caller is responsible for recording the reason. */
   readonly stopEarly = (): void => {
     this.#hasViolation = true;
     this.control.world.pause();
@@ -244,7 +254,7 @@ export class Run {
       if (!("isProvided" in own)) this.testedNodes.push(name);
       const program = withClient(own);
       const [oldProgram] = extensions.flatMap((each) => each.oldProgram?.(name, context) ?? []).map(withClient);
-      // The disk's options are read when the machine is made.
+      // Adding the host validates the disk options, so report an error as one of the scenario's `disk()`.
       callScenario("disk()", () => control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
     }
     const clientHosts = clientHostsOf(context);
@@ -274,14 +284,17 @@ export class Run {
     });
   }
 
-  /** `earlier` counts the faults that earlier runs have injected at each point. */
+  /**
+   * Creates the component that adds faults at rarely hit points. `earlier` counts the faults that earlier runs have
+   * injected at each point.
+   */
   #createAiming(earlier: PairHits): Aiming {
     const { scenario, input, context, control, nemesis } = this;
     const random = new Random(input.seed, "aim");
     return new Aiming(control, nemesis, { random, options: faultOptions(scenario, context), earlier });
   }
 
-  /** A failed assertion of the system, or an uncaught error, ends the run at once. */
+  /** Makes a failed assertion of the system, or an uncaught error, end the run at once. */
   #stopAtFailedAssertions(): void {
     const { scenario, options, control } = this;
     if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;

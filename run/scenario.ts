@@ -29,29 +29,30 @@ export type { FaultPolicy, Floors, Limits };
 
 /** One operation of a workload. A client runs its operations one at a time, unless they are concurrent. */
 export type PlannedOperation = {
-  /** The index of the client that runs it, from 0. */
+  /** The index of the client that runs the operation, from 0. */
   readonly process: number;
   /** How long the client waits before invoking this operation, in microseconds. */
   readonly afterUs: number;
   /**
-   * Shrinking sets it in place of `afterUs`: the true time of the invocation, or as soon after that as the client is
-   * free. Generated faults are aimed by `afterUs` alone.
+   * The simulated time at which to invoke the operation, or as soon after that as the client is free. Shrinking sets it
+   * in place of `afterUs`. Generated faults are timed by `afterUs` alone.
    */
   readonly atUs?: number;
   /** The name of the operation (Jepsen's "function"), such as "read" or "write". */
   readonly f: string;
-  /** The key that it works on, if the system has keys. */
+  /** The key on which the operation works, if the system has keys. */
   readonly key?: string;
-  /** The argument; null if there is none. */
+  /** The operation's argument; null if there is none. */
   readonly value: PlainJson;
   /**
-   * Shared operations form one schedule for all clients. Each goes to the first idle client from `process` on, and its
-   * `afterUs` counts from the invocation of the shared operation before it. Default: false.
+   * If true, the operation belongs to one schedule that all clients share. It goes to the first idle client from
+   * `process` on, and its `afterUs` counts from the invocation of the previous shared operation. Default: false.
    */
   readonly isShared?: boolean;
   /**
-   * It is invoked in the same event as the client's (or the shared) operation before it, as a process of its own. The
-   * client goes on when all of them have completed. `afterUs` counts only if there is no operation before it. Default: false.
+   * If true, the operation is invoked in the same event as the client's previous operation (or the previous shared
+   * one), under its own process number. The client continues when the whole group has completed. `afterUs` counts only
+   * if there is no previous operation. Default: false.
    */
   readonly isConcurrent?: boolean;
 };
@@ -72,18 +73,24 @@ export type Outcome =
       readonly isThrown?: true;
     };
 
-/** What the client of a scenario definition may resolve to: `error` is optional. */
+/** An outcome as a scenario's client may return it. Unlike in `Outcome`, `error` is optional. */
 export type GivenOutcome = Outcome | { readonly type: "fail" | "info"; readonly error?: undefined };
 
 /** Performs the operations of one client process, one at a time. A rejection counts as `info`. */
 export type Client = {
-  /** Carries out one operation. */
+  /** Performs one operation, and resolves to its outcome. */
   invoke(operation: PlannedOperation): Promise<Outcome>;
-  /** Set by `workload`, and called right before `invoke`. The history has its result in place of the planned `value`. */
+  /**
+   * Returns the argument to record in the history in place of the planned `value`. Called right before `invoke`. Set by
+   * `workload`.
+   */
   argumentOf?(operation: PlannedOperation): PlainJson;
-  /** Set by `workload`: the operation with which to repeat one that must succeed, and has ended with this error. */
+  /** Returns the operation to try next when one that must succeed has ended with this error. Set by `workload`. */
   nextAttempt?(operation: PlannedOperation, error: string | null): PlannedOperation;
-  /** Set by workloads: who gets refused work, with which new `value`, and how many calls may be open at once. */
+  /**
+   * How work is spread over clients: `peers` receive the operations that this client refuses, `renew` gives a forwarded
+   * operation a new `value`, and `callsMax` limits concurrent calls. Set by ready workloads.
+   */
   readonly load?: { peers: readonly string[]; renew: ((value: PlainJson) => PlainJson) | undefined; callsMax: number };
 };
 
@@ -101,16 +108,22 @@ export type ScenarioContext<S extends SettingsSpec = SettingsSpec> = {
 export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> & {
   /** The invocations and completions of all clients, in order. */
   readonly history: readonly HistoryEvent[];
-  /** This check's share of `limits.checkerStepsMax`. */
+  /** The budget of search steps for this check: its share of `limits.checkerStepsMax`. */
   readonly stepsMax: number;
   /**
    * Internal data returned by `Watch.witness`; absent in runs without monitors. A check may use it to resolve an
    * unknown verdict, but never to override an invalid one.
    */
   readonly witness?: unknown;
-  /** What the simulation knows about the order of the calls. It is for `linearizable` alone, and its form may change. */
+  /**
+   * The simulator's hints about the order in which calls took effect. Only `linearizable` uses it, and its form may
+   * change.
+   */
   readonly insight?: unknown;
-  /** Set if the run is traced. Only then is the evidence's `entry` read. The verdict must not depend on it. */
+  /**
+   * True if the run is traced. The evidence's `entry` is read only then, so a check may skip computing it otherwise.
+   * The verdict must not depend on this flag.
+   */
   readonly isTraced?: boolean;
 };
 
@@ -120,9 +133,15 @@ export type Check<S extends SettingsSpec = SettingsSpec> = {
   readonly name: string;
   /** Returns `validVerdict`, `invalidVerdict` or `unknownVerdict`. */
   readonly check: (run: RunData<S>) => Verdict;
-  /** Whether it is unknown in a run that fails before its final operations complete. Default: `checksNeedFinal`. */
+  /**
+   * If true, the check is skipped as unknown when the run ends before its final operations complete. Default: the
+   * scenario's `checksNeedFinal`.
+   */
   readonly needsFinal?: boolean;
-  /** Set by `linearizable` for most models, so that the run collects `insight`. */
+  /**
+   * If true, the run tracks the order of calls, and passes it to the check as `insight`. Set by `linearizable` for most
+   * models.
+   */
   readonly needsInsight?: boolean;
 };
 
@@ -130,19 +149,31 @@ export type Check<S extends SettingsSpec = SettingsSpec> = {
 export type Eventually = {
   /** The name of the property in reports. */
   readonly name: string;
-  /** The deadline, in microseconds of true time since healing. */
+  /** The deadline, in simulated microseconds since healing. */
   readonly withinUs: number;
-  /** For a backlog: `withinUs` counts from the last change in what `pending` returns, up to this deadline. */
+  /**
+   * Lets a system work off a backlog: `withinUs` restarts whenever the text from `pending` changes, up to this overall
+   * deadline.
+   */
   readonly withinUsMax?: number;
-  /** For a condition that is measured over time: it does not fail until it has been polled for this long. Default: 0. */
+  /**
+   * Minimum time for which the condition is polled before it can fail, for a condition that takes time to measure.
+   * Default: 0.
+   */
   readonly measuredUs?: number;
   /** Return false if this run has nothing to check: the condition is then neither polled nor reported. Default: true. */
   applies?(): boolean;
   /** Returns why the condition is still false, or null if it is true. Polled between events after healing. */
   pending(): string | null;
-  /** The objects that `pending` is about, with their values. Called at the deadline, and after `limits.overtimeUs`. */
+  /**
+   * Returns the objects that `pending` is about, with their values. Called at the deadline, and after
+   * `limits.overtimeUs`.
+   */
   mismatch?(): Mismatch;
-  /** Replaces the sentence of `pending` in the report of a late recovery, for which it may be too strong. */
+  /**
+   * Returns the text to show instead of that of `pending` if the system recovers late, when the original wording would
+   * overstate the problem.
+   */
   lateReason?(): string | null;
 };
 
@@ -150,7 +181,7 @@ export type Eventually = {
 export type RunEnd = {
   /** The invocations and completions of all clients, in order. */
   readonly history: readonly HistoryEvent[];
-  /** When faults were active, in true time. */
+  /** The periods in which faults were active, in simulated microseconds. */
   readonly faultWindows: readonly { readonly startUs: number; readonly endUs: number }[];
 };
 
@@ -166,13 +197,14 @@ export type Watch = {
    */
   readonly eventually?: readonly Eventually[];
   /**
-   * Like `eventually`, but these must come true before clients send any new operation, which could repair the damage
-   * that they look for. Their deadlines count from when the last operation of the chaos phase has ended.
+   * Like `eventually`, but these conditions must become true before clients send any new operation, which could repair
+   * the damage that they look for. Their deadlines count from the end of the last operation of the chaos phase.
    */
   readonly silently?: readonly Eventually[];
   /**
-   * With `healing: core`, return false if no system could recover with only these nodes, for example because they have
-   * never heard of each other. All nodes are then healed. By default, any majority can recover.
+   * With `healing: core`, only a majority of the nodes runs after healing. Return false if no system could recover with
+   * only these nodes, for example because they do not know of each other. All nodes are then healed. By default, any
+   * majority can recover.
    */
   readonly canRecover?: (core: readonly string[]) => boolean;
   /** With `healing: core`, a minority of these nodes stays down, even if the scenario has no crashes. */
@@ -187,38 +219,45 @@ export type Watch = {
   /** Returns internal data for checks that the history alone cannot decide. Called once, at the end. */
   readonly witness?: () => unknown;
   /**
-   * For `--strategy coverage` and `--until`: maps each kind of observation to traits of its node, such as its role.
-   * Strings and Booleans count by value, and a number only as the highest among the nodes or not.
+   * Defines the abstract states for `--strategy coverage` and `--until`: maps each kind of observation to traits of its
+   * node, such as its role. Strings and Booleans are compared by value. For a number, only whether it is the highest
+   * among the nodes matters.
    */
   readonly states?: StateReaders;
-  /** Set by `application` in a run of episodes, which ends with its workload. Called once, at the end. */
+  /**
+   * Returns the report of a run of a service's episodes. Called once, at the end. Set by `application`; if present, the
+   * chaos phase ends with the workload.
+   */
   readonly episodes?: () => EpisodeReport;
 };
 
 export type WatchOptions = {
-  /** If false, track only targets and counts. */
+  /** If false, `watch` should check nothing, and only track fault targets and counts. */
   readonly hasMonitors: boolean;
   /** Call this on a violation to stop the run after the current event. */
   readonly onViolation: () => void;
-  /** Which design rules apply. "exact": those of an older repro, which stop the run. Default: "current". */
+  /**
+   * How design rules, which check how a built-in system works today, are applied. "current" checks them, "off" ignores
+   * them, and "exact" treats them as correctness properties, as older repros did. Default: "current".
+   */
   readonly designRules?: "current" | "exact" | "off";
-  /** If present, a departure from a design rule does not fail the run, and this gets its warning. */
+  /** If present, a broken design rule does not fail the run. This function receives a warning instead. */
   readonly onDeparture?: (warning: string) => void;
 };
 
 /** A TLA+ specification to validate runs against, and their mapping to its behaviors (docs/simulation/tla.md). */
 export type Specification<S extends SettingsSpec = SettingsSpec> = {
-  /** The directory of its modules: a path from the scenario's file, or the name of a folder in tla/specs. */
+  /** The directory of the TLA+ modules: a path from the scenario's file, or the name of a folder in tla/specs. */
   readonly folder: string;
-  /** The root module. */
+  /** The name of the root TLA+ module, without ".tla". */
   readonly module: string;
   /** Returns the text of the model configuration for a run. */
   readonly config: (context: ScenarioContext<S>) => string;
   /** Maps observations to the actions and variables of the module. */
   readonly mapping: TraceMapping;
   /**
-   * Subscribes to a run's observations and passes them to `tell` for the mapping, the initial state first. Those with
-   * the same `label` form a behaviour of their own, for example that of one Raft group.
+   * Subscribes to a run's observations and passes them to `tell` for validation, the initial state first. Observations
+   * with the same `label` form a separate behaviour, for example that of one Raft group.
    */
   readonly observe: (
     control: Control,
@@ -226,21 +265,28 @@ export type Specification<S extends SettingsSpec = SettingsSpec> = {
     tell: (observation: Observation, label?: string) => void,
   ) => void;
   /**
-   * Checks observations, those of `also` too, in batches, which is faster. They must not be modified after `tell`. A
-   * run with a mismatch is executed a second time without batches, so that it ends at the mismatch. Default: false.
+   * If true, observations are validated in batches, which is faster. That includes the specifications in `also`. An
+   * observation must not be modified after it is passed to `tell`. A run with a mismatch is executed a second time
+   * without batches, so that it ends at the mismatch. Default: false.
    */
   readonly isBatched?: boolean;
-  /** Returns the fields that are different in this run, such as the module for a feature that its settings switch on. */
+  /**
+   * Returns the fields of this specification to override in a run, such as the module for a feature that the run's
+   * settings switch on.
+   */
   readonly variant?: (context: ScenarioContext<S>) => Partial<Pick<Specification<S>, "module" | "config" | "mapping">>;
   /** Further specifications that the same run must satisfy. */
   readonly also?: readonly Omit<Specification<S>, "also">[];
 };
 
-/** An upgrade test: nodes begin on an old version, and end on that of `node` (docs/services/upgrades.md). */
+/**
+ * An upgrade test: nodes begin on an old version, and end on the program that the scenario's `node` returns
+ * (docs/services/upgrades.md).
+ */
 export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
   /** Returns the program that a node runs until it is upgraded. */
   readonly from: (name: string, context: ScenarioContext<S>) => Program;
-  /** Those of `nodeNames` that have an old version. Default: all nodes. */
+  /** The names, from `nodeNames`, of the nodes that begin on the old version. Default: all nodes. */
   readonly nodes?: readonly string[];
   /** Whether an upgraded node may return to the old version during the chaos phase. Default: false. */
   readonly allowsRollbacks?: boolean;
@@ -248,27 +294,31 @@ export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
 
 /** A test definition; create one with `scenario()`. `S` types the settings that its functions read. */
 export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
-  /** Lower-case words joined by `-`. */
+  /** The name of the scenario: lower-case words joined by `-`. */
   readonly name: string;
-  /** One line for `list`. */
+  /** A one-line description, which the command `list` shows. */
   readonly title: string;
   /** If false, a built-in scenario runs only by its exact name or with `--all`. */
   readonly default?: boolean;
   /** The parameters that the seed draws, unless `--set` fixes them. Functions read them from `context.settings`. */
   readonly settings?: S;
   /**
-   * The names of the nodes, such as `db`, instead of n1, n2, …. Guests can resolve them. They fix the setting `nodes`.
+   * The names of the nodes, such as `db`, instead of n1, n2, …. Guest programs can resolve them as host names. Their
+   * number fixes the setting `nodes`.
    */
   readonly nodeNames?: readonly string[];
   /** Returns the program that a node runs at every boot. */
   readonly node: (name: string, context: ScenarioContext<S>) => Program;
-  /** Makes it an upgrade test, in which nodes begin on an old version. */
+  /** Makes the scenario an upgrade test, in which nodes begin on an old version. */
   readonly upgrade?: Upgrade<S>;
   /** Creates a client. Called whenever a client's host boots. */
   readonly client: (host: Host, context: ScenarioContext<S>) => Client;
   /** If true, each node also runs a client in its own process, and there are no client hosts. Default: false. */
   readonly nodesAreClients?: boolean;
-  /** Generates the workload. Operations not started by the end of the chaos phase are skipped, except in catch-up. */
+  /**
+   * Generates the workload. Operations not started by the end of the chaos phase are skipped, unless
+   * `floors.catchUpUsMax` lets the run continue them.
+   */
   readonly operations: (random: Random, context: ScenarioContext<S>) => readonly PlannedOperation[];
   /** The operations that each client must complete after healing. If absent, liveness is not checked. */
   readonly livenessOperations?: (process: number, context: ScenarioContext<S>) => readonly PlannedOperation[];
@@ -282,37 +332,49 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly watch?: (control: Control, context: ScenarioContext<S>, options: WatchOptions) => Watch;
   /** The checks that verify the history after the run. */
   readonly checks: readonly Check<S>[];
-  /** The `needsFinal` of the checks that have none. Default: true. */
+  /**
+   * The default of `Check.needsFinal`: whether a check is skipped as unknown if the final operations did not complete.
+   * Default: true.
+   */
   readonly checksNeedFinal?: boolean;
-  /** The monitors that may check nothing in a whole campaign, or true for all. Any other makes it unknown. */
+  /**
+   * The names of the monitors that may check nothing in a whole campaign, or true for all. Any other monitor that
+   * checks nothing makes the campaign unknown.
+   */
   readonly optionalMonitors?: readonly string[] | true;
   /**
-   * The gaps that are intended (docs/simulation/scenarios.md#what-was-left-untested), such as "writes" for a read-only
-   * test, "crashes", or "crashes: db" for one host. They get no remark, and do not make a campaign unknown.
-   * Three other fields also accept a gap:
-   * `floors.writes: []` accepts "writes", `faults.clientKinds: []` "clients", and `optionalMonitors` "monitors".
+   * The areas that the test leaves untested on purpose (docs/simulation/scenarios.md#what-was-left-untested), such as
+   * "writes" for a read-only test, "crashes", or "crashes: db" for one host. They are not reported, and do not make a
+   * campaign unknown. Three other fields also accept a gap: `floors.writes: []` accepts "writes",
+   * `faults.clientKinds: []` "clients", and `optionalMonitors` "monitors".
    */
   readonly acceptedGaps?: readonly string[];
   /**
-   * What the scenario could test and does not, or only in the runs where the Boolean setting `unless` is true, or the
-   * monitor of that name has checked something. A campaign's summary lists what no run has tested. Default: storms
-   * and final reads, if the scenario lacks them.
+   * The things that the scenario could test but does not. An entry with `unless` counts as tested in a run where the
+   * Boolean setting of that name is true, or the monitor of that name has checked something. A campaign's summary lists
+   * the entries that no run has tested. Default: storms and final reads, if the scenario lacks them.
    */
   readonly leftOut?: readonly {
     readonly what: string;
     readonly unless?: string;
-    /** Asked at the end of each run. The summary omits what applied to no run. */
+    /**
+     * Returns whether the entry is relevant to a run. Called at the end of each run. The summary omits an entry that
+     * applied to no run.
+     */
     readonly applies?: (control: Control) => boolean;
   }[];
   /** A TLA+ specification that the system's steps must follow (docs/simulation/tla.md#validation). */
   readonly specification?: Specification<S>;
-  /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */
+  /**
+   * Returns the functions that describe the system's observations in words. Called once for each explanation of a
+   * failure, never in other runs.
+   */
   readonly sentences?: () => Sentences | Promise<Sentences>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
-  /** Set by `scripted`. */
+  /** The script that runs before the chaos phase, with its options. Set by `scripted`. */
   readonly script?: { readonly play: (t: never) => Promise<void>; readonly withinUs: number; readonly search: boolean };
-  /** Set by `application` and `processes`. */
+  /** The hooks for testing an application, such as its episodes and flows. Set by `application` and `processes`. */
   readonly service?: Service;
   /** The work that a run must do to pass. Default: one successful operation. */
   readonly floors?: Floors;
@@ -324,17 +386,20 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly disk?: (context: ScenarioContext<S>) => HostDiskOptions;
   /** Declares a bound on the difference between any two wall clocks (docs/simulation/clocks.md). Default: none. */
   readonly clocks?: (context: ScenarioContext<S>) => { readonly offsetUsMax: number };
-  /** What the wall clock reads at the start of the run, and the monotonic clock at each boot. */
+  /**
+   * Returns the initial clock values: `epochUs` for the wall clock at the start of the run, and `bootUs` for the
+   * monotonic clock at each boot.
+   */
   readonly clockStart?: (context: ScenarioContext<S>) => { readonly epochUs?: number; readonly bootUs?: number };
-  /** Groups (racks, zones) by node; default: one rack for every two nodes. */
+  /** Returns the failure domains, such as racks or zones, of each node. Default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
   /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */
   readonly hasProductionLimits?: boolean;
   /**
-   * The share of runs that copy datagrams and the data of file writes. Default: all. The other runs are faster, but
-   * their hosts share memory, so the system must change no message that it has sent or received.
+   * The number of runs per million that copy datagrams and the data of file writes. Default: all. The other runs are
+   * faster, but their hosts share memory, so the system must change no message that it has sent or received.
    */
   readonly copyingRunsPerMillion?: number;
   /**
@@ -345,18 +410,24 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   /** If true, every third run of a campaign aims faults at the least-hit points (docs/simulation/nemesis.md). */
   readonly aimsFaults?: boolean;
   /**
-   * If true, the settings, plan and workload of a seed also depend on the name, so that similar scenarios of one
-   * campaign try different runs. The scenario's own name means the same, but a copy with another name does not inherit
-   * it. Default: false.
+   * If true, the settings, plan and workload of a seed also depend on the scenario's name, so that similar scenarios of
+   * one campaign try different runs. Passing the scenario's own name has the same effect, except that a renamed copy
+   * does not inherit it. Default: false.
    */
   readonly drawsIndependently?: boolean | string;
-  /** Combinations of settings, each of which an early run of a campaign gets (docs/campaigns/ci.md). Default: none. */
+  /**
+   * Combinations of settings that a campaign must cover. Each is given to one of its early runs (docs/campaigns/ci.md).
+   * Default: none.
+   */
   readonly covers?: readonly Combination[];
 };
 
 type Optional = "client" | "operations" | "checks";
 
-/** The argument of `scenario()`. A cluster whose `watch` gives a property needs no client, operations or checks. */
+/**
+ * The argument of `scenario()`. It may omit `client`, `operations` and `checks` if its `watch` provides a property to
+ * check.
+ */
 export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, Optional | "faults"> & {
   readonly faults: FaultsDefinition<S>;
   readonly client?: (

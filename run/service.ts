@@ -1,19 +1,25 @@
-/** All that runs and campaigns know of an application under test. `services/` implements it. */
+/** The interface through which runs and campaigns use an application under test. `services/` implements it. */
 import type { EpisodeReport, EpisodeRuns, Gap } from "./episodes/episodes.ts";
 import type { RealTime } from "./real-time/real-time.ts";
 import type { Scenario } from "./scenario.ts";
 
 export type Service = {
-  /** Runs that a campaign has before its seeds (docs/services/episodes.md). */
+  /** The runs of episodes, which a campaign executes before its random seeds (docs/services/episodes.md). */
   readonly episodes?: EpisodeRuns;
   readonly flows?: FlowRuns;
-  /** Executes every run instead of the simulator. The scenario then has no nodes, clients or faults. */
+  /**
+   * If present, executes every run with real processes instead of the simulator. The scenario then has no nodes,
+   * clients or faults.
+   */
   readonly realTime?: RealTime;
-  /** What a campaign has tested, and whether that is enough to pass. */
+  /** Returns an account of which routes a campaign has tested, and whether that is enough to pass. */
   readonly verdictOf?: (evidence: Evidence) => Account;
 };
 
-/** The flows of an application, and the run in which `seedbed flows` sends some of them. */
+/**
+ * The flows (request sequences) of an application. `scenarioOf` returns the scenario with which `seedbed flows` sends
+ * the named flows.
+ */
 export type FlowRuns = {
   readonly file: string;
   readonly names: readonly string[];
@@ -22,49 +28,52 @@ export type FlowRuns = {
 
 export type Evidence = {
   readonly episodes: EpisodeReport | undefined;
-  /** False for a shard, or if flags leave out runs of episodes. */
+  /** True if the campaign includes every run of episodes. False for a shard, or if flags exclude some. */
   readonly plansAllEpisodes: boolean;
   readonly hasRandomRuns: boolean;
-  /** The flows were only sent once, by `seedbed flows`. */
+  /** True if the flows were only sent once, by `seedbed flows`, and not tested in a campaign. */
   readonly isWalk?: boolean;
 };
 
 export type RouteCoverage = {
   readonly route: string;
   readonly isWrite: boolean;
-  /** `skipped`: untested by the user's choice. */
+  /** Whether the route was tested. "skipped" means that the user chose not to test it. */
   readonly status: "tested" | "untested" | "skipped";
-  /** Why it was not tested. */
+  /** Why the route was not tested. */
   readonly reason?: string;
 };
 
-/** The account of routes (docs/services/account.md). Earlier versions stored none of the optional fields. */
+/**
+ * A campaign's record of which routes of an application it tested (docs/services/account.md). Earlier versions stored
+ * none of the optional fields.
+ */
 export type Account = {
-  /** An untested write route makes the verdict unknown. */
+  /** If true, an untested write route makes the campaign's verdict unknown. */
   readonly mustCover: boolean;
   readonly routes: readonly RouteCoverage[];
-  /** What the tests of the tested routes did not cover. */
+  /** Descriptions of what remains uncovered in the routes that were tested. */
   readonly gaps: readonly string[];
   readonly gapRecords?: readonly Gap[];
-  /** What no evidence can show. */
+  /** Limitations of the testing method, which no further runs could remove. */
   readonly limits?: readonly string[];
-  /** The data that comparisons left out. */
+  /** The data that was excluded when the results of episodes were compared. */
   readonly leftOut: readonly string[];
   /** Anomalies that fail no check. */
   readonly warnings: readonly string[];
-  /** Why the evidence is not enough to pass, each with the next step. */
+  /** The reasons why the campaign has not tested enough to pass, each with the next step for the user. */
   readonly objections?: readonly string[];
 };
 
-/** A route of an application, before any run. */
+/** A route of an application, as it is known before any run. */
 export type KnownRoute = {
   readonly route: string;
   readonly isWrite: boolean;
-  /** It is a handler, and flows send routes that lie behind it. */
+  /** True if the route is a catch-all handler, and flows request more specific routes that it serves. */
   readonly hidesRoutes: boolean;
-  /** The names under which episodes report its steps. */
+  /** The names under which episodes report the flow steps that request this route. */
   readonly inEpisodes: readonly string[];
-  /** Why nothing sends it; null if something does. */
+  /** Why no flow requests the route, or null if a flow does. */
   readonly gap: string | null;
   readonly isAccepted: boolean;
 };
@@ -74,7 +83,10 @@ export type ReleasedFields = Pick<Service, "episodes" | "flows" | "realTime"> & 
   readonly routes?: { readonly mustCover: boolean; readonly all: readonly KnownRoute[] };
 };
 
-/** Copies the members of `service` to the released fields. One that a program has set itself replaces the member. */
+/**
+ * Copies `episodes`, `flows` and `realTime` from `service` to the scenario's deprecated top-level fields. If a program
+ * has set such a field itself, its value overrides the one in `service`.
+ */
 export function withReleasedFields(scenario: Scenario): Scenario {
   const whole = { ...scenario.service, ...scenario };
   const fields = (["episodes", "flows", "realTime"] as const).filter((field) => field in whole);

@@ -20,27 +20,37 @@ export type Setting =
       readonly min: number;
       readonly max: number;
       readonly isLogarithmic?: boolean;
-      /** For `chaosUs`: `faults.conditions` and `faults.storms` may draw a value above `max`. */
+      /** If true, `faults.conditions` and `faults.storms` may draw a value above `max`. Applies only to `chaosUs`. */
       readonly isExtensible?: boolean;
       readonly about: string;
     }
   | {
       readonly kind: "boolean";
       readonly truePerMillion?: number;
-      /** The value in repros that were stored before the setting existed. Default: drawn. */
+      /** The value to use for a repro that was stored before the setting existed. By default, a value is drawn. */
       readonly inOlderRepros?: boolean;
       /** The value in the runs from which `timing: "auto"` learns. Default: drawn, with a fixed seed. */
       readonly inProfile?: boolean;
-      /** The values in some runs of a campaign, by the number at the end of their seed, as in "base/2". Default: drawn. */
+      /**
+       * Fixed values for certain runs of a campaign, keyed by the number at the end of their seed, as in "base/2".
+       * Other runs draw a value.
+       */
       readonly inRuns?: { readonly [run: number]: boolean };
-      /** It selects the code under test. A campaign adds seeds for the values that its first runs lack. */
+      /**
+       * Set this if the setting selects which code is tested. A campaign then adds seeds for any values that its first
+       * runs lack.
+       */
       readonly isCovered?: boolean;
       /**
-       * Makes it a feature: the values of other settings that it needs. One that has drawn another value gets the
-       * first. With `[]`, the seed enables the feature only if `--set` does not fix that setting.
+       * The values that other settings must have when this one is true, which makes it a feature. A setting that drew
+       * another value gets the first listed. With `[]`, the seed enables the feature only if `--set` does not fix that
+       * setting.
        */
       readonly requires?: { readonly [name: string]: readonly SettingValue[] };
-      /** Set by ready workloads for `hasBulk`: the operations of such a run, in percent of the usual number. */
+      /**
+       * The number of operations in a run where this setting is true, in percent of the usual number. Set by ready
+       * workloads for `hasBulk`.
+       */
       readonly size?: number;
       readonly about: string;
     }
@@ -49,20 +59,27 @@ export type Setting =
       readonly of: readonly SettingValue[];
       /** Values that are never drawn, but that `--set` accepts. */
       readonly others?: readonly SettingValue[];
-      /** The value in repros that were stored before the setting existed. Default: drawn. */
+      /** The value to use for a repro that was stored before the setting existed. By default, a value is drawn. */
       readonly inOlderRepros?: SettingValue;
-      /** The values in some runs of a campaign, by the number at the end of their seed, as in "base/2". Default: drawn. */
+      /**
+       * Fixed values for certain runs of a campaign, keyed by the number at the end of their seed, as in "base/2".
+       * Other runs draw a value.
+       */
       readonly inRuns?: { readonly [run: number]: SettingValue };
-      /** It selects the code under test. A campaign adds seeds for the values that its first runs lack. */
+      /**
+       * Set this if the setting selects which code is tested. A campaign then adds seeds for any values that its first
+       * runs lack.
+       */
       readonly isCovered?: boolean;
       /**
-       * Its values multiply the number of operations. With `timing: "auto"`, a drawn value is lowered to what runs can
-       * afford. Shrinking keeps it.
+       * Set this if the setting's values multiply the number of operations. With `timing: "auto"`, a drawn value is
+       * lowered to fit a run's budget of events. Shrinking does not change it.
        */
       readonly isLoad?: boolean;
       /**
-       * Its values are percentages of the usual number of operations. With `timing: "auto"`, they also scale the chaos
-       * phase, and each entry of `of` gets about the same share of a campaign's events. Only the largest gets a load.
+       * Set this if the setting's values are percentages of the usual number of operations. With `timing: "auto"`, they
+       * also scale the chaos phase, and each entry of `of` gets about the same share of a campaign's events. Settings
+       * with `isLoad` apply only at the largest size.
        */
       readonly isSize?: boolean;
       readonly about: string;
@@ -70,7 +87,7 @@ export type Setting =
 
 export type SettingsSpec = { readonly [name: string]: Setting };
 
-/** Settings that one run has together. Each may have any of its listed values. */
+/** A combination of settings for one run. Each named setting may have any of its listed values. */
 export type Combination = { readonly [name: string]: readonly SettingValue[] };
 
 /** A setting is unknown or has an invalid value. */
@@ -81,7 +98,10 @@ export class SettingError extends Error {
   }
 }
 
-/** The values that a declared setting can have. `--set` may hold a choice of numbers at another number. */
+/**
+ * The type of a declared setting's value. A choice of numbers widens to `number`, because `--set` accepts other numbers
+ * too.
+ */
 type ValueOf<S extends Setting> = S extends { readonly kind: "choice"; readonly of: readonly (infer V)[] }
   ? V extends number
     ? number
@@ -105,14 +125,14 @@ type SettingOf<V extends SettingValue> =
   | (boolean extends V ? Extract<Setting, { readonly kind: "boolean" }> : never);
 
 /**
- * Some settings of `S`, or of those that every scenario has, declared again with other ranges: what reads them stays
- * right.
+ * Redeclarations of some settings of `S`, or of common settings, with other ranges. Each keeps its value type, so code
+ * that reads it stays correct.
  */
 export type SettingsOverride<S extends SettingsSpec> = {
   readonly [Name in keyof Settings<S>]?: SettingOf<Settings<S>[Name]>;
 };
 
-/** What declares settings: a scenario, whatever else it is. */
+/** The fields of a scenario that determine its settings. */
 type Declaration = Drawing & {
   readonly settings?: SettingsSpec;
   readonly nodeNames?: readonly string[];
@@ -135,7 +155,7 @@ export function settingsSpec(scenario: Declaration): SettingsSpec {
 
 /**
  * Draws every setting that `held` does not fix. Throws SettingError for a name or value that the scenario does not
- * have. `given` is what else the run does not draw (features.ts).
+ * have. `given` says whether the caller also supplied a plan or a stored input (features.ts).
  */
 export function resolveSettings(
   scenario: Declaration,
@@ -180,7 +200,10 @@ function latencyPreset(value: unknown): Setting | undefined {
   throw new SettingError(`setting latencyUs: expected an integer or a preset, found ${showValue(value)}. ${next}`);
 }
 
-/** The values that a stored input has for the settings that it lacks. */
+/**
+ * Returns the `inOlderRepros` value of each setting that has one. A stored input gets these values for the settings
+ * that it lacks.
+ */
 export function olderSettings(scenario: Declaration): { [name: string]: SettingValue } {
   const values: { [name: string]: SettingValue } = {};
   for (const [name, setting] of Object.entries(settingsSpec(scenario)))
@@ -188,7 +211,7 @@ export function olderSettings(scenario: Declaration): { [name: string]: SettingV
   return values;
 }
 
-/** The settings with `isCovered`, each with the values that a seed can draw. */
+/** Returns the settings with `isCovered`, each with the values that a seed can draw. */
 export function coveredSettings({ settings = {} }: Declaration): { name: string; values: SettingValue[] }[] {
   return Object.entries(settings).flatMap(([name, setting]) => {
     if (setting.kind === "integer" || setting.isCovered !== true) return [];
@@ -210,7 +233,10 @@ function drawSetting(setting: Setting, random: Random): SettingValue {
   }
 }
 
-/** What every run needs, such as one node at least, whatever the scenario's own range is. */
+/**
+ * Throws SettingError if a common setting has a value that no run can have, such as zero nodes, whatever range the
+ * scenario declares.
+ */
 function checkCommon(name: string, value: SettingValue): SettingValue {
   const rule = COMMON_RULES[name];
   if (rule === undefined || rule.fits(value)) return value;
@@ -218,8 +244,8 @@ function checkCommon(name: string, value: SettingValue): SettingValue {
 }
 
 /**
- * Accepts a value of the setting's type, or its text as `--set` gives it. An integer may lie outside the range that
- * draws come from, as long as it is not negative: the range says what is usual, not what is possible.
+ * Validates and returns a fixed value of a setting, which may be text from `--set`. An integer may lie outside the
+ * range for draws, as long as it is not negative: the range says what is usual, not what is possible.
  */
 function checkSetting(name: string, setting: Setting, value: unknown): SettingValue {
   const shown = showValue(value);

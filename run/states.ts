@@ -1,9 +1,10 @@
 /**
- * Abstract states: the cluster without what differs from run to run anyway.
+ * Tracks abstract states: summaries of the cluster that omit details which differ in every run.
  *
- * A node is whether it runs, and the traits that the scenario reads from its last observations. A number counts only as
- * its rank among the nodes (highest or behind), so that counters do not make every moment new. A state is the set of
- * different nodes, without their names and their number. Following states changes no digest.
+ * A node is summarized by whether it runs, and by the traits that the scenario reads from its latest observations. A
+ * number counts only as its rank among the nodes (highest or behind), so that counters do not make every moment new. A
+ * state is the set of distinct node summaries, ignoring names and multiplicity. Tracking states does not change the
+ * digest.
  */
 import type { Control } from "../sim/control.ts";
 import { avalanche, hashText } from "../sim/hash.ts";
@@ -11,20 +12,26 @@ import { avalanche, hashText } from "../sim/hash.ts";
 /** A node's abstract state. Numbers are ranked among the nodes; strings are used as is, and should have few values. */
 export type Traits = { readonly [name: string]: boolean | number | string };
 
-/** For each kind of observation, the traits that it sets on its node. Other traits keep their values. */
+/**
+ * Maps each kind of observation to a function that returns the traits, such as a role, that it sets on its node. Other
+ * traits keep their values.
+ */
 export type StateReaders = { readonly [kind: string]: (record: never) => Traits };
 
-/** A state, and when the run first reached it. */
+/** The hash of an abstract state of the cluster, with the event and time at which the run first reached it. */
 export type StateVisit = readonly [state: number, event: number, timeUs: number];
 
-/** States are hashed to this many numbers, as a fuzzer hashes branches: that bounds the memory of any campaign. */
+/**
+ * Abstract states are hashed into this many buckets, as a fuzzer hashes branches. That bounds the memory of any
+ * campaign.
+ */
 export const STATES_MAX = 100_000;
-/** Of one run: each is a part of its line in the store. */
+/** Maximum number of distinct states recorded per run. Each is saved in the run's line of the campaign's store. */
 const VISITS_MAX = 1_000;
 
 type NodeTraits = Map<string, Traits[string]>;
 
-/** Follows the nodes from now on. The list that it returns grows while the run goes on. */
+/** Starts to track the abstract states of these nodes. Returns a list of first visits, which grows during the run. */
 export function followStates(control: Control, names: readonly string[], readers: StateReaders): readonly StateVisit[] {
   const nodes = new Map(names.map((name): [string, NodeTraits] => [name, new Map()]));
   const seen = new Set<number>();
@@ -40,7 +47,7 @@ export function followStates(control: Control, names: readonly string[], readers
   for (const [kind, read] of Object.entries(readers)) {
     control.world.onObservation(kind, (host, _incarnation, record) => {
       const node = nodes.get(host);
-      // The scenario knows what its system observes under this kind.
+      // The cast is safe because the scenario's reader knows the type of the records of this kind.
       if (node !== undefined) update(node, read(record as never));
     });
   }
@@ -54,9 +61,9 @@ export function followStates(control: Control, names: readonly string[], readers
   return visits;
 }
 
-/** The number of the state that nodes with these traits are in. */
+/** Hashes the traits of all nodes to the number of an abstract state, which is below `STATES_MAX`. */
 export function abstractState(nodes: readonly ReadonlyMap<string, Traits[string]>[]): number {
-  // Sums of hashes: neither the order of traits nor that of nodes counts.
+  // Combine hashes by addition, so that the order of traits and of nodes does not matter.
   const different = new Set<number>();
   for (const node of nodes) {
     let sum = 0;

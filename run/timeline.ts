@@ -1,23 +1,28 @@
-/** When the first phases of a run begin and end, in true microseconds. */
+/** The start and end times of the first phases of a run, in simulated microseconds. */
 import type { ResolvedInput } from "./result.ts";
 import type { PlannedOperation } from "./scenario.ts";
 
-/** Time before the first fault: the cluster forms, sessions open. */
+/** The time before the first fault, in which the cluster forms and sessions open. */
 export const SETUP_US = 600_000;
 
 export const WORKLOAD_START_US = 250_000;
 
-/** When the workload and the faults of the plan end, true microseconds. */
+/** Returns the time at which the chaos phase ends, and with it the workload and the plan's faults. */
 export function chaosEndUs(settings: ResolvedInput["settings"]): number {
   return SETUP_US + scriptUs(settings) + Number(settings["chaosUs"]);
 }
 
-/** By how much a script has delayed the chaos phase. The times of the input's plan include that. */
+/**
+ * Returns the time by which a script has delayed the chaos phase, or 0. The times in the input's plan include this
+ * delay.
+ */
 export function scriptUs(settings: ResolvedInput["settings"]): number {
   return Number(settings["scriptUs"] ?? 0);
 }
 
-/** When the last client would finish, if no fault delayed it and each operation took `operationUs`. */
+/**
+ * Returns the time at which the last client would finish, if no fault delayed it and each operation took `operationUs`.
+ */
 export function workloadEndUs(workload: readonly PlannedOperation[], operationUs: number): number {
   const busyUs = new Map<number, number>();
   for (const { process, afterUs, isConcurrent } of workload)

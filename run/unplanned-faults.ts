@@ -1,11 +1,17 @@
-/** The faults that a user's `watch` injects through `Control`. No plan has them, but a report must not deny them. */
+/**
+ * Records the faults that a user's `watch` injects directly through `Control`. They are in no plan, but reports must
+ * still show them.
+ */
 import type { Control } from "../sim/control.ts";
 import { isFromUserCode } from "./place.ts";
 import type { FaultCounts, FaultWindow, RunOutcome } from "./result.ts";
 
 const KINDS = { kill: "kill", restart: "kill", powerLoss: "power-loss", pause: "pause", stop: "stop", wipe: "wipe" };
 
-/** Adds the beginning of each such fault of a process or a link to `windows`. */
+/**
+ * Intercepts the process and network faults that user code injects through `control`, and appends the start of each to
+ * `windows`.
+ */
 export function followUnplanned(control: Control, windows: FaultWindow[]): void {
   const note = (kind: string, hosts: string[]): void => {
     if (isFromUserCode(new Error())) windows.push({ kind, hosts, startUs: control.nowUs, endUs: control.nowUs });
@@ -13,7 +19,7 @@ export function followUnplanned(control: Control, windows: FaultWindow[]): void 
   for (const method of Object.keys(KINDS) as (keyof typeof KINDS)[]) {
     const real = control[method].bind(control) as Control["kill"];
     control[method] = (name: string, reason?: string) => {
-      // The nemesis holds a host down before it ends its process.
+      // Skip hosts that are held down: the nemesis sets that flag before it ends a process, so such a fault is planned.
       const { isHeldDown, state } = control.host(name);
       if (!isHeldDown && (state !== "down" || method === "powerLoss" || method === "wipe")) note(KINDS[method], [name]);
       return real(name, reason);
@@ -28,12 +34,17 @@ export function followUnplanned(control: Control, windows: FaultWindow[]): void 
   };
 }
 
-/** Their windows follow those of the plan. */
+/**
+ * Returns the windows of the faults that `watch` injected outside the plan. In `faultWindows`, they follow the plan's.
+ */
 export function unplannedIn({ result, faultWindows }: Pick<RunOutcome, "result" | "faultWindows">): FaultWindow[] {
   return faultWindows.slice(result.planned - result.unstruck.length).filter(({ isKeptDown }) => !isKeptDown);
 }
 
-/** Counts those of hosts. The effects of a rule without a fault are not known. */
+/**
+ * Adds the unplanned faults of hosts to the plan's fault counts. Unplanned network rules are omitted, because their
+ * effects are not tracked.
+ */
 export function withUnplanned(planned: FaultCounts, windows: readonly FaultWindow[]): FaultCounts {
   const counts = { ...planned };
   for (const { kind } of windows.filter(({ hosts }) => hosts?.length))

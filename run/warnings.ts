@@ -4,21 +4,24 @@ import { callingUserCode } from "./place.ts";
 
 let current: Set<string> | null = null;
 
-/** Adds a warning to the run that is executing. Its subject is the text before the first colon. */
+/**
+ * Adds a warning to the run that is executing. Of warnings with the same text before the first colon, only one is
+ * reported.
+ */
 export function warn(text: string): void {
   current?.add(text);
 }
 
 /**
- * Collects the calls of `warn`, and names the fractions that the user's code passes to random streams, until the
- * returned function is called.
+ * Collects warnings into `warnings` until the returned function is called: those passed to `warn`, and one for each
+ * place where the user's code passes a fraction to a random stream.
  */
 export function collectWarnings(warnings: Set<string>): () => void {
   const before = { listener: fractions.listener, current };
   const seen = new Set<string>();
   current = warnings;
   fractions.listener = (stream, method, ...values) => {
-    // A stack is too costly to take at every draw.
+    // Check each stream and method only once, because taking a stack at every draw is too costly.
     if (seen.has(`${stream} ${method}`)) return;
     seen.add(`${stream} ${method}`);
     const place = callingUserCode();
@@ -37,7 +40,10 @@ export function collectWarnings(warnings: Set<string>): () => void {
 const WARNINGS_MAX = 5;
 const MORE = `there are more warnings than these ${WARNINGS_MAX}: fix them to see the others`;
 
-/** Keeps one warning for each subject, which is the text before its colon, whatever their order. */
+/**
+ * Returns at most five warnings, with one for each subject, which is the text before the first colon. The result does
+ * not depend on their order.
+ */
 export function distinctWarnings(warnings: Iterable<string>): string[] {
   const subjectOf = (warning = ""): string => warning.split(": ")[0]!;
   const all = new Set(warnings);

@@ -1,15 +1,15 @@
-/** The same run without its faults. It shows whether the faults are the cause of what a run did. */
+/** Derives the input of the same run without its faults, to show whether the faults caused what the run did. */
 import { planWithout } from "../nemesis/execute/scripted.ts";
 import type { Plan } from "../nemesis/plan.ts";
 import type { RunInput } from "./result.ts";
 
-/** What the rerun keeps, although it counts as a fault. By default it keeps nothing. */
+/** The fault-like parts of an input that a rerun without faults should keep. By default it keeps none. */
 export type KeptFaults = {
-  /** The setting `healing`, which may leave hosts down. Other settings may require its value. */
+  /** If true, keeps the setting `healing`, which may leave hosts down. Other settings may require its value. */
   readonly keepsHealing?: boolean;
-  /** The choices, which lose or delay single messages. */
+  /** If true, keeps the input's `choices`, which lose or delay single messages. */
   readonly keepsChoices?: boolean;
-  /** The faults that a script injects itself. */
+  /** If true, the faults that a script injects itself still occur. */
   readonly keepsScript?: boolean;
 };
 

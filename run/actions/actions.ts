@@ -1,4 +1,7 @@
-/** Healing waits for the programs' actions, and the account counts them. nemesis/kinds/action.ts calls them. */
+/**
+ * The extension for actions: functions of a program, such as a compaction, that a plan calls among its faults
+ * (nemesis/kinds/action.ts). Healing waits for running actions, and the run's account of what it tested counts them.
+ */
 import { actionCalls, actionsOf, runningActions } from "../../nemesis/kinds/action.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import type { Extension } from "../extension.ts";
@@ -6,7 +9,7 @@ import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import { withPresumedExports } from "./presumed.ts";
 
-/** Begins the name of an action's row in the account. */
+/** The prefix of an action's row name in the account, which is the record of what a run tested. */
 export const ACTION_ROW = "actions.";
 
 const WAIT_US_MAX = 30_000_000;
@@ -39,12 +42,12 @@ async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
     warnings.add(`the action ${name} had not ended ${WAIT_US_MAX / 1e6} s after the faults, so the checks went on`);
 }
 
-/** Whether any program offers an action now. */
+/** True if any program currently offers an action: a function that a fault plan may call. */
 function hasAnyAction({ control }: Run): boolean {
   return control.hosts.some((host) => actionsOf(host).size > 0);
 }
 
-/** The actions that a stored plan has once called, and that no program offers any longer. */
+/** Returns the names of the actions that a stored plan called when it was recorded, but that no program offers now. */
 export function missingActions({ control, input }: Run): string[] {
   const stored = input.plan.faults.flatMap((fault) => (fault.kind === "action" && fault.struck ? fault.name : []));
   const isOffered = (name: string): boolean =>

@@ -1,14 +1,24 @@
-/** A failure may come from an export that was never meant for Seedbed. It then begins with the field that says so. */
+/**
+ * Seedbed may use a program's exported `actions` or `state()` without being told to. A failure may then come from an
+ * export that has another purpose, so its reason gets a note that names the option to set.
+ */
 import { actionCalls } from "../../nemesis/kinds/action.ts";
 import type { RunOutcome } from "../result.ts";
 import type { Run } from "../run.ts";
 import { NOTE } from "../verdict/denials.ts";
 import { provenAtUs } from "../verdict/violation-time.ts";
 
-/** The property that compares the `state()` of replicas. A composition may put a part's name before it. */
+/**
+ * The name of the property that compares the `state()` of replicas. In a composition, it may get a part's name as a
+ * prefix.
+ */
 export const STATES_PROPERTY = "states-converge";
 
-/** The note is not in the evidence, so it changes no kind. Shrinking removes it together with needless actions. */
+/**
+ * If the failure may come from an export (`actions` or `state()`) that the test has not declared, prepends a note to
+ * its reason. The note is not part of the evidence, so the kind of failure is unchanged. It disappears if shrinking
+ * removes the actions.
+ */
 export function withPresumedExports({ control }: Run, outcome: RunOutcome): RunOutcome {
   const { result } = outcome;
   const deciding = result.properties.find(({ verdict }) => verdict === "invalid");

@@ -1,4 +1,7 @@
-/** The rows of a run's account that the log of calls can fill in better than the history can. */
+/**
+ * Completes a run's account of what it tested with the rows for errors and open calls, which the call log knows better
+ * than the history does.
+ */
 import type { CallFate } from "../clients/call-fates.ts";
 import type { RunOutcome, Tested } from "../result.ts";
 import { countErrors, ERRORS_MAX, errorRows, thrownErrors } from "../verdict/error-rows.ts";
@@ -7,21 +10,25 @@ import { CALLS_SUCCEED, overdueCallRows } from "./accounting.ts";
 import type { CallLog } from "./call-log.ts";
 import type { UnexcusedError } from "./excuses.ts";
 
-/** Sorts the errors again, now that the expected and the excused ones are known, and adds the calls that are open. */
+/**
+ * Returns the run's account of what it tested, with errors reclassified now that the expected and excused ones are
+ * known, and with rows for the overdue calls.
+ */
 export function withCallRows(calls: CallLog, outcome: RunOutcome, unexcused: readonly UnexcusedError[]): Tested {
-  const { errorsWithFaults: _, ...tested } = outcome.result.tested!; // every simulated run has an account
+  const { errorsWithFaults: _, ...tested } = outcome.result.tested!; // every simulated run has `tested`
   const { calm, provoked } = thrownErrors(calls.run, !calls.isCalm && calls.requires("excusesNeedFacts"));
-  // An operation may put the name of its step before the error.
+  // Match only the end of the text, because an operation may prefix an error with the name of its step.
   const countUnexpected = (fates: readonly CallFate[]): Tested["errors"] =>
     countErrors(fates).filter(({ error }) => ![...calls.expected].some((it) => error.endsWith(it)));
   const isOfCall = ({ error = "" }: CallFate): boolean => calls.wasThrownByCall(error);
   const hasKnownCause = ({ error = "" }: CallFate): boolean =>
     isOutage(error) || [...calls.conflicts].some((it) => error.endsWith(it));
 
-  // If the property has failed, its evidence names the errors already.
+  // If `calls-succeed` has failed, its evidence already names the errors.
   const isNamed = outcome.verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
   const outsideCalls = countUnexpected(calm.filter((fate) => !isOfCall(fate)));
-  // The log also has the calls that belong to no operation, and those before a run's first fault.
+  // Unlike the history, the call log also has errors of calls that belong to no operation. It also reports errors from
+  // before the first fault in a run that has faults.
   const logged = unexcused.map(({ call: { f }, text, times }) => ({ f, error: text, times }));
   const unprovoked = outsideCalls.length > 0 ? outsideCalls : logged;
   const excused = isNamed ? [] : calm.filter(isOfCall);

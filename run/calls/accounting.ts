@@ -1,4 +1,7 @@
-/** What the log of calls proves: which errors and hangs fail a run, and the calls that a pass must name. */
+/**
+ * Derives the properties `calls-succeed` and `calls-return` from the call log, and lists the overdue calls that a
+ * passing run must report.
+ */
 import type { Verdict } from "../../checkers/verdict.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
@@ -17,20 +20,26 @@ import { readyOperations } from "../definition/optional-parts.ts";
 export const CALLS_SUCCEED = "calls-succeed";
 export const CALLS_RETURN = "calls-return";
 
-/** A system that keeps completing old calls is working off a backlog, and gets up to this many deadlines. */
+/**
+ * Maximum wait for open calls, as a multiple of the normal deadline. The deadline is extended only while the system
+ * keeps completing old calls, which shows that it is working off a backlog.
+ */
 const BACKLOG_DEADLINES = 10;
 const CALLS_SHOWN = 3;
 const ARGUMENT_LENGTH_MAX = 30;
 
-/** Whether the run has had no fault, and its edition then demands that every call returns without an error. */
+/**
+ * True if every call must return without an error: the run has had no fault, and the workload's edition checks calls.
+ */
 function blamesEveryCall(calls: CallLog): boolean {
   const { context } = calls.run;
   return calls.requires("checksCalls") && calls.isCalm && behavioursOf(context.settings).accountsForCalls;
 }
 
 /**
- * The condition that each call which is open now returns. With `awaitsOpenCalls`, it covers every call that cannot have
- * been lost. In the last phase of a run without faults, it covers every call.
+ * Returns the liveness condition `calls-return`: each call that is open now must return. With `awaitsOpenCalls`, it
+ * covers every call whose request or reply cannot have been lost. In the last phase of a run without faults, it covers
+ * every call.
  */
 export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventually {
   const { control, limits } = calls.run;
@@ -41,7 +50,7 @@ export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventuall
   const left = (): LoggedCall[] => {
     const { boots } = calls;
     const open = awaited.filter((call) => call.end === undefined && (hasNoExcuse(call) || boots.includes(call.boot)));
-    // Later calls may be queued behind the oldest, so they share its excuse.
+    // If the oldest call may have been lost, later calls may be queued behind it, so they are excused too.
     return open[0] !== undefined && mayBeLost(control, open[0].startUs) ? open.filter(hasNoExcuse) : open;
   };
   const withinUs = Math.max(limits.livenessUsMax, ...calls.boots.map(({ rules }) => rules.timeoutUs));
@@ -65,7 +74,10 @@ export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventuall
   };
 }
 
-/** Before the first fault, no call may throw without an excuse. */
+/**
+ * Returns the verdict of `calls-succeed`: before the first fault, no call may throw without an excuse (excuses.ts). The
+ * list is empty if the property does not apply to this run.
+ */
 export function callsSucceed(calls: CallLog, unexcused: readonly UnexcusedError[]): Verdict[] {
   const { context, hasMonitors } = calls.run;
   const { accountsForCalls, countsEarlyErrors } = behavioursOf(context.settings);
@@ -75,7 +87,7 @@ export function callsSucceed(calls: CallLog, unexcused: readonly UnexcusedError[
   if (first === undefined)
     return blamesEveryCall(calls) ? [errorOutsideCalls(calls) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
   const { call, text, details, times, claim } = first;
-  const { timeUs, number } = call.end!; // it has thrown
+  const { timeUs, number } = call.end!; // the call has thrown, so it has ended
   const overlapping = calls.all.filter(
     (it) =>
       beganBeforeEndOf(it, call) && (it.end?.number ?? Infinity) > number && !it.boot.rules.mayWait.includes(it.f),
@@ -98,7 +110,10 @@ export function callsSucceed(calls: CallLog, unexcused: readonly UnexcusedError[
   return [verdict.kind === "invalid" ? { ...verdict, evidence: { ...verdict.evidence, timeUs } } : verdict];
 }
 
-/** An operation can also throw outside of the participant's functions, as when a result cannot be read. */
+/**
+ * Returns an unknown verdict if an operation threw without a fault, but outside of the participant's functions. That
+ * happens, for example, when the workload cannot read a function's result.
+ */
 function errorOutsideCalls(calls: CallLog): Verdict | undefined {
   const { scenario, workload } = calls.run;
   if (!calls.requires("excusesNeedFacts") || readyOperations(scenario) === undefined) return undefined;
@@ -113,7 +128,10 @@ function errorOutsideCalls(calls: CallLog): Verdict | undefined {
   return found && unknownVerdict(CALLS_SUCCEED, calls.endedCount, reason);
 }
 
-/** For each property of the log: the refusals during each call that the property blames if it has failed. */
+/**
+ * For each property of the call log, returns one list per call that a failure would blame: the add-ons and APIs that
+ * the simulator refused during that call.
+ */
 export function refusalsInBlamedCalls(
   calls: CallLog,
   unexcused: readonly UnexcusedError[],
@@ -130,7 +148,10 @@ export function refusalsInBlamedCalls(
   };
 }
 
-/** For the account: the calls that were still open at the end, by function. `error` describes the oldest. */
+/**
+ * Returns the account's rows for calls that are still open past their timeout, one row per function. The field `error`
+ * describes the function's oldest such call.
+ */
 export function overdueCallRows(calls: CallLog): Pick<Tested, "openCalls" | "openCallsWithFaults"> {
   const overdue = calls.overdue();
   const rows = [...new Set(overdue.map(({ f }) => f))].map((f) => {
@@ -143,13 +164,16 @@ export function overdueCallRows(calls: CallLog): Pick<Tested, "openCalls" | "ope
   return isCalm ? { openCalls: rows } : { openCallsWithFaults: rows };
 }
 
-/** Returns a text such as "take(3) of c1 at 12.5 ms, … and 4 more" */
+/** Describes the first few calls, as in "take(3) of c1 at 12.5 ms, … and 4 more". */
 export function describeCalls(calls: readonly LoggedCall[]): string {
   const more = calls.length > CALLS_SHOWN ? ` and ${calls.length - CALLS_SHOWN} more` : "";
   return calls.slice(0, CALLS_SHOWN).map(describeCall).join(", ") + more;
 }
 
-/** The text shows no argument that is an object, because to read one could run code of the program. */
+/**
+ * Describes a call, as in "take(3) of c1 at 12.5 ms". An object argument is shown as "…", because reading it could run
+ * code of the program.
+ */
 function describeCall({ f, args, boot, startUs }: LoggedCall): string {
   const shown = args.map((each) => {
     const text = Object(each) === each ? "…" : typeof each === "string" ? JSON.stringify(each) : String(each);

@@ -1,37 +1,46 @@
-/** What the simulator knows about the time of a call: whether it waited, what ended it, and what else went on. */
+/**
+ * Tracks timers and messages during calls, to determine whether a call waited, whether its own timer ended it, and
+ * whether background work overlapped it.
+ */
 import type { WorldListeners } from "../../sim/world-options.ts";
 import type { DueTimer } from "../../sim/engine.ts";
 import type { Run } from "../run.ts";
 import type { CallLog, LoggedCall } from "./call-log.ts";
 import { Exchanges } from "./exchanges.ts";
 
-/** A prompt reply may take twice as long as the quickest success, plus the longer of these two. */
+/**
+ * Tolerance for a call to count as prompt: it may take twice as long as its function's quickest success, plus the
+ * longer of `us` microseconds and `trips` times the network latency.
+ */
 const SLACK = { us: 40_000, trips: 10 };
-/** Shorter timers only yield, as the turns of an event loop do. */
+/** Timers with a shorter delay than this are ignored. They only yield to the event loop, and are not timeouts. */
 const TIMER_US_MIN = 200;
-/** A guest knows the start of a timer only in whole milliseconds. */
+/** Tolerance for comparing the times at which timers were set. A guest program records them in whole milliseconds. */
 const ROUNDING_US = 1_000;
 const FIRINGS_MAX = 100;
 
-/** Timers of one host that fired together, with what the host had sent until then. */
+/**
+ * A group of timers that fired together on one host. `setUs` has the time at which each timer was set, and the other
+ * fields give the host's latest sends at that moment.
+ */
 type Firing = ReturnType<Exchanges["latestOf"]> & { readonly timeUs: number; readonly setUs: readonly number[] };
 
 export class Activity {
-  /** How often each timer of a guest has caused an event, by its name and delay. */
+  /** The number of events that each timer of a guest program has caused, keyed by callback name and delay. */
   readonly timerCounts: Map<string, DueTimer & { count: number }> = new Map();
   readonly #calls: CallLog;
   readonly #run: Run;
-  /** The duration of the quickest success of each function. */
+  /** The duration of each function's quickest successful call, keyed by function name. */
   readonly #quickestUs: Map<string, number> = new Map();
-  /** The open calls that must return, the oldest first. */
+  /** The open calls of functions that are required to return, oldest first. */
   readonly #open: Set<LoggedCall> = new Set();
-  /** When a program did something that no open call can have caused. */
+  /** The times of background work: timers and messages that no open call can have caused. */
   readonly #backgroundUs: number[] = [];
   readonly #exchanges: Exchanges;
-  /** For each participant, the latest timers that have fired. */
+  /** The most recent timer firings of each participant, keyed by host name. */
   readonly #firings: Map<string, Firing[]> = new Map();
   #timerFiredUs = -1;
-  /** The bytes that programs had sent when the last open call ended. */
+  /** The total bytes that programs had sent when the number of open calls last fell to zero. Infinity before that. */
   #sentAtRest = Infinity;
 
   constructor(calls: CallLog) {
@@ -40,12 +49,14 @@ export class Activity {
     this.#exchanges = new Exchanges(calls);
   }
 
-  /** Starts to follow timers and messages, which the questions below need. To be called before the first event. */
+  /**
+   * Starts to track timers and messages, which the queries of this class rely on. Call it before the run's first event.
+   */
   watch(): void {
     const { world } = this.#run.control;
     this.#run.traffic.listener = this.#exchanges;
     const onDueTimers: WorldListeners["onDueTimers"] = (timers) => {
-      // The guest's own timers take the place of the one timer of its host, which serves them all.
+      // A guest program runs all its timers from one host timer. Replace that timer's firing with the guest's timers.
       this.#firings.get(world.runningHost ?? "")?.pop();
       this.#fired(timers.map(({ ageUs }) => world.nowUs - ageUs));
       if (timers[0] !== undefined) this.#count(timers[0]);
@@ -77,48 +88,61 @@ export class Activity {
     if (this.#open.delete(call) && this.#open.size === 0) this.#sentAtRest = this.#sentBytes();
   }
 
-  /** Whether a call that ends now has taken about as long as a reply does. */
+  /** True if a call that ends now took no longer than an ordinary reply, judging by its function's quickest success. */
   isPrompt({ f, startUs }: LoggedCall): boolean {
     return this.#run.control.nowUs - startUs <= 2 * (this.#quickestUs.get(f) ?? 0) + this.#slackUs();
   }
 
-  /** Whether a call that ends now can have reached a deadline, on whichever host. A short deadline needs a timer. */
+  /**
+   * True if a call that ends now may have reached a timeout on any host: the call was slow, or a timer fired during it.
+   */
   hasWaited(call: LoggedCall): boolean {
     return !this.isPrompt(call) || this.#timerFiredUs > call.startUs;
   }
 
-  /** Whether a timer that was set during the call has just fired, while its host awaited a reply. */
+  /**
+   * True if the call seems to have been ended by its own timeout: a timer that was set during the call has just fired,
+   * while the caller's host awaited a reply.
+   */
   isEndedByOwnTimer(call: LoggedCall): boolean {
     const { boot, startUs } = call;
     const { nowUs } = this.#run.control;
-    // A reply to another call may hide that this one still waits, and a fault may hold a reply up.
+    // Trust the replies only if there was no fault, which could delay a reply in transit, and no other call, whose
+    // reply could hide that this call still waits.
     const isAnswered = this.#calls.isCalm && this.#exchanges.wasAnsweredBy(boot.host, nowUs - this.#slackUs());
     if (isAnswered && this.#isAloneSince(call, startUs)) return false;
     const firings = (this.#firings.get(boot.host) ?? []).filter(({ timeUs }) => timeUs > startUs);
-    // An abort may reach its caller a few turns of the event loop later.
+    // Include timers that fired a moment ago, because an abort may reach its caller a few turns of the event loop
+    // later.
     const latest = firings.filter(({ timeUs }) => nowUs - timeUs <= TIMER_US_MIN);
     const earlierUs = [startUs, ...firings.slice(0, firings.length - latest.length).map(({ timeUs }) => timeUs)];
-    // A timer that a reply has set, and after which nothing was sent, is a delay and no deadline.
+    // A timer that was set on a reply, with nothing sent afterwards, is a delay and not a timeout. So check that the
+    // timer was set when the call began or when an earlier timer fired.
     const followsNoReply = (us: number): boolean => earlierUs.some((each) => Math.abs(each - us) <= ROUNDING_US);
     return latest.some(({ setUs, sentUs, unansweredUs }) => {
-      // A call that queues for a connection awaits the reply to the request ahead of it.
+      // Earlier requests count too, because a call that is queued for a connection awaits the reply to the request
+      // ahead of it.
       const isUnanswered = unansweredUs >= Math.max(0, startUs - boot.rules.timeoutUs);
       return setUs.some((us) => us >= startUs - ROUNDING_US && (sentUs >= us || (isUnanswered && followsNoReply(us))));
     });
   }
 
-  /** Whether a server's last reply to a call that ends now has reported a conflict. */
+  /** True if the last server reply to a call that ends now reported a conflict, such as a serialization failure. */
   hasMetConflict(call: LoggedCall): boolean {
     const { boot, startUs } = call;
     const conflict = this.#exchanges.conflictSince(boot.host, startUs);
     if (conflict === null || !conflict.isFollowed) return conflict !== null;
-    // The later request is the call's own, unless another call or an earlier timer of its host may have made it.
+    // A later request followed the conflict. The conflict still counts if another call, or a timer set before the
+    // conflict, may have sent that request.
     const isOfBackground = ({ timeUs, setUs }: Firing): boolean =>
       timeUs >= conflict.timeUs && setUs.some((us) => us < conflict.timeUs);
     return !this.#isAloneSince(call, conflict.timeUs) || (this.#firings.get(boot.host) ?? []).some(isOfBackground);
   }
 
-  /** A background transaction shows only where it begins or ends, which may be some time before or after the call. */
+  /**
+   * True if background work occurred within one timeout of the call. The margin is needed because a background
+   * transaction is visible only when it begins or ends.
+   */
   hasBackgroundWork({ startUs, end, boot }: LoggedCall): boolean {
     const { timeoutUs } = boot.rules;
     return this.#backgroundUs.some((us) => us >= startUs - timeoutUs && us <= (end?.timeUs ?? Infinity) + timeoutUs);
@@ -128,7 +152,7 @@ export class Activity {
     return Math.max(SLACK.us, SLACK.trips * this.#run.context.settings.latencyUs);
   }
 
-  /** Whether no other call of its participant has been open since this time. */
+  /** True if no other call of the same participant has been open since `sinceUs`. */
   #isAloneSince(call: LoggedCall, sinceUs: number): boolean {
     const hasEnded = ({ end }: LoggedCall): boolean => end !== undefined && end.timeUs < sinceUs;
     return this.#calls.all.every((other) => other === call || other.boot !== call.boot || hasEnded(other));

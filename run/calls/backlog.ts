@@ -1,24 +1,24 @@
-/** Which timeouts load explains. */
+/** Finds the timeouts that overload explains, so that they do not fail the run. */
 import { endUsOf, type CallLog, type LoggedCall } from "./call-log.ts";
 
 /**
- * The calls that timed out while the system was working on others for at least half of their wait. A call whose reply
- * was lost waits while the system is idle, or answers the others at once.
+ * Returns the calls that timed out before the first fault while the system worked on other calls for at least half of
+ * their wait. In contrast, a call whose reply was lost waits while the system is idle or serves other calls at once.
  */
 export function backloggedCalls(calls: CallLog): Set<LoggedCall> {
   const { nemesis } = calls.run;
   const firstFaultUs = Math.min(...nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs));
-  // A call that may wait can also occupy the system, unless it turns out to have waited in vain.
+  // A call of a function in `mayWait` counts as load only if it succeeded, or was still open at the first fault.
   const isWork = (call: LoggedCall): boolean =>
     !call.boot.rules.mayWait.includes(call.f) || call.end?.how === "succeeded" || endUsOf(call) > firstFaultUs;
   const all = calls.all.filter((call) => isWork(call) && call.startUs < firstFaultUs);
-  // An expected timeout ends as "ended", and counts as work.
+  // A timeout that the test expects has the ending "ended". It counts as served work, not as a call that gave up.
   const gaveUp = (call: LoggedCall): boolean =>
     call.hasTimedOut === true && call.end?.how !== "ended" && endUsOf(call) <= firstFaultUs;
   const served = all.filter((call) => !gaveUp(call));
   const workUs = slowestSuccesses(served);
   const backlogged = new Set<LoggedCall>();
-  // The system may still work on calls whose callers have given up.
+  // The estimated time until which the system is still working on calls whose callers have timed out.
   let busyUntilUs = 0;
   for (const call of all.filter(gaveUp)) {
     const halfUs = (endUsOf(call) - call.startUs) / 2;
@@ -35,7 +35,10 @@ export function backloggedCalls(calls: CallLog): Set<LoggedCall> {
   return backlogged;
 }
 
-/** The longest success of each function. An early call may have waited for a dependency, so it counts only if alone. */
+/**
+ * Returns the duration of each function's slowest successful call. An early call (`isEarly`) may have waited for a
+ * dependency to start, so it counts only if the function has no other success.
+ */
 function slowestSuccesses(calls: readonly LoggedCall[]): Map<string, number> {
   const early = new Map<string, number>();
   const later = new Map<string, number>();
@@ -46,7 +49,7 @@ function slowestSuccesses(calls: readonly LoggedCall[]): Map<string, number> {
   return new Map([...early, ...later]);
 }
 
-/** For how much of the call's time any of `others` was open. `others` must be in the order in which they began. */
+/** Returns how long any of `others` was open during `call`. `others` must be sorted by start time. */
 function coveredUs(call: LoggedCall, others: readonly LoggedCall[]): number {
   let sumUs = 0;
   let reachedUs = call.startUs;

@@ -1,6 +1,6 @@
 /**
- * The calls of participants' functions in one run. A history cannot replace this log: an operation may call several
- * functions, some calls belong to no operation, and a timeout hides whether its call ever returned.
+ * The log of all calls to participants' functions in one run. The history cannot replace this log: an operation may
+ * call several functions, some calls belong to no operation, and a timeout hides whether its call ever returned.
  */
 import { hasBuggified } from "../../sim/buggify.ts";
 import type { Control } from "../../sim/control.ts";
@@ -9,48 +9,54 @@ import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
 import { Activity } from "./activity.ts";
 
-/** The checks of calls that an edition selects (workloads/editions.ts). */
+/** Flags for the checks of calls. A workload's edition sets them (workloads/editions.ts). */
 export type CallChecks = {
-  /** A call that throws or never returns fails a run without faults. */
+  /** If true, a run without faults fails when a call throws or never returns. */
   readonly checksCalls: boolean;
-  /** The words of an error do not excuse it, unless the run has the load or the overlap that they claim. */
+  /**
+   * If true, an error that reads like a timeout or a conflict is excused only if the run really had overload or
+   * overlapping work.
+   */
   readonly excusesNeedFacts: boolean;
-  /** After healing, the open calls must end before any new call begins. */
+  /** If true, the calls that are open after healing must end before any new call begins. */
   readonly awaitsOpenCalls: boolean;
-  /** A last write that throws an unexpected error has had no response. */
+  /** If true, an unexpected error does not count as a response to the writes that follow the final reads. */
   readonly errorIsNoResponse: boolean;
-  /** The start of the system does not excuse a programming error. */
+  /** If true, a programming error, such as "x is not a function", is not excused while the system is starting. */
   readonly blamesEarlyMistakes: boolean;
 };
 
-/** What a ready workload demands of the calls of its participants. */
+/** The requirements that a ready workload places on the calls of its participants. */
 export type CallRules = CallChecks & {
   readonly timeoutUs: number;
-  /** The functions that need not return. */
+  /** The names of the functions that are allowed to block forever. */
   readonly mayWait: readonly string[];
 };
 
-/** One boot of a participant, or of a server that is asked for its state. */
+/** Describes a process whose calls are logged: one boot of a participant, or of a server whose `state()` is read. */
 export type Caller = {
   readonly rules: CallRules;
-  /** The hosts of all participants of its workload. */
+  /** The host names of all participants in the caller's workload. */
   readonly participants: readonly string[];
-  /** For each function that writes, an operation that calls it. `id` is unique in the run. */
+  /** Maps the name of each write function to an operation that calls it. The argument `id` is unique in the run. */
   readonly writes: ReadonlyMap<string, (id: number) => Promise<unknown>>;
 };
 
 export type Boot = Caller & {
   readonly host: string;
   readonly open: Set<LoggedCall>;
-  /** For each function, when the latest of its calls began that has had a response. */
+  /** Maps each function's name to the start time of its latest call that got a response. */
   readonly answeredUs: Map<string, number>;
-  /** When a call last ended with an error that does not count as a response. */
+  /** The latest time at which a call ended with an error that does not count as a response, or 0. */
   failedUs: number;
-  /** The functions that have returned, or thrown an expected error. Any other function may still wait for a dependency. */
+  /**
+   * The names of the functions that have returned, or thrown an expected error. Any other function may still be waiting
+   * for a dependency to start.
+   */
   readonly started: Set<string>;
-  /** For each function, its latest error that the test does not expect. */
+  /** Maps each function's name to the text of its latest unexpected error. */
   readonly lastErrors: Map<string, string>;
-  /** Whether any call of this boot has succeeded. */
+  /** True once a call of this boot has succeeded, or was refused after some participant's call had succeeded. */
   isServing: boolean;
 };
 
@@ -59,33 +65,38 @@ export type LoggedCall = {
   readonly args: readonly unknown[];
   readonly boot: Boot;
   readonly startUs: number;
-  /** Whether every participant had had a success when the call began. */
+  /** True if every participant was serving (`Boot.isServing`) when the call began. */
   readonly isWarm: boolean;
-  /** Whether the call's function was not yet in its boot's `started`. */
+  /** True if the function had not yet returned, or thrown an expected error, in this boot when the call began. */
   readonly isEarly: boolean;
-  /** How many calls had ended when this one began. This orders the calls of one moment. */
+  /** The number of calls that had ended when this call began. It orders starts and ends with equal timestamps. */
   readonly endedBefore: number;
-  /** Whether the call has given up waiting, as its error or its timer shows, even if the test expects that. */
+  /** True if the call timed out, as its error text or its own timer shows, even if the test expects that error. */
   hasTimedOut?: boolean;
-  /** `number` counts the ends of a run from 0. */
+  /**
+   * How and when the call ended; absent while it is open. `number` is its position among the run's ended calls, from 0.
+   */
   end?: { readonly how: Ending; readonly timeUs: number; readonly number: number };
 };
 
 /**
- * "timed-out": the call has waited, and its error names a timeout, which is no response of the system. "threw": any other error
- * that the test does not expect. "ended": an expected error, or a result that says nothing about the system.
+ * How a call ended.
+ * - "refused": the participant declined the call, as a follower does.
+ * - "timed-out": the call waited and then threw a timeout, which does not count as a response of the system.
+ * - "threw": the call threw any other unexpected error.
+ * - "ended": the call threw an expected error, or returned a result that says nothing about the system.
  */
 export type Ending = "succeeded" | "refused" | "timed-out" | "threw" | "ended";
 
-/** What a workload knows about an error from the error itself and from the test's definition. */
+/** The classification of a call's error, based only on the error itself and on the test's definition. */
 export type ErrorFacts = {
   /** The first line of the error, with its code. */
   readonly text: string;
-  /** The test lists the error in `expectedErrors`. */
+  /** True if the test lists the error in `expectedErrors`. */
   readonly isExpected: boolean;
-  /** The workload gives its own meaning to the error, or the function may wait and has timed out. */
+  /** True if the workload handles this error itself, or if the function is in `mayWait` and has timed out. */
   readonly isAllowed: boolean;
-  /** The cause that the error points to. The run must confirm it. */
+  /** The cause that the error suggests, or null. It excuses the error only as the rules in excuses.ts allow. */
   readonly claim: "load" | "conflict" | null;
 };
 
@@ -94,59 +105,74 @@ export type LoggedError = ErrorFacts & {
   readonly call: LoggedCall;
   /** The error's stack frames and causes. Empty for an expected error, and after the first fault. */
   readonly details: readonly string[];
-  /** The error came about as soon as a reply does. */
+  /** True if the call threw within about the time of an ordinary reply. */
   readonly isPrompt: boolean;
-  /** The caller's process had ended. Seedbed unwinds the stack of such a guest with an error. */
+  /**
+   * True if the caller's process had already ended. Seedbed unwinds the stack of such a guest program with an error.
+   */
   readonly isAfterExit: boolean;
   readonly isAfterFault: boolean;
-  /** The error came after `CallLog.calmUntilUs`. */
+  /**
+   * True if the error was thrown after a host was stopped on purpose or had a tolerated crash (`CallLog.calmUntilUs`).
+   */
   readonly isAfterOutage: boolean;
   readonly isAfterBuggify: boolean;
-  /** The add-ons and APIs that Seedbed has refused during the call. */
+  /** The native add-ons and APIs that the simulator refused to provide during the call. */
   readonly refusals: readonly string[];
 };
 
-/** Wrappers copy a Host, but keep its `boot`. */
+/**
+ * Finds the call log by a run's `Control` or by a host's `boot`. The key is `boot` and not the Host, because wrappers
+ * copy a Host but keep its `boot`.
+ */
 const logs: WeakMap<Host["boot"] | Control, CallLog> = new WeakMap();
 
-/** Returns the log of the run that has this `Control` or this boot of a client, or undefined outside of a run. */
+/**
+ * Returns the call log of the run to which this `Control` or this client's boot belongs, or undefined outside a run.
+ */
 export function callLogOf(owner: Host["boot"] | Control): CallLog | undefined {
   return logs.get(owner);
 }
 
 export class CallLog {
   readonly run: Run;
-  /** The functions that have succeeded. */
+  /** The names of the functions with at least one successful call. */
   readonly succeeded: Set<string> = new Set();
-  /** The calls, in the order in which they began. */
+  /** All calls of the run, in the order in which they began. */
   readonly all: LoggedCall[] = [];
   /** Every error that a call has thrown. */
   readonly errors: LoggedError[] = [];
-  /** With `excusesNeedFacts`: the texts of those errors, as an operation reports them. */
+  /** The texts of the errors that calls threw, as an operation reports them. Filled only with `excusesNeedFacts`. */
   readonly thrownTexts: Set<string> = new Set();
   readonly activity: Activity;
-  /** What must come true after healing if no call is open, before any new operation. */
+  /**
+   * Liveness conditions to await after healing, before any new operation begins. They are skipped if a call is still
+   * open.
+   */
   readonly atRest: Eventually[] = [];
-  /** The errors that the test expects, and that a call threw. */
+  /** The texts of the errors that calls threw and that the test expects. */
   readonly expected: Set<string> = new Set();
-  /** The errors that their words do not show to be timeouts, and with which a call's own timer has ended it. */
+  /** The texts of errors that do not read like timeouts, but that a call threw because its own timer fired. */
   readonly timeouts: Set<string> = new Set();
-  /** The errors that followed a reply in which a server reported a conflict. */
+  /** The texts of errors that were thrown after a server's reply reported a conflict. */
   readonly conflicts: Set<string> = new Set();
-  /** The functions that only threw expected errors after healing, so that liveness was not tested. */
+  /** The names of the functions that threw only expected errors after healing, so that liveness was not tested. */
   declined: readonly string[] = [];
-  /** What `atRest()` has reported in its latest round. */
+  /** The problems that the participants' `atRest()` functions reported in the latest round of polling. */
   restProblems: readonly string[] = [];
-  /** The writes that had no response at the deadline for the last writes. */
+  /** The names of the write functions that gave no response by the deadline of `writes-answer`. */
   unanswered: readonly string[] = [];
-  /** When a host was first stopped on purpose, or crashed in a test that tolerates that. */
+  /**
+   * The time at which a host was first stopped on purpose, or crashed in a test that tolerates crashes. Infinity if
+   * neither has happened.
+   */
   calmUntilUs: number = Number.POSITIVE_INFINITY;
   endedCount = 0;
-  /** Whether any participant or server has registered. Only a ready workload does that. */
+  /** True once a participant or server has registered, which happens only in a ready workload. */
   hasCallers = false;
   readonly #boots: Map<string, Boot> = new Map();
   readonly #slow: Set<string> = new Set();
-  /** The details of each error, by its function and text. */
+  /** Caches the stack frames and causes of each error, keyed by function name and error text. */
   readonly #details: Map<string, readonly string[]> = new Map();
   #hasFaults = false;
 
@@ -163,7 +189,7 @@ export class CallLog {
     });
   }
 
-  /** Makes `callLogOf` find this log for a client's boot. */
+  /** Makes `callLogOf(host.boot)` return this log. */
   attach(host: Host): void {
     logs.set(host.boot, this);
   }
@@ -184,17 +210,17 @@ export class CallLog {
     return boot;
   }
 
-  /** The boots that are running. */
+  /** The registered callers whose processes are still running. */
   get boots(): Boot[] {
     return [...this.#boots.values()];
   }
 
-  /** Whether the edition of any running participant has this check. */
+  /** True if the rules of any running caller enable this check. */
   requires(check: keyof CallChecks): boolean {
     return this.boots.some(({ rules }) => rules[check]);
   }
 
-  /** Whether the run has had no fault and no action so far. */
+  /** True if the run has had no fault and no action so far. */
   get isCalm(): boolean {
     const { nemesis, unplanned, input } = this.run;
     this.#hasFaults ||= nemesis.windows({ hasActions: true }).length + unplanned.length + input.choices.length > 0;
@@ -221,11 +247,11 @@ export class CallLog {
     if (how !== "timed-out" && how !== "threw") boot.started.add(f);
     if (how === "timed-out" || this.#isOld(call)) this.#slow.add(f);
     if (how === "succeeded") this.succeeded.add(f);
-    // A follower may refuse every call, so its refusal counts once another participant has had a success.
+    // A follower may refuse every call, so its refusal counts as serving once any participant's call has succeeded.
     boot.isServing ||= how === "succeeded" || (how === "refused" && this.succeeded.size > 0);
   }
 
-  /** Logs the error of a call. `readDetails` is slow, and is called only for the first error with its text. */
+  /** Logs the error of a call. `readDetails` is slow, so it is called at most once per function and error text. */
   threw(call: LoggedCall, facts: ErrorFacts, readDetails: () => readonly string[]): void {
     const { nowUs, world } = this.run.control;
     const key = `${call.f} ${facts.text}`;
@@ -246,30 +272,33 @@ export class CallLog {
     });
   }
 
-  /** Whether the error of an operation is that of a call. An operation may put its step before it, and cut it short. */
+  /**
+   * True if an operation's error was thrown by a logged call. The operation may have prefixed the text with the name of
+   * its step, and truncated it.
+   */
   wasThrownByCall(error: string): boolean {
     const text = error.replace(/^\w+\(\): /, "");
     return this.thrownTexts.has(text) || [...this.thrownTexts].some((each) => each.startsWith(text));
   }
 
-  /** What Seedbed has refused to any program since the call began. */
+  /** Returns the native add-ons and APIs that the simulator has refused to any program since the call began. */
   refusalsDuring({ startUs }: LoggedCall): string[] {
     const denials = [...this.run.control.world.properties.denials.values()];
     return denials.filter(({ lastUs = -1 }) => lastUs >= startUs).map(({ what }) => what);
   }
 
-  /** The open calls of the functions that must return, the oldest first. */
+  /** Returns the open calls, oldest first, except those of functions in `mayWait`. */
   open(): LoggedCall[] {
     const calls = this.boots.flatMap(({ open, rules }) => [...open].filter(({ f }) => !rules.mayWait.includes(f)));
     return calls.sort((x, y) => x.startUs - y.startUs);
   }
 
-  /** The open calls that have passed their timeout. */
+  /** Returns the open calls that have passed their timeout, except those of functions in `mayWait`. */
   overdue(): LoggedCall[] {
     return this.open().filter((call) => this.#isOld(call));
   }
 
-  /** Whether a call of this function has passed its timeout, or has thrown one. */
+  /** True if a call of the function `f` has outlasted its timeout, or has thrown a timeout error. */
   hasWaited(f: string): boolean {
     return this.#slow.has(f) || this.overdue().some((call) => call.f === f);
   }
@@ -279,7 +308,7 @@ export class CallLog {
   }
 }
 
-/** When a call ended, or Infinity while it is open. */
+/** Returns the time at which a call ended, or Infinity while it is open. */
 export function endUsOf({ end }: LoggedCall): number {
   return end?.timeUs ?? Infinity;
 }

@@ -1,6 +1,6 @@
 /**
- * After healing, every write may throw an expected error, as `put` does at a full queue. That tests no liveness, and
- * proves no bug. The run fails only if the same calls never end in such a state without the faults.
+ * Handles a run in which, after healing, all writes throw expected errors, as `put` does at a full queue. That neither
+ * tests liveness nor proves a bug. The run fails `liveness` only if every rerun without faults passes it.
  */
 import { noteProgress } from "../../runtime/processes/progress.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
@@ -12,11 +12,11 @@ import type { Run } from "../run.ts";
 import { withoutFaults } from "../without-faults.ts";
 import { type Boot, type CallLog, callLogOf } from "./call-log.ts";
 
-/** The first rerun has the run's own schedule, and the others have new seeds. */
+/** The number of reruns without faults. The first keeps the run's own schedule, and the others use new seeds. */
 const RERUNS = 3;
 
 type DeclinedOptions = RunOptions & {
-  /** The reruns have shown that the faults cause the errors, so `liveness` fails as usual. */
+  /** True once reruns have shown that the faults cause the expected errors, so that `liveness` fails as usual. */
   readonly blamesDeclinedWrites?: boolean;
 };
 
@@ -29,8 +29,8 @@ export function declinedWrites(): Extension {
     confirm,
     async missedDeadline(run, _missed, { limit, startUs }) {
       if (limit !== "livenessUsMax" || isBlamed(run.options)) return false;
-      const calls = callLogOf(run.control)!; // every run has a log
-      // The deadline counts from before the silence, but the attempts began after it.
+      const calls = callLogOf(run.control)!; // every run has a call log
+      // The deadline starts before the silent phase, in which clients are idle, but the write attempts began after it.
       calls.declined = declinedSince(calls, startUs + run.silentUs);
       if (calls.declined.length === 0) return false;
       run.liveness = null;
@@ -47,7 +47,10 @@ export function declinedNotes({ options, liveness }: Run): string[] {
   ];
 }
 
-/** At the deadline of `liveness`: the writes that threw expected errors, if every stuck participant has only those. */
+/**
+ * Returns the names of the writes that threw expected errors since `sinceUs`. Returns an empty list unless such errors
+ * explain why every waiting participant missed the liveness deadline.
+ */
 function declinedSince(calls: CallLog, sinceUs: number): string[] {
   const { context, workload } = calls.run;
   if (!behavioursOf(context.settings).triesOtherWrites) return [];

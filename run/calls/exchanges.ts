@@ -1,11 +1,14 @@
-/** What each host has sent and been sent: whether it awaits a reply, and whether its last reply was a conflict. */
+/**
+ * Tracks the requests and replies of each client host, to determine whether it awaits a reply, and whether its last
+ * reply reported a conflict.
+ */
 import type { ConflictReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
 import type { Run } from "../run.ts";
 import type { CallLog } from "./call-log.ts";
 
-/** A connection that a participant has opened. Its writes are decoded only once a call has thrown. */
+/** A connection that a participant has opened. Its bytes are buffered, and decoded only once a call has thrown. */
 type Connection = {
   readonly undecoded: { readonly bytes: Buffer; readonly isOfClient: boolean }[];
   read?: ConflictReader | undefined;
@@ -16,10 +19,10 @@ type Connection = {
 
 type Sender = {
   sentUs: number;
-  /** When a server last wrote to the host. */
+  /** The time at which a server last wrote to this client host, or -1. */
   repliedUs: number;
   readonly connections: Map<string, Connection>;
-  /** The connections on which the host was the last to write, with the time of that write. */
+  /** The connections on which this host awaits a reply, each with the time of the host's last write. */
   readonly unanswered: Map<string, number>;
 };
 
@@ -55,7 +58,7 @@ export class Exchanges implements Meter {
       client.unanswered.delete(key);
       client.repliedUs = control.nowUs;
     }
-    // After a fault, no error needs this excuse.
+    // A fault excuses any later error, so there is no need to record bytes for the detection of conflicts.
     if (!this.#calls.isCalm) return;
     const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, askedUs: -1, repliedUs: -1 };
     client.connections.set(key, connection);
@@ -63,21 +66,27 @@ export class Exchanges implements Meter {
     connection[isOfClient ? "askedUs" : "repliedUs"] = control.nowUs;
   }
 
-  /** When a participant last sent anything, and when it last wrote a request that has had no reply; or -1. */
+  /**
+   * Returns when a participant last sent anything, and when it last wrote a request that has had no reply. Each is -1
+   * if there is no such time.
+   */
   latestOf(host: string): { readonly sentUs: number; readonly unansweredUs: number } {
     const { sentUs = -1, unanswered } = this.#senders.get(host) ?? {};
     return { sentUs, unansweredUs: Math.max(-1, ...(unanswered?.values() ?? [])) };
   }
 
-  /** Whether all that a participant has sent had got its reply by this time. A datagram never counts as answered. */
+  /**
+   * True if every request of a participant had its reply by `timeUs`. Only stream writes count as replies, never
+   * datagrams.
+   */
   wasAnsweredBy(host: string, timeUs: number): boolean {
     const sender = this.#senders.get(host);
     return sender?.unanswered.size === 0 && sender.sentUs < sender.repliedUs && sender.repliedUs <= timeUs;
   }
 
   /**
-   * The latest conflict since this time that is still the last reply on its connection. `isFollowed`: the participant
-   * has since asked something else on another connection, and has got a reply.
+   * Returns the latest reply since `sinceUs` that reported a conflict and is still the last reply on its connection, or
+   * null. `isFollowed` is true if the participant has since sent a request on another connection and got a reply.
    */
   conflictSince(host: string, sinceUs: number): { readonly timeUs: number; readonly isFollowed: boolean } | null {
     const all = [...(this.#senders.get(host)?.connections.values() ?? [])];

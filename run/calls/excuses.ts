@@ -1,6 +1,7 @@
 /**
- * A call must return without an error, unless the run contains a cause. `EXCUSES` lists those causes, and
- * docs/simulation/workload-checks.md has the same table. They are decided at the end, when the other calls have ended.
+ * A call must return without an error, unless something in the run explains the error. `EXCUSES` lists those
+ * explanations, and docs/simulation/workload-checks.md has the same table. Excuses are decided at the end of the run,
+ * when the other calls have ended.
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Run } from "../run.ts";
@@ -25,10 +26,13 @@ type RunFacts = { readonly calls: CallLog; readonly isBacklogged: (call: LoggedC
 
 export type DecidedError = LoggedError & { readonly excuse: ExcuseName | null };
 
-/** The first error of its kind. `refusals` are the refusals during every call that threw that kind. */
+/**
+ * The first unexcused error of one kind, which was thrown `times` times. `refusals` keeps only the APIs that the
+ * simulator refused during every one of those calls.
+ */
 export type UnexcusedError = LoggedError & { readonly kind: string; readonly times: number };
 
-/** An error gets the first excuse that applies. */
+/** The reasons for which an error of a call does not fail the run. An error gets the first excuse that applies. */
 export const EXCUSES: readonly Excuse[] = [
   { name: "expected", applies: ({ isExpected }) => isExpected },
   { name: "allowed", applies: ({ isAllowed }) => isAllowed },
@@ -42,12 +46,18 @@ export const EXCUSES: readonly Excuse[] = [
   { name: "load", applies: ({ claim, call }, { isBacklogged }) => claim === "load" && isBacklogged(call) },
 ];
 
-/** The number of kinds is bounded, because the words of an error may differ in each call. */
+/**
+ * Maximum number of kinds of error that are reported. Without a limit, an error whose text varies could yield one kind
+ * per call.
+ */
 const KINDS_MAX = 10;
-/** A system may need this long to reconnect or to fail over. */
+/**
+ * How long after a fault a timeout or broken connection is still attributed to it. A system may need that long to
+ * reconnect or to fail over.
+ */
 const AFTERMATH_US = 5_000_000;
 
-/** Returns each error of the run so far, with its excuse. */
+/** Returns each error of the run so far with its excuse, which is null if no excuse applies. */
 export function decideErrors(calls: CallLog): DecidedError[] {
   let backlogged: ReadonlySet<LoggedCall> | undefined;
   const facts = { calls, isBacklogged: (call: LoggedCall) => (backlogged ??= backloggedCalls(calls)).has(call) };
@@ -68,7 +78,10 @@ export function unexcusedErrors(errors: readonly DecidedError[]): UnexcusedError
   return [...byKind.values()];
 }
 
-/** Whether a fault has excused an error other than a conflict, or a timeout or broken connection close to a fault. */
+/**
+ * True if a fault has excused an error that it may not have caused, so that a rerun without faults is worthwhile.
+ * Conflicts and overload do not count, and neither do timeouts and broken connections close to a fault.
+ */
 export function hasDoubtfulErrors({ nemesis }: Run, decided: readonly DecidedError[]): boolean {
   const errors = decided.filter(
     ({ excuse, claim, call }) => excuse === "fault" && claim === null && call.boot.rules.excusesNeedFacts,
@@ -83,23 +96,29 @@ function mayBeStarting({ call, text }: LoggedError, calls: CallLog): boolean {
   const { context, goesOn, isOverdue } = calls.run;
   if (call.boot.rules.blamesEarlyMistakes && isProgrammingError(text)) return false;
   if (!call.isWarm) return true;
-  // Only a whole run without faults shows that a function never starts.
+  // Only a complete run without faults can show that a function never begins to work.
   const hadTime = calls.isCalm && (goesOn || isOverdue) && calls.boots.includes(call.boot);
   const neverStarts = hadTime && !call.boot.started.has(call.f);
   return call.isEarly && !neverStarts && !isMistake(text) && behavioursOf(context.settings).excusesByFacts;
 }
 
-/** Whether the call threw at once while its boot's very first attempt at the function, which succeeded, was open. */
+/**
+ * True if the error looks like a race on first use: an early call threw promptly, although the first call of the same
+ * function in the same boot succeeded.
+ */
 function isRaceOnFirstUse({ call, text, isPrompt }: LoggedError, calls: CallLog): boolean {
   if (!call.isEarly || call.hasTimedOut || !(call.isWarm || call.boot.rules.excusesNeedFacts)) return false;
-  // A call that has waited, or has tried the network in vain, may have met a dependency that was still starting.
+  // A call that was slow, or that spent time on a failed connection, may have met a dependency that was still starting.
   if (!isPrompt || (isOutage(text) && endUsOf(call) > call.startUs)) return false;
   const isAlike = ({ boot, f }: LoggedCall): boolean => boot === call.boot && f === call.f;
   const firstUs = calls.all.find(isAlike)?.startUs;
   return calls.all.some((it) => it.startUs === firstUs && isAlike(it) && it.end?.how === "succeeded");
 }
 
-/** Whether the call had other work to conflict with. The work of a call that has timed out may go on for any time. */
+/**
+ * True if other work existed with which the call could conflict: an overlapping call, background work, or an earlier
+ * call that timed out, whose work may continue indefinitely.
+ */
 function hasRival(call: LoggedCall, calls: CallLog): boolean {
   const mayOverlap = (other: LoggedCall): boolean =>
     other !== call && beganBeforeEndOf(other, call) && (beganBeforeEndOf(call, other) || other.hasTimedOut === true);

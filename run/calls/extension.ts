@@ -1,6 +1,7 @@
 /**
  * Checks the calls that the participants of a ready workload make (docs/simulation/workload-checks.md). The workload
- * writes each call to the run's `CallLog`. This extension waits for the calls that must return, and judges the log.
+ * writes each call to the run's `CallLog`. This extension waits for the calls that must return, and derives verdicts
+ * from the log.
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { awaitConditions, endOperations, POLL_US } from "../deadlines.ts";
@@ -17,12 +18,13 @@ import { mayBeLost } from "./lost-calls.ts";
 import { collectRemarks } from "./remarks.ts";
 import { strandingNotes } from "./stranding.ts";
 
-/** TCP waits at most 120 s between two retransmissions. */
+/** Maximum wait for TCP retransmissions after healing. TCP backs off for at most 120 s between two retransmissions. */
 const RETRANSMISSION_US_MAX = 130_000_000;
 
 /**
- * Every run has this extension, because a scenario does not show whether it contains a ready workload: a composition or
- * a copy may use only its functions. The hooks have no effect while the log is empty.
+ * Returns the extension that logs and checks participants' calls. Every run has it, because a scenario does not show
+ * whether it contains a ready workload: a composition or a copy may use only the workload's functions. The hooks have
+ * no effect while the log is empty.
  */
 export function loggedCalls(): Extension {
   let calls: CallLog;
@@ -66,13 +68,16 @@ export function loggedCalls(): Extension {
   };
 }
 
-/** With `awaitsOpenCalls`, the open calls must end by themselves. A new call could repair what has stranded them. */
+/**
+ * After healing, waits for the open calls to end, if the rule `awaitsOpenCalls` is set. No new call is made meanwhile,
+ * because it could wake a stuck call and so hide the bug.
+ */
 async function awaitOpenCalls(calls: CallLog): Promise<void> {
   if (!calls.requires("awaitsOpenCalls")) return;
   const { run } = calls;
   const { control } = run;
   await endOperations(run);
-  // The back-off of TCP is not the system's, so the deadline begins after it.
+  // The system is not responsible for TCP's back-off, so the deadline starts only after retransmissions have ended.
   const endUs = control.nowUs + RETRANSMISSION_US_MAX;
   const condition = callsReturn(calls, "healed");
   while (run.goesOn && condition.pending() !== null && control.network.isRetransmitting && control.nowUs < endUs)
@@ -80,10 +85,13 @@ async function awaitOpenCalls(calls: CallLog): Promise<void> {
   await awaitConditions(run, [condition], { isSilent: true });
 }
 
-/** If no call is open, the participants must be at rest before the next operation begins. */
+/**
+ * Waits until the participants' `atRest()` functions report no problem, before the next operation begins. Does nothing
+ * if a call is still open.
+ */
 async function awaitRest(calls: CallLog): Promise<void> {
   if (calls.atRest.length === 0 || calls.open().length > 0) return;
-  // Only new traffic may reveal a dead connection.
+  // Waive the conditions if a connection may be dead, because a participant may need new traffic to notice that.
   const conditions = calls.atRest.map((each) => ({
     ...each,
     pending: () => (mayBeLost(calls.run.control, Infinity) ? null : each.pending()),
@@ -91,13 +99,16 @@ async function awaitRest(calls: CallLog): Promise<void> {
   await awaitConditions(calls.run, conditions, { isSilent: true });
 }
 
-/** Whether the test lists this function in `mayWait`. A composition puts the name of a part before the function's. */
+/** True if the test lists the function `f` in `mayWait`. In a composition, `f` begins with the part's name and "/". */
 function mayWait({ run, boots }: CallLog, f: string): boolean {
   const name = f.split("/").at(-1)!;
   return behavioursOf(run.context.settings).excusesByFacts && boots.some(({ rules }) => rules.mayWait.includes(name));
 }
 
-/** An HTTP client that gives up closes its connection, so a half-open one tests no more than a lost reply does. */
+/**
+ * True if all traffic was HTTP and some call timed out. An HTTP client that gives up closes its connection, so a
+ * half-open connection would test nothing that a lost reply does not.
+ */
 function abandonsConnections({ run: { traffic }, all }: CallLog): boolean {
   const isOnlyHttp = traffic.messages.size === 0 && [...traffic.requests.keys()].every((it) => it.startsWith("http"));
   return isOnlyHttp && traffic.requests.size > 0 && all.some(({ hasTimedOut }) => hasTimedOut);

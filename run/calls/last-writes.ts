@@ -1,7 +1,7 @@
 /**
- * After the final reads, each participant calls each kind of write that has succeeded in the run, and must get a
- * response. That finds a deadlock which spares the other functions. With `errorIsNoResponse`, it also
- * finds a client that never reconnects. These calls are not in the history.
+ * The last writes: after the final reads, each participant calls each write function that has succeeded in the run, and
+ * must get a response. This finds a deadlock that affects only some functions. With `errorIsNoResponse`, it also finds
+ * a client that never reconnects. These calls are not in the history.
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { retryPauseUs, simulatedClients } from "../clients/client-stage.ts";
@@ -17,29 +17,37 @@ import { decideErrors, type ExcuseName } from "./excuses.ts";
 export const WRITES_ANSWER = "writes-answer";
 
 export type WaitOptions = RunOptions & {
-  /** The writes that also wait without faults, and so need no response (usual-waits.ts). */
+  /** The names of the write functions that also block without faults, and so need not respond (usual-waits.ts). */
   readonly usualWaits?: readonly string[];
 };
 
-/** The progress of one participant. */
+/** The progress of one participant through the writes that follow the final reads. */
 type Turn = {
   readonly done: Set<string>;
   attempts: number;
-  /** The attempts in a row that have not ended in time. */
+  /** The number of consecutive attempts that did not end in time. */
   waits: number;
-  /** The attempts in a row that have not called their function. */
+  /** The number of consecutive attempts whose operation did not call the write function at all. */
   skips: number;
   dueUs: number;
   awaited: string | null;
 };
 
-/** These excuses are about a state that should pass, so the function can still be expected to start. */
+/**
+ * The excuses for errors that stem from a transient state. A function that threw such an error should still work later.
+ */
 const PASSING_EXCUSES: readonly ExcuseName[] = ["start", "conflict", "load"];
-/** The skipped attempts and their pauses take a small part of the deadline. */
+/**
+ * Maximum number of consecutive retries of an operation that did not call its write function. The retries and their
+ * pauses use only a small part of the deadline.
+ */
 const SKIPS_MAX = 5;
 const SKIP_PAUSE = { usMax: 1_000_000, share: 1 / 30 };
 
-/** The condition that every last write gets a response. Polling the condition makes the writes. */
+/**
+ * Returns the liveness condition `writes-answer`: after the final reads, each write function must respond. Polling the
+ * condition is what issues the writes.
+ */
 export function writesAnswer(calls: CallLog): Eventually {
   const { run } = calls;
   const { context, limits, workload } = run;
@@ -52,7 +60,7 @@ export function writesAnswer(calls: CallLog): Eventually {
     pending: () => {
       if (!workload.isIdle) return "the operations of the workload have not ended.";
       if (!workload.late.isClosed) checkHistoryNow(run);
-      // A late read could see these writes, of which the checks know nothing.
+      // Stop accepting late replies: a late read could see these writes, which are not in the history.
       workload.late.isClosed = true;
       const owing = debtors();
       for (const each of run.options.isSerial ? owing.slice(0, 1) : owing) writes.advance(each);
@@ -75,10 +83,12 @@ export function writesAnswer(calls: CallLog): Eventually {
   };
 }
 
-/** Checks the complete history early, because a check may read the state that the last writes are about to change. */
+/**
+ * Checks the complete history before the last writes begin, because a check may read state that those writes change.
+ */
 function checkHistoryNow(run: Run): void {
   if (!behavioursOf(run.context.settings).checksBeforeLastWrites || run.options.isSpecificationAlone === true) return;
-  // A slow check must not be taken for a slow program.
+  // Suspend the hang detector, so that a slow check is not mistaken for a hung program.
   watchForHangs(null);
   run.checked = checkHistory(checkableOf(run, run.workload.history));
   watchForHangs(run);
@@ -90,7 +100,10 @@ class LastWrites {
   readonly #startUs: number;
   readonly #endUs: number;
   readonly #turns: Map<Boot, Turn> = new Map();
-  /** In a run without faults, the calls that threw before their function had started. */
+  /**
+   * The calls that threw before their function had ever worked in their boot, although all participants were serving.
+   * Empty in a run with faults.
+   */
   readonly #early: readonly LoggedCall[];
   #count = 0;
 
@@ -119,7 +132,10 @@ class LastWrites {
     return this.#calls.all.filter((call) => call.boot === boot && call.f === f && call.startUs > this.#startUs);
   }
 
-  /** A function in `mayWait` that has thrown shows by waiting that it has recovered. */
+  /**
+   * True if one of the last writes with `f` has timed out or is blocking. For a function in `mayWait` that threw
+   * earlier, blocking shows that it has recovered.
+   */
   #hasWaited(boot: Boot, f: string): boolean {
     const { control, limits } = this.#run;
     const sinceUs = control.nowUs - Math.min(boot.rules.timeoutUs, limits.livenessUsMax / 4);
@@ -128,7 +144,10 @@ class LastWrites {
     );
   }
 
-  /** One call may hang on a connection that a fault has broken, so a write is repeated, with growing pauses. */
+  /**
+   * Schedules a participant's next write, unless its previous write is not yet overdue. A call may hang on a connection
+   * that a fault broke, so writes are retried, with growing waits.
+   */
   advance(boot: Boot): void {
     const { control } = this.#run;
     const owed = this.owedBy(boot);
@@ -152,13 +171,14 @@ class LastWrites {
     const earlier = calls.all.length;
     await boot.writes.get(f)!(++this.#count);
     if ([...boot.open].some((call) => call.startUs > sinceUs)) return;
-    // The operation may have had nothing to call the function with. If that has been throwing, it gets more chances.
+    // The operation may skip the function for lack of an argument. If the function has thrown before, retry a few
+    // times.
     const isSkipped = !calls.all.slice(earlier).some((call) => call.boot === boot && call.f === f);
     turn.skips = isSkipped ? turn.skips + 1 : 0;
     const isInDoubt = isSkipped && boot.rules.errorIsNoResponse && boot.lastErrors.has(f) && turn.skips <= SKIPS_MAX;
     if (boot.failedUs <= sinceUs && !isInDoubt) turn.done.add(f);
     else if (boot.rules.errorIsNoResponse) {
-      // Each dead connection of a pool may cost one error, so these attempts follow each other closely.
+      // Retry soon, because each dead connection of a pool may cause one error.
       const pauseUs = isSkipped
         ? Math.min(SKIP_PAUSE.usMax, SKIP_PAUSE.share * limits.livenessUsMax)
         : retryPauseUs(simulatedClients(control), turn.attempts, this.#endUs);
@@ -172,10 +192,10 @@ class LastWrites {
     const { control } = this.#run;
     const { usualWaits = [] }: WaitOptions = this.#run.options;
     const { checksCalls, errorIsNoResponse, mayWait } = boot.rules;
-    // A write that has only thrown so far gets this long to start. If it never does, it fails `calls-succeed`.
+    // A write that has only thrown so far is retried until the deadline. If it never works, it fails `calls-succeed`.
     if (!boot.started.has(f) && this.#early.some((call) => call.boot === boot && call.f === f))
       return control.nowUs < this.#endUs;
-    // Without an edition, a function may wait if it does so without faults (usual-waits.ts).
+    // In a test without an edition, a function may block if it also blocks without faults (usual-waits.ts).
     const waitsAnyway = !checksCalls && (calls.isCalm || usualWaits.includes(f));
     const isUsed = calls.succeeded.has(f) || (errorIsNoResponse && boot.lastErrors.has(f));
     if (mayWait.includes(f) && (!errorIsNoResponse || !boot.lastErrors.has(f) || this.#hasWaited(boot, f)))

@@ -1,10 +1,13 @@
-/** A correct client without a timeout waits forever if its request or reply is lost, and nothing tells its host. */
+/**
+ * Decides whether an open call may have been lost. A correct client without a timeout waits forever if its request or
+ * reply is lost and its host is not notified.
+ */
 import type { Control } from "../../sim/control.ts";
 import { HALF_OPEN_US_MIN } from "../verdict/connections.ts";
 
 /**
- * Whether a call that has been open since this time may have been lost. A loss anywhere counts, because a call
- * may pass through several hosts, or wait for a lock that the victim holds.
+ * True if the request or reply of a call that has been open since `startUs` may have been lost. A loss on any host
+ * counts, because the call may pass through several hosts, or wait for a lock that another lost call holds.
  */
 export function mayBeLost({ network, hosts, nowUs }: Control, startUs: number): boolean {
   return (

@@ -1,9 +1,15 @@
-/** The remarks of one run of a ready workload. campaign/summary/remarks.ts adds them up. */
+/**
+ * Collects the remarks of one run of a ready workload: advice for the user, such as a timer that slows the runs down.
+ * campaign/summary/remarks.ts aggregates them.
+ */
 import { readyOperations } from "../definition/optional-parts.ts";
 import type { Remark } from "../result.ts";
 import type { CallLog } from "./call-log.ts";
 
-/** A timer that causes fewer events costs little, whatever its share. */
+/**
+ * Minimum number of events that a timer must cause to be reported as busy. Fewer cost little, even as a large share of
+ * the run.
+ */
 const BUSY_EVENTS_MIN = 1_000;
 const SOURCE_LENGTH_MAX = 90;
 
@@ -28,7 +34,10 @@ function busyTimer(calls: CallLog): Remark[] {
   return [{ kind: "busy-timer", subject, remedy: "a longer interval makes the runs faster" }];
 }
 
-/** All messages of `atRest()` have one kind of failure, whose example shows only one of them. */
+/**
+ * Returns a remark for each problem that `atRest()` reported in a failed run. All such problems count as one kind of
+ * failure, so the campaign's example would show only one of them.
+ */
 function restProblems(calls: CallLog, failed: readonly string[]): Remark[] {
   if (!failed.some((name) => name.endsWith("at-rest"))) return [];
   return calls.restProblems.map((subject) => ({ kind: "at-rest", subject, remedy: "replay that seed" }));
@@ -36,8 +45,8 @@ function restProblems(calls: CallLog, failed: readonly string[]): Remark[] {
 
 function uncaughtError(calls: CallLog, failed: readonly string[]): Remark[] {
   const { scenario, control, workload } = calls.run;
-  // A program that crashes before any success leaves nothing to search.
+  // If a program crashes before any operation succeeds, tolerating the crash would leave nothing to test.
   if (!failed.includes("no-uncaught-error") || workload.counts.ok === 0 || !readyOperations(scenario)) return [];
-  const subject = control.world.properties.uncaught[0]!.host; // the property has failed
+  const subject = control.world.properties.uncaught[0]!.host; // that property has failed
   return [{ kind: "uncaught-error", subject, remedy: "uncaughtIsFailure: false searches past it" }];
 }

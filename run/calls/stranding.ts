@@ -1,11 +1,11 @@
-/** For a run that has failed `calls-return`: the fault that most likely stranded its oldest call. */
+/** For a run that has failed `calls-return`, names the fault that most likely caused its oldest open call to hang. */
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import type { FaultWindow } from "../result.ts";
 import { milliseconds } from "../stuck/stuck.ts";
 import { CALLS_RETURN } from "./accounting.ts";
 import type { CallLog } from "./call-log.ts";
 
-/** These break nothing themselves, but can make a program give a connection up. */
+/** The fault kinds that only delay work. They break no connection, but can make a program abandon one. */
 const STALLING_KINDS: readonly string[] = ["partition", "pause", "hold"];
 
 export function strandingNotes(calls: CallLog): string[] {
@@ -18,7 +18,7 @@ export function strandingNotes(calls: CallLog): string[] {
     .windows({ isEffective: true })
     .filter(({ hosts = [] }) => hosts.length === 0 || !hosts.every(isOtherClient))
     .sort((x, y) => x.startUs - y.startUs);
-  // A call that was already overdue when a fault began was stranded by an earlier one.
+  // Ignore a fault that began when the call was already overdue: an earlier fault must have caused the hang.
   const nearest = (all: readonly FaultWindow[]): FaultWindow | undefined =>
     all.find((each) => each.endUs >= startUs && each.startUs <= startUs + boot.rules.timeoutUs) ??
     all.findLast(({ endUs }) => endUs < startUs);

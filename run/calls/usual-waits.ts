@@ -1,6 +1,6 @@
 /**
- * A test without an edition does not say which of its writes may wait, as `take` does at an empty queue. Before such a
- * write fails a run, the same input is executed without its faults, to see whether the write waits there too.
+ * A test without an edition does not say which of its writes may block, as `take` does at an empty queue. Before such a
+ * write fails a run, the same input is executed without its faults, to see whether the write blocks there too.
  */
 import type { Extension } from "../extension.ts";
 import { type Confirm, UNCHECKED } from "../reruns.ts";
@@ -17,7 +17,7 @@ export function usualWaits(): Extension {
 const confirm: Confirm = async (simulate, scenario, input, options) => {
   const first = await simulate(scenario, input, options);
   if (first.run === null) return first;
-  const { boots, unanswered } = callLogOf(first.run.control)!; // every run has a log
+  const { boots, unanswered } = callLogOf(first.run.control)!; // every run has a call log
   const lenient = boots.filter(({ rules }) => !rules.checksCalls);
   const { workload = [], ...resolved } = first.outcome.result.input;
   const timeoutUs = Math.max(0, ...lenient.map(({ rules }) => rules.timeoutUs));
@@ -29,9 +29,10 @@ const confirm: Confirm = async (simulate, scenario, input, options) => {
   };
   const waits: string[] = [];
   for (const f of unanswered.filter((name) => lenient.some(({ writes }) => writes.has(name)))) {
-    // Among the other operations, the write may never wait by chance. A composition prefixes its name.
+    // Also try the write alone, because other operations may happen to unblock it. In a composition, its name has a
+    // prefix.
     const own = workload.filter((operation) => operation.f === f || operation.f.endsWith(`/${f}`));
-    // One participant makes these calls in turn, because to wait for each other would be only contention.
+    // Let one participant make these calls sequentially, so that contention between them is not mistaken for blocking.
     const alone = own.map((each) => ({ ...each, process: own[0]!.process, isShared: false, isConcurrent: false }));
     if ((await waitsIn(alone, f)) || (await waitsIn(workload, f))) waits.push(f);
   }

@@ -1,13 +1,16 @@
-/** What became of each call. A history tells neither the phase of a call, nor whether it threw. */
+/**
+ * Records the timing and result of each operation of a run. The history shows neither an operation's phase, nor whether
+ * it threw.
+ */
 import type { GivenOutcome, PlannedOperation } from "../scenario.ts";
 
 export type CallFate = {
   readonly operation: PlannedOperation;
-  /** False for a liveness or final operation. */
+  /** True for an operation of the planned workload; false for one that tests liveness or reads the final state. */
   readonly isOfWorkload: boolean;
   readonly startUs: number;
   endUs: number;
-  /** See `noteFunction`. */
+  /** The user's function that the operation called, such as "put()", if `noteFunction` has recorded one. */
   called?: string | undefined;
   isOk?: boolean;
   hasResult?: boolean;
@@ -15,20 +18,26 @@ export type CallFate = {
   error?: string;
 };
 
-/** The error of an operation that is allowed to wait. Such a liveness or final operation is not repeated. */
+/**
+ * The error text of an operation that is blocked and is allowed to be. A liveness or final operation with this error is
+ * not retried.
+ */
 export const WAITS = "no result yet, which mayWait allows";
 
-/** How an error begins that a client has caught, and returns as text. */
+/** Matches the text of an exception that a client caught and returned as its error, such as "TypeError: …". */
 const CAUGHT = /^\w*Error\b/;
 
 const functions: WeakMap<PlannedOperation, string> = new WeakMap();
 
-/** For an operation that chooses among the user's functions. Each gets a row in the account, or one could hide another. */
+/**
+ * Records which of the user's functions an operation chose to call. Each function gets its own row in the account of
+ * what was tested, so that the successes of one cannot hide the failures of another.
+ */
 export function noteFunction(operation: PlannedOperation, name: string): void {
   functions.set(operation, `${name}()`);
 }
 
-/** A late answer settles a call for the second time. */
+/** Stores an operation's outcome and end time in its record. It is called again if a reply arrives after a timeout. */
 export function settle(fate: CallFate, outcome: GivenOutcome, nowUs: number): void {
   fate.called ??= functions.get(fate.operation);
   functions.delete(fate.operation);

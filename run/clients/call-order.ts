@@ -1,6 +1,7 @@
 /**
- * When the servers probably carried out each call, judging by the events that it caused. This only guides a checker, so
- * it may be wrong. It draws nothing and schedules nothing, and only a run whose check asks for it has it.
+ * Estimates the order in which the servers executed the calls, from the events that each call caused. The order is only
+ * a hint for a checker, so it may be wrong. Tracking draws no random numbers and schedules no events, and is enabled
+ * only if a check asks for it.
  */
 import type { HistoryEvent, Operation } from "../../checkers/history.ts";
 import type { Hint } from "../../checkers/linearizability/guided.ts";
@@ -12,12 +13,18 @@ import type { Scenario, ScenarioContext } from "../scenario.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { isRefusal } from "./workload.ts";
 
-/** The calls that one event has invoked. A handshake comes before the request, so the last round trip counts. */
+/**
+ * The calls that one event has invoked. `arrival` is when their latest round trip reached a server, because earlier
+ * round trips may be handshakes.
+ */
 type Request = { readonly host: string; open: number; trips: number; arrival: number };
 type Call = { readonly request: Request; readonly invoked: number; readonly words: readonly string[]; reply: number };
-/** A value of `agree`, or a record of a journal. */
+/** An entry of a server's log: a value passed to `agree`, or a journal record. `at` is its logical time. */
 type Entry = { readonly text: string; readonly at: number };
-/** What an event inherits from the one that scheduled it. `departure` is when its chain last left another host. */
+/**
+ * The causal context that an event inherits from the event that scheduled it. `departure` is the logical time at which
+ * this chain of events last left another host.
+ */
 type Chain = {
   readonly request: Request | null;
   readonly trips: number;
@@ -30,7 +37,7 @@ const NO_CHAIN: Chain = { request: null, trips: 0, host: null, scheduled: 0, dep
 
 export class CallOrder {
   readonly #chains: Map<EventId, Chain> = new Map();
-  /** By time and argument, which late answers and compositions leave as they are. */
+  /** The calls, keyed by invocation time and argument. Late replies and compositions change neither of the two. */
   readonly #calls: Map<string, Call> = new Map();
   readonly #open: Map<number, Call> = new Map();
   readonly #agreed: Entry[] = [];
@@ -38,16 +45,18 @@ export class CallOrder {
   #chain: Chain = NO_CHAIN;
   #invoked: Request | null = null;
   #isOnHost = false;
-  /** All moments here are values of this counter, which also orders the replies of one event. */
+  /**
+   * A logical clock, from which all times in this class are taken. It also orders the replies sent within one event.
+   */
   #now = 0;
-  /** The fewest round trips with which a call has succeeded. */
+  /** The fewest network round trips that any successful call has needed so far. */
   #tripsMin = Infinity;
 
   scheduled(id: EventId, insteadOf?: EventId): void {
     if (insteadOf !== undefined) this.#chains.set(id, this.#chains.get(insteadOf) ?? NO_CHAIN);
     else if (!this.#isOnHost) this.#chains.set(id, this.#chain);
     else {
-      // This runs for every event, and a spread is several times slower.
+      // Copy the fields one by one: this code runs for every event, and a spread is several times slower.
       const { request, trips, host, departure } = this.#chain;
       this.#chains.set(id, { request, trips, host, scheduled: ++this.#now, departure });
     }
@@ -98,8 +107,9 @@ export class CallOrder {
   }
 
   /**
-   * The order in which the replies left the servers, and that in which the requests reached them. Both follow the last
-   * attempt of a client that retries, although an earlier one may have taken effect. So a log gives a third order.
+   * Returns candidate orders of the operations: by when replies left the servers, and by when requests reached them.
+   * Both use the last attempt of a client that retries, although an earlier attempt may have taken effect. The servers'
+   * log, if there is one, therefore gives a third order.
    */
   hints(): Hint[] {
     const callOf = ({ callUs, input }: Operation) => this.#calls.get(`${callUs} ${JSON.stringify(input)}`);
@@ -122,7 +132,10 @@ function wordsIn(text: string | undefined): string[] {
   return text?.match(/[\w.-]+/g) ?? [];
 }
 
-/** For each call with a word that no other has: the first entry with that word since its invocation, or Infinity. */
+/**
+ * Locates calls in a server's log by a word that occurs in only one call's argument. Maps each such call to the logical
+ * time of the first entry with that word after its invocation, or to Infinity.
+ */
 function placesIn(log: readonly Entry[], calls: readonly Call[]): Map<Call, number> {
   const owners = new Map<string, Call | null>();
   for (const call of calls) for (const word of new Set(call.words)) owners.set(word, owners.has(word) ? null : call);
@@ -135,7 +148,10 @@ function placesIn(log: readonly Entry[], calls: readonly Call[]): Map<Call, numb
   return places;
 }
 
-/** What a plain model's checker gets besides the history. Without `known`, that is only what the scenario declares. */
+/**
+ * Returns the extra information that the checker of a user's model gets besides the history, such as clock bounds.
+ * Without `known`, it has no ordering hints and no time of the first fault.
+ */
 export function insightOf(
   scenario: Scenario,
   context: ScenarioContext,

@@ -1,10 +1,13 @@
-/** The catch-up phase: which planned operations a run continues with when faults have kept it below its floor. */
+/**
+ * Helpers for the catch-up phase, in which a run continues with its remaining operations because faults kept it below
+ * its floor, the minimum number of completed operations.
+ */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Floors, PlannedOperation } from "../scenario.ts";
 
 export type Shortfall = { readonly prefix: string; readonly completed: number; readonly floor: number };
 
-/** The floors of `byPrefix` that a history misses, even with the `expected` operations. */
+/** Returns the minimums in `floors.byPrefix` that the history misses, even if all `expected` operations succeed. */
 export function shortfallsOf(
   floors: Floors | undefined,
   history: readonly HistoryEvent[],
@@ -18,8 +21,8 @@ export function shortfallsOf(
 }
 
 /**
- * The operations of `workload` that no process has invoked, in their planned order. `history` must hold invocations
- * of this workload only: each process takes its operations in order, and tries each once.
+ * Returns the operations of `workload` that no process has invoked, in their planned order. `history` must hold
+ * invocations of this workload only: each process takes its operations in order, and tries each once.
  */
 export function remainingOperations(
   workload: readonly PlannedOperation[],
@@ -27,7 +30,8 @@ export function remainingOperations(
   processes: number,
 ): PlannedOperation[] {
   const invoked = new Array<number>(processes).fill(0);
-  // After an `info`, a process continues under a number that is larger by the number of processes.
+  // Take process numbers modulo `processes`: after an `info` outcome, a client continues under a number that is larger
+  // by a multiple of it.
   for (const { type, process, arrival } of history)
     if (type === "invoke" && arrival !== "forwarded") invoked[process % processes]! += 1;
   const own = workload.filter(({ process, isShared }) => !isShared && invoked[process % processes]!-- <= 0);

@@ -1,4 +1,7 @@
-/** What the workload driver needs of the place where clients run. The simulator implements it here, live runs in run/live. */
+/**
+ * The interface between the workload driver and the environment in which clients run. This file implements it for the
+ * simulator, and run/live implements it for real servers.
+ */
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Control } from "../../sim/control.ts";
 import { hashWords } from "../../sim/hash.ts";
@@ -6,39 +9,53 @@ import type { EventKind } from "../../sim/kernel.ts";
 import type { CallOrder } from "./call-order.ts";
 
 export type Assignment = {
-  /** An operation is tried again until it is `ok`. */
+  /** If true, each operation is retried until it is `ok`. */
   readonly mustSucceed: boolean;
-  /** For the final operations, whose pauses are kept in full, and shortened only for a retry. */
+  /**
+   * The deadline of the final operations; undefined in other phases. The pause before such an operation is kept in
+   * full, and is shortened only for a retry that would otherwise come too late.
+   */
   readonly deadlineUs?: number | undefined;
-  /** A pause from the phase before is cut short if it would end after this time. */
+  /**
+   * The time by which each client should begin. A client whose pause from the previous phase ends later is rescheduled.
+   */
   readonly beginByUs?: number | undefined;
-  /** The deadline for retries that back off. */
+  /** If set, retries back off, with pauses that shrink again as this deadline approaches. */
   readonly backOffUntilUs?: number | undefined;
 };
 
 export type ClientStage = {
-  /** The one clock of the history. */
+  /** Returns the current time on the single clock that timestamps the history. */
   nowUs(): number;
-  /** Calls `invoke` on a client's host after at least this time, unless the host goes down. */
+  /** Calls `invoke` on a client's host after at least `afterUs`, unless the host goes down first. */
   schedule(host: string, afterUs: number, invoke: () => void): void;
   /** Returns a function that reports an uncaught error of the host's current boot. */
   uncaughtOf(host: string): (error: unknown) => void;
-  /** Returns a function that says whether a fault has ended the host's current boot at a command or in code. */
+  /**
+   * Returns a function that tests whether the host's current boot was killed in the middle of an event, by a fault at a
+   * command or at a point in its code.
+   */
   interruptionOf?(host: string): () => boolean;
-  /** If a pause has begun inside the running callback, returns true, and calls `again` after that pause. */
+  /** If a fault has paused the host during the running callback, returns true and calls `again` after the pause. */
   defers?(host: string, again: () => void): boolean;
   isDown?(host: string): boolean;
-  /** Lengthens the pause before an operation is tried again. */
+  /** Returns the minimum pause before an operation is retried. */
   retryUsMin?(): number;
-  /** Called for each event of the history. `result` is what the client reported. */
+  /** Called for each entry of the history. `result` is the result that the client reported, if any. */
   record(host: string, event: HistoryEvent, result: PlainJson | undefined): void;
 };
 
 const RETRY_PAUSE_US = 20_000;
-/** A client may need many attempts to go through its servers, or a pool of dead connections. */
+/**
+ * The number of retries before back-off begins. A client may need many attempts to try all its servers, or to drain a
+ * pool of dead connections.
+ */
 const PROMPT_RETRIES = 50;
 
-/** With a deadline, the pause grows. It shrinks again before that, so that a recovery just in time still counts. */
+/**
+ * Returns the pause before a retry. With a deadline, the pause grows with the number of retries, but shrinks again near
+ * the deadline, so that a recovery just in time still counts.
+ */
 export function retryPauseUs(stage: ClientStage, retries: number, deadlineUs: number | undefined): number {
   const excess = deadlineUs === undefined ? 0 : Math.max(0, retries - PROMPT_RETRIES);
   const backOffUs = Math.min(excess * excess * 1_000, Math.floor(Math.abs((deadlineUs ?? 0) - stage.nowUs()) / 4));
@@ -55,7 +72,7 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
       const owner = control.host(host).incarnation;
       if (owner === null) return;
       const id = world.at(world.nowUs + afterUs, { owner, kind: INVOKE, a: invoke });
-      // The next call is no effect of the one before it.
+      // Break the causal chain: the next call is not an effect of the previous call.
       order?.dropped(id);
     },
     isDown: (host) => control.stateOf(host) === "down",
@@ -86,7 +103,10 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
   };
 }
 
-/** Most values are absent or numbers, and JSON.stringify is a call out of compiled code. */
+/**
+ * Like JSON.stringify, with a fast path for null, undefined and numbers. Those are the most common values, and
+ * JSON.stringify is a slow call out of compiled code.
+ */
 function jsonOf(value: PlainJson | undefined): string {
   return value === null || value === undefined || Number.isFinite(value) ? `${value}` : JSON.stringify(value);
 }

@@ -1,4 +1,6 @@
-/** The phases in which every client must complete its operations within a bound: liveness, and the final reads. */
+/**
+ * Drives the phases in which every client must complete its operations by a deadline: liveness, and the final reads.
+ */
 import type { Verdict } from "../../checkers/verdict.ts";
 import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
@@ -11,9 +13,9 @@ export const FINAL_US_MAX = 10_000_000;
 
 export type Bound = {
   readonly name: "liveness" | "final-reads";
-  /** For the final reads, their pauses are added to it. */
+  /** The time allowed for the phase. For the final reads, the operations' own pauses are added to it. */
   readonly withinUs: number;
-  /** The time that has passed since the faults ended. */
+  /** The time between the end of the faults and the start of this phase. It is used only in the failure message. */
   readonly silentUs?: number;
 };
 
@@ -22,18 +24,21 @@ type Stage = {
   readonly workload: Workload;
   readonly nodes: readonly string[];
   readonly backsOff: boolean;
-  /** Resolves to false if the run has ended. */
+  /** Advances the simulation to `timeUs`. Resolves to false if the run has ended. */
   readonly runUntil: (timeUs: number) => Promise<boolean>;
 };
 
-/** The pauses of the process that pauses longest. */
+/** Sums the pauses (`afterUs`) of each process's operations, and returns the largest sum. */
 export function pausesUsOf(operations: readonly PlannedOperation[]): number {
   const sums = new Map<number, number>();
   for (const { process, afterUs } of operations) sums.set(process, (sums.get(process) ?? 0) + afterUs);
   return Math.max(0, ...sums.values());
 }
 
-/** For a run that has ended early, where the function may lack what it reads. */
+/**
+ * True if the scenario has final operations. In a run that ended early, `finalOperations` may throw for lack of state,
+ * which counts as true.
+ */
 export function hasFinalOperations({ finalOperations }: Scenario, context: ScenarioContext): boolean {
   try {
     return (finalOperations?.(context) ?? []).length > 0;
@@ -42,7 +47,10 @@ export function hasFinalOperations({ finalOperations }: Scenario, context: Scena
   }
 }
 
-/** Null if the run ended for another reason. */
+/**
+ * Makes the clients complete `operations`, with retries, and returns a verdict on whether they met the deadline.
+ * Returns null if the run ended for another reason.
+ */
 export async function completeAll(
   { control, workload, nodes, backsOff, runUntil }: Stage,
   operations: readonly PlannedOperation[],
@@ -56,7 +64,7 @@ export async function completeAll(
   };
   const backOffUntilUs = backsOff ? endUs : undefined;
   const deadlineUs = isFinal ? endUs : undefined;
-  // A client's own think time must not use up the system's deadline.
+  // Cut a client's pause from the previous phase short if needed, so that it does not use up the system's deadline.
   const beginByUs = behavioursOn(control.world).shortensThinkTime ? control.nowUs + withinUs / 4 : undefined;
   workload.assign(operations, { mustSucceed: true, deadlineUs, backOffUntilUs, beginByUs });
   let goesOn = true;

@@ -1,4 +1,4 @@
-/** An invocation or an outcome as an entry of the history. */
+/** Converts an invocation or an outcome into an entry of the history. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { resemblesResult } from "../../checkers/results.ts";
 import type { GivenOutcome } from "../scenario.ts";
@@ -14,7 +14,8 @@ export function entryOf(call: Call, said: Said, { index, timeUs }: { index: numb
   const event: { -readonly [Name in keyof HistoryEvent]: HistoryEvent[Name] } =
     key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
   if (type === "ok" && said.result !== undefined) event.result = said.result;
-  // The digest hashes only what the client reported, so this null does not change it.
+  // Record a null result, so that the argument is not mistaken for the result. The digest is unaffected, because it
+  // hashes only what the client reported.
   else if (type === "ok" && said.value === undefined && resemblesResult(f, value)) event.result = null;
   if (type !== "ok" && type !== "invoke" && said.error !== undefined) event.error = said.error;
   if (arrival !== undefined) event.arrival = arrival;

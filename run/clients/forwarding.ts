@@ -1,4 +1,7 @@
-/** Work that one client has refused goes to the others, each once, until one does not refuse it. */
+/**
+ * Moves operations between clients. An operation that one client refuses is forwarded to its peers, at most once to
+ * each, until a peer accepts it.
+ */
 import type { ClientStage } from "./client-stage.ts";
 import { type Call, hasRoom, isIdle, processOf, type Slot } from "./slot.ts";
 
@@ -7,11 +10,12 @@ type Start = (slot: Slot, call: Omit<Call, "fate" | "phase">, isInterrupted: () 
 export function forward(stage: ClientStage, slots: readonly Slot[], call: Call, start: Start): void {
   const from = slots[call.process % slots.length]!;
   const { peers = [], renew } = from.client?.load ?? {};
-  // A script chooses its clients, and after healing each client has operations of its own.
+  // Do not forward in a script, which chooses its clients, or after healing, when each client has its own operations.
   if (call.onEnd !== undefined || from.mustSucceed || call.phase !== from.phase) return;
   const refusers = [...(call.refusers ?? []), from];
   const others = slots.filter((it) => peers.includes(it.host) && !refusers.includes(it) && !stage.isDown?.(it.host));
-  // In turns, so that an old and a new leader both get work, but none queues behind a call that hangs.
+  // Rotate among the peers with the shortest queues, so that both an old and a new leader get work, and no operation
+  // queues behind a call that hangs.
   const shortest = others.filter((it) => others.every(({ waiting }) => it.waiting.length <= waiting.length));
   const to = shortest[from.forwarded++ % shortest.length];
   if (to === undefined) return;
@@ -23,7 +27,7 @@ export function forward(stage: ClientStage, slots: readonly Slot[], call: Call, 
     if (to.phase === call.phase && to.client !== null && to.inbox.delete(operation))
       start(to, { operation, process: processOf(to), arrival: "forwarded", refusers }, isInterrupted);
   };
-  // A burst stays a burst.
+  // A concurrent operation starts at once, so that a burst remains concurrent. Any other waits for free capacity.
   stage.schedule(to.host, 0, () => (operation.isConcurrent || hasRoom(to) ? begin() : void to.waiting.push(begin)));
 }
 
@@ -37,7 +41,7 @@ export function handOver(from: Slot, to: Slot, wake: (slot: Slot) => void): void
   if (wasIdle) wake(to);
 }
 
-/** Starts the calls that wait for this client, as far as it has room. */
+/** Starts the calls that are queued for this client, up to its limit of concurrent calls. */
 export function resume(stage: ClientStage, slot: Slot): void {
   if (slot.waiting.length === 0) return;
   stage.schedule(slot.host, 0, () => {

@@ -1,36 +1,44 @@
 /**
- * Answers that arrive after their operation has timed out. The client has gone on by then, so the history that checks
- * see is amended: the timeout is removed, and the answer stands at its real time of return.
+ * Handles replies that arrive after their operation has timed out. The client has moved on by then, so the history that
+ * checks see is amended: the timeout is removed, and the reply appears at its real time of return.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import type { World } from "../../sim/world.ts";
 
-/** An operation that has timed out, and may still be answered. */
+/** An operation that has timed out, and may still get a reply. */
 export type TimedOut = { readonly host: string; readonly invocation: HistoryEvent; readonly timeout: HistoryEvent };
 
 const STEP_US = 100_000;
-/** A call may never return, so a wait may add only half to the events of the run, or this many if that is more. */
+/**
+ * The wait for late replies may add half as many events as the run has had, but may always add this many. It needs a
+ * limit because a call may never return.
+ */
 const EVENTS_MIN = 5_000;
 
 export class LateAnswers {
-  /** Once it is set, a timeout stands even if its call returns. */
+  /** Once true, late replies are ignored, and their operations keep the timeout as their outcome. */
   isClosed = false;
   readonly #open: Set<TimedOut> = new Set();
-  /** Each with the process that it has in the amended history. */
+  /** The timed-out operations that got a late reply, each with its process number in the amended history. */
   readonly #answered: Map<TimedOut, number> = new Map();
 
   expect(call: TimedOut): void {
     this.#open.add(call);
   }
 
-  /** Without a process, the call has ended and its timeout stands. */
+  /**
+   * Stops waiting for a timed-out call. If `process` is given, the call's late reply replaces the timeout under that
+   * process number. Otherwise the timeout remains.
+   */
   settle(call: TimedOut, process?: number): void {
     this.#open.delete(call);
     if (process !== undefined) this.#answered.set(call, process);
   }
 
-  /** The calls of an earlier boot never return. */
+  /**
+   * Stops waiting for the timed-out calls of a host that has restarted or stays down, because they can never return.
+   */
   forget(host: string): void {
     for (const call of this.#open) if (call.host === host) this.#open.delete(call);
   }
@@ -44,7 +52,10 @@ export class LateAnswers {
       .map((event, index) => ({ ...event, index, process: processes.get(event) ?? event.process }));
   }
 
-  /** Reports find the records of an operation by its process. The trace keeps the timeouts. */
+  /**
+   * Returns the trace with the process numbers of the amended history, by which reports find an operation's records.
+   * The records of the timeouts are kept.
+   */
   amendedTrace(trace: readonly TraceRecord[]): readonly TraceRecord[] {
     if (this.#answered.size === 0) return trace;
     const processes = new Map<string, number>();
@@ -57,7 +68,10 @@ export class LateAnswers {
     });
   }
 
-  /** Goes on while a call is open that is younger than `withinUs`. `runUntil` resolves to false if the run has ended. */
+  /**
+   * Advances the simulation while a timed-out call that is younger than `withinUs` may still return, within a budget of
+   * events. `runUntil` resolves to false if the run has ended.
+   */
   async wait(world: World, withinUs: number, runUntil: (timeUs: number) => Promise<boolean>): Promise<void> {
     const { eventCount, eventsMax } = world;
     const eventsEnd = eventCount + Math.min(Math.max(EVENTS_MIN, eventCount / 2), (eventsMax - eventCount) / 2);

@@ -1,7 +1,11 @@
-/** For `RunOptions.isSerial`: an operation begins only when no client has one open, and after a pause. */
+/**
+ * Implements `RunOptions.isSerial`: an operation begins only when no client has an open operation, and after a pause.
+ */
 import type { ClientStage } from "./client-stage.ts";
 
-/** Work that a call has left behind, such as a write that it did not await, gets this long to finish. */
+/**
+ * The pause between serial operations. It lets leftover work of a call finish, such as a write that was not awaited.
+ */
 export const SERIAL_PAUSE_US = 50_000;
 
 export function oneAtATime(stage: ClientStage, isBusy: () => boolean): ClientStage {

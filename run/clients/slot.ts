@@ -3,7 +3,7 @@ import type { Client, PlannedOperation } from "../scenario.ts";
 import type { CallFate } from "./call-fates.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 
-/** An outstanding operation. `thrown` has the message of its error, of which the history has only the name. */
+/** An outstanding operation. If it threw, `thrown` has the error's message; the history has only the error's name. */
 export type Call = {
   readonly operation: PlannedOperation;
   readonly process: number;
@@ -11,7 +11,7 @@ export type Call = {
   readonly onEnd?: ((completion: HistoryEvent) => void) | undefined;
   readonly phase: number;
   readonly arrival?: HistoryEvent["arrival"];
-  /** For forwarded work. */
+  /** The clients that have already refused this operation. Set only if the operation was forwarded. */
   readonly refusers?: readonly Slot[];
   thrown?: string;
 };
@@ -22,29 +22,35 @@ export type Slot = {
   readonly clientCount: number;
   client: Client | null;
   isRetired?: boolean;
-  /** The process number in the history; it is replaced after an `info`. */
+  /**
+   * The client's current process number in the history. It is replaced after an operation with an unknown outcome
+   * (`info`).
+   */
   process: number;
-  /** The highest number that this client has used. */
+  /** The highest process number that this client has used. */
   processMax: number;
   queue: readonly PlannedOperation[];
   next: number;
   mustSucceed: boolean;
   readonly outstanding: Set<Call>;
-  /** The open calls that its queue does not wait for: forwarded ones, and those of an open loop. */
+  /** The open calls that do not block the client's queue: forwarded calls, and calls of an open-loop workload. */
   readonly detached: Set<Call>;
-  /** Each starts a call that is due, once there is room. */
+  /** Callbacks that each start a call which is due, once the client is below its limit of concurrent calls. */
   waiting: (() => void)[];
-  /** Forwarded work that it has not begun. */
+  /** The operations that were forwarded to this client and that it has not started. */
   readonly inbox: Set<PlannedOperation>;
   forwarded: number;
-  /** Counts its assignments. */
+  /**
+   * Incremented whenever the client is assigned a new list of operations, so that calls of earlier phases can be
+   * recognised.
+   */
   phase: number;
   invokedUs: number;
-  /** The error of its last operation, if that did not succeed. */
+  /** The error of the client's last operation, or null if that operation succeeded or gave no error. */
   lastError: string | null;
-  /** How often it has repeated its current operation. */
+  /** The number of times that the client has retried its current operation. */
   retries: number;
-  /** The end of its current pause. */
+  /** The time at which the client's pause before its next operation ends. It is 0 before a retry. */
   dueUs: number;
 };
 
@@ -72,14 +78,14 @@ export const newSlot = (host: string, place: number, all: readonly string[]): Sl
 
 export const newProcess = (slot: Slot): number => (slot.processMax += slot.clientCount);
 
-/** Its own number, unless an open call has that. */
+/** Returns the client's current process number, or a new number if an open call already uses that one. */
 export function processOf(slot: Slot): number {
   for (const calls of [slot.outstanding, slot.detached])
     for (const { process } of calls) if (process === slot.process) return newProcess(slot);
   return slot.process;
 }
 
-/** Puts the last operation back into the queue, or the one that its client tries in its place. */
+/** Requeues the client's last operation for a retry. The client's `nextAttempt` may substitute another operation. */
 export function repeatLast(slot: Slot): void {
   slot.next--;
   const next = slot.client?.nextAttempt?.(slot.queue[slot.next]!, slot.lastError);

@@ -1,9 +1,10 @@
 /**
- * The workload of a run: processes on client hosts, each with one outstanding operation, and the history they leave.
+ * Drives the workload of a run: processes on client hosts, each with one outstanding operation, and the history that
+ * they produce.
  *
- * An invocation is an event of the client's host; what it was told is recorded in the event that settles it. After an
- * `info` the process goes on under a new number, as Jepsen's do. A concurrent operation has a new number too. All
- * numbers of one client are equal modulo the number of clients.
+ * An invocation is an event on the client's host. Its outcome is recorded in the event that completes it. After an
+ * `info` outcome the process continues under a new number, as in Jepsen. A concurrent operation also gets a new number.
+ * All numbers of one client are equal modulo the number of clients.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { requireOutcome } from "../definition/return-checks.ts";
@@ -28,8 +29,8 @@ import {
 import { ThrownErrors } from "./thrown.ts";
 
 /**
- * The error of an operation that this client declines, as a follower does. Such a liveness or final operation is not
- * repeated once another client has completed one with the same function and key.
+ * The error text of an operation that a client declines, as a follower does. A liveness or final operation with this
+ * error is not retried once another client has completed an operation with the same function and key.
  */
 export const REFUSED = "refused by the participant";
 export const isRefusal = (error?: string | null): boolean => error?.startsWith(REFUSED) === true;
@@ -44,13 +45,16 @@ export class Workload {
   readonly #events: HistoryEvent[] = [];
   #deadlineUs: number | undefined;
   #backOffUntilUs: number | undefined;
-  /** The functions and keys of the operations that had to succeed and did, since the last assignment. */
+  /**
+   * The operations that have succeeded in the current phase, if it requires success. Each is stored as "f key" and as
+   * "f".
+   */
   readonly #succeeded: Set<string> = new Set();
-  /** The shared operations that no process has taken, the next one last. */
+  /** The shared operations, which any free client may take, that are not taken yet. The next one is at the end. */
   #shared: PlannedOperation[] = [];
-  /** The process that has taken a shared operation, until it invokes that. */
+  /** The client that has taken a shared operation but not yet invoked it, or null. */
   #taker: Slot | null = null;
-  /** When the pause of the next shared operation began. */
+  /** The time from which the pause before the next shared operation is measured. */
   #sharedUs = 0;
   /** Called when a process has nothing left to do. */
   onIdle: (() => void) | null = null;
@@ -64,7 +68,10 @@ export class Workload {
     return this.late.amended(this.#events);
   }
 
-  /** A client's host has booted, or with null stays down. What an earlier boot had outstanding stays pending forever. */
+  /**
+   * Sets the client of a host that has booted, or null if the host stays down. Operations that were outstanding in an
+   * earlier boot stay pending forever.
+   */
   setClient(place: number, client: Client | null): void {
     const slot = this.#slots[place]!;
     slot.client = client;
@@ -78,7 +85,7 @@ export class Workload {
     this.#offerShared();
   }
 
-  /** Gives each process its next operations. */
+  /** Starts a new phase by replacing each client's queue with its share of `operations`. */
   assign(operations: readonly PlannedOperation[], options: Assignment): void {
     this.#deadlineUs = options.deadlineUs;
     this.#backOffUntilUs = options.backOffUntilUs;
@@ -127,14 +134,20 @@ export class Workload {
     return this.#shared.length === 0 && this.#slots.every(isQuiet);
   }
 
-  /** Who waits for what, for a run that is stuck. `hasCall` leaves out the clients that are between two calls. */
+  /**
+   * Describes what each unfinished client is waiting for. If `hasCall` is true, omits clients that are between two
+   * calls.
+   */
   waiting(hasCall = false): string[] {
     const isWaiting = (slot: Slot): boolean =>
       hasCall ? slot.outstanding.size + slot.detached.size > 0 : !isQuiet(slot);
     return this.#slots.filter(isWaiting).map(describeWait);
   }
 
-  /** The errors with which operations keep failing. An error from an earlier phase says nothing about a call that hangs. */
+  /**
+   * Returns the last error of each client that is retrying an operation. Other clients are omitted, because an error
+   * from an earlier phase does not explain a call that hangs. Refusals are listed only if there is no other error.
+   */
   lastErrors(): string[] {
     const errors = this.#slots.flatMap(({ retries, lastError }) => (retries > 0 && lastError) || []);
     return errors.every(isRefusal) ? errors : errors.filter((error) => !isRefusal(error));
@@ -147,7 +160,8 @@ export class Workload {
       return;
     }
     const nowUs = this.#stage.nowUs();
-    // A retry repeats the pause, but a long one must leave time for the attempt.
+    // A retry repeats the operation's pause, but for at most half of the time left, so that the attempt can still
+    // finish.
     const halfLeftUs = Math.max(0, Math.floor(((this.#deadlineUs ?? Number.POSITIVE_INFINITY) - nowUs) / 2));
     const pauseUs = isRetry
       ? Math.min(operation.afterUs, halfLeftUs) + retryPauseUs(this.#stage, slot.retries, this.#backOffUntilUs)
@@ -157,7 +171,7 @@ export class Workload {
     const isFinal = this.#deadlineUs !== undefined;
     slot.dueUs = isRetry ? 0 : nowUs + pauseUs;
     this.#stage.schedule(slot.host, pauseUs, () => {
-      // A timer that is left from an earlier phase must not cut the pause of a final operation short.
+      // Ignore a timer left from an earlier phase if it would cut the pause before a final operation short.
       if (isFinal || this.#deadlineUs === undefined || this.#stage.nowUs() >= slot.dueUs) this.#invoke(slot);
     });
   }
@@ -170,7 +184,7 @@ export class Workload {
     const isInterrupted = this.#stage.interruptionOf?.(slot.host) ?? (() => false);
     const arrival = !slot.mustSucceed && (slot.client.load?.callsMax ?? 1) > 1 ? "open-loop" : undefined;
     this.#call(slot, { operation, process: processOf(slot), arrival }, isInterrupted);
-    // Operations that must succeed are repeated one by one.
+    // Start the rest of a concurrent burst, unless operations must succeed: those are tried one at a time.
     while (slot.queue[slot.next]?.isConcurrent && !slot.mustSucceed && !isInterrupted())
       this.#call(slot, { operation: slot.queue[slot.next]!, process: newProcess(slot), arrival }, isInterrupted);
     if (arrival === undefined) return;
@@ -180,7 +194,9 @@ export class Workload {
     this.#offerShared();
   }
 
-  /** Invokes a script's operation in this event of its client's host, and resolves to its completion. */
+  /**
+   * Invokes a script's operation immediately, and resolves to its completion. Call it in an event of the client's host.
+   */
   invokeNow(operation: PlannedOperation): Promise<HistoryEvent> {
     const slot = this.#slots[operation.process]!;
     const process = slot.outstanding.size > 0 ? newProcess(slot) : slot.process;
@@ -209,20 +225,23 @@ export class Workload {
     };
     let answer: Promise<Outcome>;
     try {
-      // In plain JavaScript it may be no promise.
+      // A client written in plain JavaScript may return a value that is not a promise.
       answer = Promise.resolve(slot.client!.invoke(operation));
     } catch (error) {
       answer = Promise.resolve(lost(error));
     }
     const uncaught = this.#stage.uncaughtOf(slot.host);
-    // The code of a process that was killed in the middle of an event runs to the end of that event.
+    // A process that is killed in the middle of an event still runs to the end of that event, so ignore its outcome.
     void answer.then(
       (outcome) => isInterrupted() || this.#take(slot, call, outcome, uncaught),
       (error: unknown) => isInterrupted() || this.#complete(slot, call, lost(error)),
     );
   }
 
-  /** An outcome that nobody can use ends the run. */
+  /**
+   * Validates the outcome that a client returned, and completes the call. A malformed outcome is reported as an
+   * uncaught error.
+   */
   #take(slot: Slot, call: Call, outcome: Outcome, uncaught: (error: unknown) => void): void {
     let sound: GivenOutcome;
     try {
@@ -244,7 +263,7 @@ export class Workload {
       const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);
       if (isInterrupted?.() || this.late.isClosed || outcome.type === "info" || outcome.type === said) return;
       if (this.#stage.defers?.(slot.host, () => take(answer))) return;
-      // After a `fail`, the client has gone on under the same number.
+      // After a `fail`, the client has reused its process number, so the late reply needs a new number.
       const process = said === "fail" ? newProcess(slot) : call.process;
       this.counts[said]--;
       this.#recordOutcome(slot, { ...call, process }, outcome);
@@ -288,7 +307,7 @@ export class Workload {
   #isDone(slot: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
     if (type === "ok") this.#succeeded.add(`${f} ${key}`).add(f);
     if (!isRefusal(slot.lastError)) return type === "ok" || slot.lastError === WAITS;
-    // In a workload where each participant has its own key, no other one would ever complete this key.
+    // If no other participant uses this key, none will ever complete it, so a success of the same function is enough.
     const isOwn = this.#slots.every((it) => it === slot || it.queue.every((each) => each.key !== key));
     return this.#succeeded.has(isOwn && slot.client?.load?.peers.length ? f : `${f} ${key}`);
   }

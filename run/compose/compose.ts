@@ -27,7 +27,7 @@ import type { ReleasedFields } from "../service.ts";
 import { OUTSIDERS } from "../outsiders.ts";
 import { HALF_OPEN } from "../verdict/connections.ts";
 
-/** A run has only one of each. */
+/** The scenario fields of which a run can have only one value, so that the parts must share it. */
 const SHARED = ["network", "disk", "clocks", "clockStart", "groups", "plan"] as const;
 const OWN = [
   "name",
@@ -49,7 +49,10 @@ const OWN = [
 
 /** The argument of `compose`. Its optional fields replace what is derived from the parts. */
 export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[number]> & {
-  /** With the key `kv`, a part's setting `keys` becomes `kv.keys`, and its operation `put` becomes `kv/put`. */
+  /**
+   * The scenarios to combine, by name. With the name `kv`, a part's setting `keys` becomes `kv.keys`, and its operation
+   * `put` becomes `kv/put`.
+   */
   readonly parts: { readonly [name: string]: Scenario };
   readonly faults?: Partial<FaultPolicy>;
   /** Further checks, which see the operations of all parts. */
@@ -58,15 +61,18 @@ export type Composition = Pick<Scenario, (typeof OWN)[number] | (typeof SHARED)[
 
 type Definition = Omit<Composition, "faults"> & { readonly faults?: Partial<FaultsDefinition> };
 
-/** The fields that `compose` merges itself. A new field of scenarios is among them, unless it is listed here. */
+/**
+ * The scenario fields that `compose` merges in one object literal: all except those listed here. A new scenario field
+ * therefore does not compile until it has a merge rule.
+ */
 type Derived = Omit<
   ScenarioDefinition,
-  | ("name" | "title" | "default" | "drawsIndependently" | "covers") // the composition's own
-  | ((typeof SHARED)[number] | "nodeNames") // sharedFields
-  | ("client" | "operations" | "livenessOperations" | "finalOperations") // clientsOf
-  | "checksNeedFinal" // checksOf
-  | "nodesAreClients" // leftOutOf
-  | ("upgrade" | "script" | "service" | keyof ReleasedFields) // refused by partsOf
+  | ("name" | "title" | "default" | "drawsIndependently" | "covers") // set by the composition itself
+  | ((typeof SHARED)[number] | "nodeNames") // merged by sharedFields
+  | ("client" | "operations" | "livenessOperations" | "finalOperations") // merged by clientsOf
+  | "checksNeedFinal" // used by checksOf
+  | "nodesAreClients" // reported by leftOutOf
+  | ("upgrade" | "script" | "service" | keyof ReleasedFields) // not allowed in a part; see partsOf
 >;
 
 type Refuse = (what: string) => never;
@@ -129,7 +135,10 @@ export function compose(composition: Definition): Scenario {
   return scenario({ ...derived, ...clients, ...sharedFields(parts, composition, refuse), ...own });
 }
 
-/** A gap that a part's own setting or property closes stays that part's. The others are listed once. */
+/**
+ * Merges the parts' lists of what they leave untested. An entry that depends on a part's own setting or property is
+ * labelled with that part. Other entries are listed once.
+ */
 function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenario["leftOut"] {
   const nameOf = createNamer();
   const all = parts.flatMap((part) => {
@@ -148,7 +157,10 @@ function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenar
   return [...new Map(all.map((gap) => [gap.what, gap])).values()];
 }
 
-/** A part without a client leaves its share of the client hosts idle. */
+/**
+ * Returns the composition's client and operations, which delegate to the parts. A part without a client leaves its
+ * share of the client hosts idle.
+ */
 function clientsOf(parts: readonly Part[]): Partial<Scenario> {
   const partOf = (process: number): Part => parts[process % parts.length]!;
   return {
@@ -186,7 +198,9 @@ function partsOf(composition: Definition, refuse: Refuse): Part[] {
   });
 }
 
-/** Takes each field from the one part that has it. */
+/**
+ * Returns the fields that all parts share, such as `network` and `disk`, each taken from the one part that defines it.
+ */
 function sharedFields(parts: readonly Part[], composition: Definition, refuse: Refuse): Partial<Scenario> {
   const { nodeNames } = parts[0]!.scenario;
   if (parts.some((part) => String(part.scenario.nodeNames) !== String(nodeNames)))
@@ -195,7 +209,7 @@ function sharedFields(parts: readonly Part[], composition: Definition, refuse: R
   for (const field of SHARED) {
     const [part, other] = parts.filter((it) => it.scenario[field] !== undefined);
     if (part === undefined || composition[field] !== undefined) continue;
-    // Any start of the clocks suits a correct system.
+    // Several parts may define `clockStart`, because a correct system works with any initial clock value.
     if (other !== undefined && field !== "clockStart")
       refuse(`the parts ${part.name} and ${other.name} both define ${field}. Define it in the composition.`);
     const plan: Scenario["plan"] = (random, context) => part.scenario.plan!(random, part.context(context));
@@ -213,7 +227,7 @@ function checksOf(parts: readonly Part[]): Check[] {
         name: nameOf(part, name),
         needsFinal: needsFinal && part.scenario.finalOperations !== undefined,
         ...(needsInsight && { needsInsight }),
-        // `clients` stays whole, because the entries keep their process numbers.
+        // The check gets the composition's number of clients, because history entries keep their process numbers.
         check: (run) =>
           check({
             ...run,
@@ -226,7 +240,10 @@ function checksOf(parts: readonly Part[]): Check[] {
   );
 }
 
-/** A monitor is renamed if an earlier part has its name. */
+/**
+ * Returns the names of the parts' optional monitors, or true if any part makes all optional. Each name also appears as
+ * `<part>-<name>`, which a monitor gets if an earlier part uses its name.
+ */
 function optionalMonitorsOf(parts: readonly Part[]): readonly string[] | true {
   const names: string[] = [];
   for (const {
@@ -244,7 +261,8 @@ function specificationsOf(part: Part): Omit<Specification, "also">[] {
   const { also = [], ...first } = part.scenario.specification;
   return [first, ...also].map((it) => ({
     ...it,
-    // The first specification decides for all, and another part may modify its observations.
+    // Disable batching. The first specification's `isBatched` applies to all, and another part may modify its
+    // observations after reporting them, which batching forbids.
     isBatched: false,
     config: (context) => it.config(part.context(context)),
     variant: (context) => {
@@ -255,7 +273,10 @@ function specificationsOf(part: Part): Omit<Specification, "also">[] {
   }));
 }
 
-/** A busy part must not make up for one that did nothing. */
+/**
+ * Merges the parts' floors (minimum numbers of completed operations). Each part keeps its own minimum, so that a busy
+ * part cannot make up for an idle one.
+ */
 function floorsOf(all: readonly Part[]): Floors {
   const busy = all.filter((part) => isGiven(part.scenario.operations));
   const parts = busy.length > 0 ? busy : all;

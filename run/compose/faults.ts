@@ -9,7 +9,9 @@ import type { Settings } from "../settings.ts";
 import { type Part, targetsOf } from "./part.ts";
 import { CONDITIONS } from "../../nemesis/draw/fitted/conditions.ts";
 
-/** With `values`, it is the policy of a run that has these settings. */
+/**
+ * Merges the fault policies of the parts. If `values` is given, uses each part's policy for a run with those settings.
+ */
 export function composeFaults(parts: readonly Part[], values?: Settings): FaultPolicy {
   const policies = parts.map((part) =>
     values === undefined ? part.scenario.faults : policyOf(part.scenario.faults, part.settings(values)),
@@ -17,7 +19,8 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
   const each = <T>(settings: Settings, ask: (policy: FaultPolicy, own: Settings) => T | undefined): T[] =>
     parts.flatMap((part, i) => ask(policies[i]!, part.settings(settings)) ?? []);
   const handling = (kind: FaultKind): number => policies.filter((it) => it.selfQuarantined?.includes(kind)).length;
-  // A quarantine applies to the whole node, so the parts must agree on whether the node comes back.
+  // After undetectable disk damage, Seedbed silences the whole node unless the system handles that itself. So keep such
+  // a fault kind only if all parts handle it, or none does.
   const isAgreed = (kind: FaultKind): boolean =>
     !UNDETECTABLE_KINDS.includes(kind) || handling(kind) === 0 || handling(kind) === parts.length;
   const kinds = policies[0]!.kinds.filter((kind) => isAgreed(kind) && policies.every((it) => it.kinds.includes(kind)));
@@ -30,7 +33,8 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
   const nodes = named("nodes");
   const clients = named("clients");
   const allBut = (others: FaultKind[]): FaultKind[] => KNOWN_KINDS.filter((kind) => !others.includes(kind));
-  // A silent connection is the only condition that claims more than the kinds do.
+  // Enable a fault condition if any part lists it. "silent-connections" needs every part, because it alone demands more
+  // of a system than the fault kinds do.
   const conditions = CONDITIONS.filter((name) =>
     policies[name === "silent-connections" ? "every" : "some"]((it) => it.conditions?.includes(name)),
   );
@@ -43,7 +47,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     spared: some("spared") && unite(policies.map(({ spared = [] }) => byHost(spared))),
     selfQuarantined: kinds.filter((kind) => handling(kind) === parts.length),
     lastingHarmMax: (settings) => Math.min(...each(settings, (it, own) => it.lastingHarmMax?.(own) ?? 0)),
-    // The parts share a process, so one that refuses to start ends all.
+    // The parts share a process, so if one part refuses to start on a damaged disk, all of them stay down.
     mayRefuseDamage: some("mayRefuseDamage"),
     killsClients: every("killsClients") ?? false,
     intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
@@ -55,13 +59,17 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     learnsTiming: some("learnsTiming"),
     conditions: some("conditions") && conditions,
     storms: every("storms"),
-    // The composition learns its own profile, and its variant calls this function with `values`.
+    // Neither field is merged: the composition learns its own timing profile, and `compose` builds the variant by
+    // calling this function with `values`.
     profile: undefined,
     variant: undefined,
   });
 }
 
-/** Takes a value for every field, so that a new field does not compile without a merge rule. Drops undefined ones. */
+/**
+ * Returns `fields` without its undefined values. The type requires every field of `T`, so that a new field does not
+ * compile without a merge rule.
+ */
 export function merged<T>(fields: { readonly [Field in keyof Required<T>]: T[Field] | undefined }): T {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }

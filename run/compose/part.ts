@@ -10,22 +10,33 @@ import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from 
 
 const prefixes: WeakMap<ScenarioContext, string> = new WeakMap();
 
-/** The prefix of the offers that belong to the scenario with this context. It is empty outside of a composition. */
+/**
+ * Returns the prefix, such as "kv/", of the actions and `state` that the composition part with this context offers. It
+ * is empty outside a composition.
+ */
 export function partPrefixOf(context: ScenarioContext): string {
   return prefixes.get(context) ?? "";
 }
 
 export class Part {
   readonly name: string;
-  /** Guarded, so that an invalid result is reported before it is merged with those of other parts. */
+  /**
+   * The part's scenario, wrapped so that an invalid return value is reported before it is merged with those of other
+   * parts.
+   */
   readonly scenario: Scenario;
-  /** Begins the names of its operations in the composition. */
+  /** The prefix of this part's operation names in the composition, such as "kv/". */
   readonly prefix: string;
-  /** Clients are dealt to the parts in turn: this one has client `index`, then every `count`-th. */
+  /**
+   * The part's position. Clients are assigned round-robin, so the part gets client `#index` and every `#count`-th after
+   * it.
+   */
   readonly #index: number;
   readonly #count: number;
   readonly #ownSettings: readonly string[];
-  /** One for each run, because a ready workload finds its participants by it. */
+  /**
+   * Caches the part's context for each run, because a ready workload finds its participants by the context's identity.
+   */
   readonly #contexts: WeakMap<ScenarioContext, ScenarioContext> = new WeakMap();
 
   constructor(name: string, scenario: Scenario, place: { readonly index: number; readonly count: number }) {
@@ -38,7 +49,7 @@ export class Part {
     this.#ownSettings = own.filter((key) => scenario.settings![key] !== CORE_STORMS);
   }
 
-  /** Its own settings, as the composition names them. */
+  /** Returns the part's own settings, renamed to `<part>.<setting>`. */
   settingsSpec(): SettingsSpec {
     const renamed = <T>(key: string, value: T): [string, T] => [
       this.#ownSettings.includes(key) ? `${this.name}.${key}` : key,
@@ -72,7 +83,10 @@ export class Part {
     return own;
   }
 
-  /** The host as this part's node or client sees it, with its own keys of `agree`, its own actions and its `state`. */
+  /**
+   * Returns the host as this part's node or client sees it: its `agree` keys, actions and `state` are separate from
+   * those of other parts.
+   */
   host(whole: Host, role: "node" | "client"): Host {
     const agree: Host["agree"] = (key, value) => whole.agree?.(`part ${this.#index + 1}: ${key}`, value);
     if (!behavioursOn(whole).separatesParts) return role === "node" ? { ...whole, agree } : whole;
@@ -90,7 +104,10 @@ export class Part {
     return Math.floor(process / this.#count);
   }
 
-  /** The operations that `plan` returns, as the composition runs them. A part without clients has none. */
+  /**
+   * Returns the operations that `plan` makes for this part, with the composition's process numbers and name prefix. A
+   * part without clients has no operations.
+   */
   operations(
     context: ScenarioContext,
     plan: (own: ScenarioContext) => readonly PlannedOperation[] | undefined,
@@ -117,14 +134,17 @@ export class Part {
       },
       ...(own.load && { load: own.load }),
       invoke: ({ process, f, ...rest }) =>
-        // Shrinking moves operations between clients.
+        // Shrinking can move an operation to a client of another part, where the operation fails.
         f.startsWith(this.prefix)
           ? own.invoke({ ...rest, process: this.ownProcess(process), f: f.slice(this.prefix.length) })
           : Promise.resolve({ type: "fail", error: `this client belongs to ${this.name}` }),
     };
   }
 
-  /** Entries keep their indexes and process numbers, so that evidence refers to the stored history. */
+  /**
+   * Returns this part's entries of the history, without the name prefix. Entries keep their indexes and process
+   * numbers, so that evidence refers to the stored history.
+   */
   history(all: readonly HistoryEvent[]): HistoryEvent[] {
     const { prefix } = this;
     return all.filter(({ f }) => f.startsWith(prefix)).map((entry) => ({ ...entry, f: entry.f.slice(prefix.length) }));
@@ -133,7 +153,10 @@ export class Part {
 
 export type Namer = (part: Part, name: string) => string;
 
-/** The first part that uses a name keeps it. For a later part it becomes `<part>-<name>`. */
+/**
+ * Returns a function that makes names unique among parts. The first part that uses a name keeps it, and a later part
+ * gets `<part>-<name>`.
+ */
 export function createNamer(): Namer {
   const owners = new Map<string, Part>();
   return function nameOf(part, name): string {
@@ -142,7 +165,7 @@ export function createNamer(): Namer {
   };
 }
 
-/** Some targets of each part, as the composition names them. */
+/** Returns the fault targets that `select` picks from each part, under their names in the composition. */
 export function targetsOf(parts: readonly Part[], select: (part: Scenario) => readonly string[] | undefined): string[] {
   const nameOf = createNamer();
   for (const part of parts) for (const name of part.scenario.targets ?? []) nameOf(part, name);

@@ -1,4 +1,4 @@
-/** Several programs in one process. They start together, and a crash of one ends all. */
+/** Runs several programs in one process. They start together, and a crash of one program ends all of them. */
 import type { Host, Program } from "../../sim/host.ts";
 
 type UncaughtHandler = Parameters<Host["onUncaught"]>[0];
@@ -7,14 +7,15 @@ export function composePrograms(programs: readonly Program[]): Program {
   return async (host) => {
     const stopHandlers = new Map<number, () => boolean>();
     const uncaughtHandlers = new Map<number, UncaughtHandler>();
-    /** The programs that are shutting down gracefully. The process exits with the last one. */
+    /** The indexes of the programs that are shutting down gracefully. The process exits when the last of them exits. */
     const stopping = new Set<number>();
     host.onStop(() => {
       for (const i of stopHandlers.keys()) stopping.add(i);
       for (const [i, handler] of stopHandlers) if (!handler()) stopping.delete(i);
       return stopping.size > 0;
     });
-    // An error does not say which program threw it, and one program's handler must not hide another's error.
+    // An uncaught error counts as handled only if every program's handler accepts it, because its origin is unknown,
+    // and one program must not hide another's error.
     host.onUncaught((error, rejected) => programs.every((_, i) => uncaughtHandlers.get(i)?.(error, rejected) === true));
     const hostOf = (i: number): Host => ({
       ...host,

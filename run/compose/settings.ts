@@ -1,10 +1,13 @@
-/** The settings of a composition: those of each part, and for each common one the values that all parts allow. */
+/**
+ * Merges the settings of a composition: each part's own settings, and for each common setting the values that all parts
+ * allow.
+ */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { isGiven } from "../definition/optional-parts.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
 import type { Part } from "./part.ts";
 
-/** `overrides` replace what the parts declare. */
+/** Merges the settings of all parts. `overrides` replace what the parts declare. */
 export function composeSettings(
   parts: readonly Part[],
   overrides: SettingsSpec,

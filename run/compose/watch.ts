@@ -1,10 +1,10 @@
-/** The monitors, conditions, targets and counts of all parts, as one Watch. */
+/** Merges the monitors, liveness conditions, fault targets and counters of all parts into one Watch. */
 import type { Eventually, RunEnd, Watch } from "../scenario.ts";
 import { createNamer, type Namer, type Part } from "./part.ts";
 
 type Table<T> = { readonly [name: string]: T };
 
-/** The witness is the list of the parts' witnesses. */
+/** Merges `watches`, which has one Watch per part. The merged witness is the list of the parts' witnesses. */
 export function composeWatches(parts: readonly Part[], watches: readonly Watch[]): Watch {
   const each = <T>(ask: (watch: Watch, part: Part) => readonly T[] | undefined): T[] =>
     parts.flatMap((part, i) => ask(watches[i]!, part) ?? []);
@@ -30,7 +30,7 @@ export function composeWatches(parts: readonly Part[], watches: readonly Watch[]
     ),
     silently: conditions("silently"),
     eventually: conditions("eventually"),
-    // A node runs all parts, so it may stay down only if each claim includes it.
+    // A node runs all parts, so it may stay down only if every part that declares `replicas` lists it.
     replicas: claims[0]?.filter((node) => claims.every((nodes) => nodes.includes(node))),
     canRecover: (core) => watches.every(({ canRecover }) => canRecover?.(core) !== false),
     counts: () => table(({ counts }) => counts?.()),

@@ -1,4 +1,7 @@
-/** What a run has cost (docs/campaigns/costs.md). All of it is counted or in virtual time, so the input determines it. */
+/**
+ * Computes the costs of a run, such as messages, syncs and latency (docs/campaigns/costs.md). Each is a count or a
+ * virtual time, so the run's input determines it.
+ */
 import { crc32 } from "node:zlib";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { Histogram } from "../../runtime/histogram/histogram.ts";
@@ -6,10 +9,16 @@ import type { Counts, FaultWindow, ResolvedInput } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { KindName } from "./kinds.ts";
 
-/** Of each kind. Names that contain a number would otherwise never end. Further ones count only in the total. */
+/**
+ * Maximum number of subjects, such as message types, per kind of cost. Names that contain a number could otherwise grow
+ * without bound. Further subjects count only towards the total.
+ */
 export const SUBJECTS_MAX = 64;
 const SUBJECT_LENGTH_MAX = 80;
-/** The hosts that Seedbed has named differ only by chance, so they have no costs of their own. */
+/**
+ * Matches generated host names, such as n1 and c2. Such hosts differ only by chance, so their disk costs are not listed
+ * separately.
+ */
 const NUMBERED_HOST = /^[nc]\d+$/;
 
 type Parts = readonly (readonly [subject: string, value: number])[];
@@ -26,7 +35,7 @@ export function costsOf(run: Run, history: readonly HistoryEvent[], windows: rea
     return { name, ...disk.usage, stored };
   });
   for (const kind of ["messages", "bytes", "connections"] as const) add(kind, withTotal([...traffic[kind]]));
-  // Requests have no overall total, because those of the test's clients would dilute those to a database.
+  // Requests have no overall total, because the requests of the test's clients would dilute those sent to a database.
   add("requests", [...traffic.requests]);
   for (const kind of ["syncs", "reads", "written", "stored"] as const) {
     const named = withTotal(disks.map((disk) => [disk.name, disk[kind]])).filter(([host]) => !NUMBERED_HOST.test(host));
@@ -34,7 +43,7 @@ export function costsOf(run: Run, history: readonly HistoryEvent[], windows: rea
   }
   for (const isDisturbed of [false, true]) {
     const latencies = [...latenciesOf(run, windows, isDisturbed)];
-    // A call that takes no time counts as one microsecond, since zero stands for no call.
+    // A latency of zero is stored as one microsecond, because zero means that there was no call.
     const medians: Parts = latencies.map(([name, each]) => [name, Math.max(1, each.quantile(0.5)!)]);
     const means: Parts = latencies.map(([name, each]) => [name, Math.max(1, each.mean!)]);
     add(isDisturbed ? "faultMedianUs" : "medianUs", medians);
@@ -45,7 +54,10 @@ export function costsOf(run: Run, history: readonly HistoryEvent[], windows: rea
   return costs;
 }
 
-/** Two runs of one seed are comparable if this is the same: the test has then asked the same of the system. */
+/**
+ * Hashes the settings, fault plan and workload of a run. The costs of two runs of one seed are comparable if their
+ * hashes are equal.
+ */
 export function inputHashOf({ settings, plan, workload }: ResolvedInput): number {
   return crc32(JSON.stringify([settings, plan, workload])) >>> 0;
 }
@@ -54,7 +66,10 @@ function withTotal(parts: Parts): Parts {
   return [["", parts.reduce((sum, [, value]) => sum + value, 0)], ...parts];
 }
 
-/** Of the workload's successful calls during faults, or of the others. No histogram is empty. */
+/**
+ * Returns a latency histogram for each function, from the workload's successful calls that overlapped a fault
+ * (`isDisturbed`) or that did not. No histogram is empty.
+ */
 function latenciesOf({ workload }: Run, windows: readonly FaultWindow[], isDisturbed: boolean): Map<string, Histogram> {
   const latencies = new Map<string, Histogram>();
   for (const { isOk, isOfWorkload, called, operation, startUs, endUs } of workload.fates) {
@@ -67,7 +82,7 @@ function latenciesOf({ workload }: Run, windows: readonly FaultWindow[], isDistu
   return latencies;
 }
 
-/** The longest time in which clients tried, and no operation succeeded. */
+/** Returns the longest period in which clients were attempting operations and none succeeded. */
 function longestStallUs(history: readonly HistoryEvent[]): number {
   let longestUs = 0;
   let sinceUs: number | null = null;

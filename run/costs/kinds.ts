@@ -5,19 +5,22 @@ export type KindName =
   | `${"median" | "mean" | "faultMedian" | "faultMean" | "stall" | "recovery"}Us`;
 
 export type CostKind = {
-  /** The words for the total, and for one subject, which replaces the "%". */
+  /** The labels for the total and for one subject. In the second label, "%" stands for the subject. */
   readonly words: readonly [total: string, ofSubject: string];
-  /** Smaller values count as this one, so that a ratio to zero is finite, and a trifle makes no large ratio. */
+  /**
+   * Smaller values are raised to this minimum in comparisons, so that a ratio to zero is finite, and a tiny change
+   * cannot produce a large ratio.
+   */
   readonly floor: number;
   readonly isPerOperation?: true;
-  /** Zero means that the run has no such measurement. */
+  /** If set, a value of zero means that the run has no such measurement. */
   readonly isOptional?: true;
 };
 
 const COUNT = { floor: 0.5, isPerOperation: true } as const;
 const BYTES = { floor: 32, isPerOperation: true } as const;
 const LATENCY = { floor: 100, isOptional: true } as const;
-/** Half the interval at which a run polls for recovery. */
+/** The smallest wait that comparisons distinguish: half the interval at which a run polls for recovery. */
 const WAIT = { floor: 25_000 } as const;
 
 const KINDS: { readonly [Name in KindName]: CostKind } = {
@@ -40,7 +43,9 @@ const KINDS: { readonly [Name in KindName]: CostKind } = {
 
 export type NamedCost = CostKind & { readonly kind: KindName; readonly subject: string; readonly text: string };
 
-/** Undefined for a cost that only a later release knows. */
+/**
+ * Parses the name of a cost, such as "messages append". Returns undefined for a kind that only a later release knows.
+ */
 export function costNamed(name: string): NamedCost | undefined {
   const kind = name.split(" ", 1)[0] as KindName;
   if (!Object.hasOwn(KINDS, kind)) return undefined;

@@ -1,4 +1,7 @@
-/** Counts what the programs of a run send. It draws and schedules nothing. */
+/**
+ * Counts the messages, bytes, connections and requests that the programs of a run send. It draws no random numbers and
+ * schedules no events, so it does not affect the run.
+ */
 import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import type { ConflictReader, RequestReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
@@ -15,35 +18,45 @@ type Decoders = {
 
 const portText = (port: number): string => (port < PORT_DYNAMIC_MIN ? `port ${port}` : "dynamic port");
 
-/** Returns the counter of a run's traffic, and for a traced run the function that describes each write. */
+/**
+ * Returns a new counter for a run's traffic and, if the run is traced, the function that describes each stream write.
+ */
 export async function loadTraffic(
   settings: ResolvedInput["settings"],
   isTracing = false,
 ): Promise<{ readonly traffic: Traffic; readonly describeWrite: DescribeWrite | undefined }> {
-  // Only traces and the costs of guests need the decoders of protocols.
+  // Load the protocol decoders only if needed: for a trace, or to count the requests of guest programs.
   const decoders = isTracing || guestUse.isLoaded ? await import("../../servers/traffic.ts") : null;
   const describeWrite = isTracing ? decoders?.trafficDecoder() : undefined;
   return { traffic: new Traffic(behavioursOf(settings), decoders), describeWrite };
 }
 
 export class Traffic implements Meter {
-  /** By the type of a datagram, or by the port and the side of a connection. */
+  /** Message counts, keyed by datagram type or, for stream writes, by port and side, such as "port 80 client". */
   readonly messages: Map<string, number> = new Map();
   readonly bytes: Map<string, number> = new Map();
-  /** By protocol, and by protocol and verb, such as "redis GET". */
+  /** Request counts, keyed by protocol, and also by protocol and verb, such as "redis GET". */
   readonly requests: Map<string, number> = new Map();
   readonly connections: Map<string, number> = new Map();
-  /** Also hears everything that programs send. */
+  /** An optional second meter, which is also notified of everything that programs send. */
   listener: Meter | null = null;
-  /** Returns a reader for one connection, or undefined while no guest has booted. */
+  /**
+   * Returns a reader that detects conflict replies on one connection, or undefined while no guest program has booted.
+   */
   readonly newConflictReader: () => ConflictReader | undefined;
   readonly #behaviours: Behaviours;
   readonly #newReader: () => RequestReader | undefined;
   readonly #readers: WeakMap<EndpointStart, RequestReader | undefined> = new WeakMap();
-  /** The connections that are decoded. Their requests count in place of writes, which a library may split as it likes. */
+  /**
+   * The connections whose protocol is decoded. They count requests instead of writes, because a library may split a
+   * request into any number of writes.
+   */
   readonly #decoded: Set<string | number> = new Set();
 
-  /** Requests are decoded only once a guest has booted in this run, whatever the process has loaded. */
+  /**
+   * Requests are decoded only after a guest program has booted in this run, so that the counts do not depend on what
+   * earlier runs have loaded.
+   */
   constructor(behaviours: Behaviours, decoders?: Decoders | null) {
     const { boots } = guestUse;
     this.#behaviours = behaviours;
@@ -71,7 +84,7 @@ export class Traffic implements Meter {
     const { countsAllTraffic } = this.#behaviours;
     const client = isClient ? end.host : end.peer;
     const server = isClient ? end.peer : end.host;
-    // In 0.8.0, one decoded connection stood for all of its port.
+    // For runs stored by 0.8.0, one decoded connection marks all connections of its port as decoded.
     const connection = countsAllTraffic ? `${client.name} ${server.name} ${end.connection}` : port;
     if (names) this.#decoded.add(connection);
     else if (isClient && countsAllTraffic) this.#decoded.delete(connection);

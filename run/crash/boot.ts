@@ -11,12 +11,12 @@ import { callSites, describeThrown } from "../place.ts";
 
 export type Entry = Change | { readonly verb: "note"; readonly note: PlainData };
 
-/** The state in which a boot starts. */
+/** The disk contents and history with which a boot starts. */
 export type Start = {
   readonly image: DiskImage;
-  /** Applied to the image. After a kill they restore what is still unsynced. */
+  /** Changes to apply on top of `image`. After a kill, replaying them restores which data is still unsynced. */
   readonly entries: readonly Entry[];
-  /** The notes of all earlier boots. */
+  /** The progress notes, such as acknowledged writes, that all earlier boots recorded. */
   readonly notes: readonly PlainData[];
   readonly incarnation: number;
   readonly epochUs: number;
@@ -30,10 +30,10 @@ export type TaskContext = {
   onPrint(listener: (stream: "stdout" | "stderr", text: string) => void): void;
 };
 
-/** The boot ends when the promise settles. */
+/** The code that one boot runs. The boot ends when the returned promise settles. */
 export type Task = (host: Host, context: TaskContext) => Promise<void>;
 
-/** A rejection whose message is complete, without a class name or a source location. */
+/** An error of a task whose message is reported as it is, without a class name or a source location. */
 export class TaskFailure extends Error {}
 
 export type Problem = { readonly kind: "error" | "hang" | "limit"; readonly message: string };
@@ -42,7 +42,7 @@ export type Recording = {
   readonly start: Start;
   readonly entries: readonly Entry[];
   readonly endUs: number;
-  /** Every disk operation, whether or not it succeeded. Empty unless the boot was asked for "use". */
+  /** Every disk operation, whether or not it succeeded. Empty unless `boot` was called with the detail "use". */
   readonly accesses: readonly { readonly verb: string; readonly path: string; readonly isOk: boolean }[];
   readonly problem: Problem | null;
 };
@@ -55,7 +55,10 @@ const EVENTS_MAX = 2_000_000;
 const ENTRIES_MAX = 200_000;
 const MIB_MAX = 64;
 
-/** Slower kinds of boot: one finds the source location of each change, the other records `accesses`. */
+/**
+ * Optional recording that slows a boot down: "sites" finds the source location of each change, and "use" records every
+ * disk access.
+ */
 export type Detail = "sites" | "use";
 
 export async function boot(environment: Environment, task: Task, start: Start, detail?: Detail): Promise<Recording> {
@@ -114,7 +117,7 @@ export async function boot(environment: Environment, task: Task, start: Start, d
   };
   control.addHost({ name: HOST, program });
   control.boot(HOST, start.incarnation === 1);
-  // These boots end before their first event, and only advance the incarnation number.
+  // Restart only to advance the incarnation number. These boots end before their first event.
   for (let i = 1; i < start.incarnation; i++) control.restart(HOST);
   try {
     const stop = await control.run(MINUTES_MAX * 60_000_000);
@@ -123,7 +126,8 @@ export async function boot(environment: Environment, task: Task, start: Start, d
     const limit = stop === "time" ? `${MINUTES_MAX} simulated minutes` : `${EVENTS_MAX} events`;
     end({ kind: "hang", message: `does not finish within ${limit}` });
   } catch (error) {
-    // A length that was read from a torn sector can ask for any amount of memory.
+    // Treat a limit of the JavaScript engine as a failure of the program: a length read from a torn sector can request
+    // any amount of memory.
     if (!isEngineLimit(error)) throw error;
     fail(describeThrown(error));
   } finally {

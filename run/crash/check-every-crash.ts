@@ -7,7 +7,10 @@ import type { CrashReport } from "./report.ts";
 
 export type { CrashCheckOptions };
 
-/** Each function runs in a fresh simulation, and must not keep state between calls. */
+/**
+ * The program, workload and check that `checkEveryCrash` tests. Each function runs in a fresh simulation, and must not
+ * keep state between calls.
+ */
 export type CrashCheck<System, Note extends PlainData = PlainData> = {
   /** Opens the system: on an empty disk for the workload, and again after each crash. */
   readonly program: (host: Host) => System | Promise<System>;
@@ -26,9 +29,9 @@ export type CrashCheck<System, Note extends PlainData = PlainData> = {
 };
 
 /**
- * Runs the workload once, then recovers and verifies in each state that a kill or a power loss can leave at any point of
- * it, and of those recoveries. Stops at the first failure, and shrinks it. Rejects with UsageError if the check fails
- * without a crash, or would check nothing.
+ * Runs the workload once. Then runs recovery and `verify` in each disk state that a kill or a power loss can leave at
+ * any point of the workload, or of such a recovery. Stops at the first failure, and shrinks it. Rejects with UsageError
+ * if the check fails without a crash, or would check nothing.
  */
 export async function checkEveryCrash<System, Note extends PlainData = PlainData>(
   check: CrashCheck<System, Note>,

@@ -13,25 +13,25 @@ import { shrink } from "./shrink.ts";
 export type CrashCheckOptions = {
   /** Determines the timing of the workload, its random numbers and any selection of states. Default: "1". */
   readonly seed?: string | undefined;
-  /** The most crashes of the workload to check. If it has more, a selection is checked. Default: 10,000. */
+  /** Maximum number of crashes of the workload to check. If there are more, a selection is checked. Default: 10,000. */
   readonly checksMax?: number | undefined;
-  /** The same for second crashes, over all recoveries together. Default: `checksMax`. */
+  /** Maximum number of second crashes, during recovery, to check over all recoveries together. Default: `checksMax`. */
   readonly recoveryChecksMax?: number | undefined;
   /** If false, only kills are checked. Default: true. */
   readonly hasPowerLoss?: boolean | undefined;
-  /** A power of two from 16 to 4,096. Small sectors let small writes tear. Default: 512. */
+  /** The disk's sector size: a power of two from 16 to 4,096. Small sectors let small writes tear. Default: 512. */
   readonly sectorBytes?: number | undefined;
 };
 
 export type Tasks = {
   readonly workload: Task;
   readonly recovery: Task;
-  /** The subjects of messages, such as "the workload". */
+  /** The names that messages use for the two tasks, such as "the workload". */
   readonly names: { readonly workload: string; readonly recovery: string };
 };
 
 const CHECKS_DEFAULT = 10_000;
-/** Both kinds together must fit in one Map. */
+/** Upper bound for `checksMax` and `recoveryChecksMax`. Their sum must stay below the maximum size of a Map. */
 export const CHECKS_MAX = 5_000_000;
 export const SECTOR_SIZES: readonly number[] = [16, 32, 64, 128, 256, 512, 1024, 2048, 4096];
 
@@ -44,7 +44,7 @@ export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Prom
     throw new UsageError(`sectorBytes must be a power of two from 16 to 4096, found ${quoted(sectorBytes)}.`);
   requireCount("checksMax", checksMax, 1);
   requireCount("recoveryChecksMax", recoveryChecksMax, 0);
-  // Guests report their source locations only while contents are traced.
+  // Enable `isTracingContents`, because guest programs report their source locations only then.
   return withNodeEngine({ isTracingContents: true }, async (engine) => {
     const environment = { engine, seed, sectorBytes };
     const { recording, recovered } = await recordWorkload(environment, tasks);
@@ -64,7 +64,7 @@ export async function checkTasks(tasks: Tasks, options: CrashCheckOptions): Prom
     const found = await search.visitWorkload(recording, checksMax, recoveryChecksMax);
     const finding = found && (await shrink(searchOptions, found));
     const workload = { ...search.workload, isExhaustive: found === null && search.workload.isExhaustive };
-    // Without all first crashes, some recoveries were never run.
+    // If some crashes of the workload were skipped, their recoveries never ran, so recovery is not exhaustive either.
     const recovery = { ...search.recovery, isExhaustive: workload.isExhaustive && search.recovery.isExhaustive };
     const { names } = tasks;
     const reason = `${names.recovery} never reads what ${names.workload} wrote (${written.text}), so no crash can make it fail.`;
@@ -92,7 +92,10 @@ function requireCount(name: string, value: number, min: number): void {
     throw new UsageError(`${name} must be an integer from ${min} to ${CHECKS_MAX}, found ${quoted(value)}.`);
 }
 
-/** Throws UsageError if the tasks fail without a crash, or if no crash could make them fail. */
+/**
+ * Runs and records the workload, and then one recovery. Throws UsageError if either fails without a crash, or if no
+ * crash could make recovery fail.
+ */
 async function recordWorkload(
   environment: Environment,
   { workload, recovery, names }: Tasks,
@@ -118,7 +121,7 @@ async function describeFailure(environment: Environment, tasks: Tasks, finding: 
   const [first, second] = finding.crashes;
   const crashes = [describeCrash(first!, environment.sectorBytes)];
   if (second !== undefined) {
-    // The search records recoveries without source locations, which are slow to collect.
+    // Run the recovery again to get source locations. The search omits them, because they are slow to collect.
     const located = await boot(environment, tasks.recovery, second.recording.start, "sites");
     const isSame = located.entries.length === second.recording.entries.length;
     crashes.push(describeCrash(isSame ? { ...second, recording: located } : second, environment.sectorBytes));

@@ -9,7 +9,10 @@ import type { Crash, CrashOperation } from "./report.ts";
 type Fate = CrashOperation["fate"];
 type DataChange = Entry & { readonly verb: "write" | "truncate" };
 
-/** After a kill, the operations of the killed boot come first, since the next crash can still lose them. */
+/**
+ * Lists the operations before a crash, each with whether it reached the disk. If the previous boot was killed, its
+ * operations come first, because this crash can still lose its unsynced data.
+ */
 export function describeCrash({ recording, position, fates }: CrashChoice, sectorBytes: number): Crash {
   const entries: Entry[] = [];
   const nameOperations = new Map<Entry, NameOperation>();

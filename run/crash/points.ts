@@ -1,4 +1,7 @@
-/** The crash points of a recorded boot: one before its first change or note, and one after each. */
+/**
+ * Enumerates and replays the crash points of a recorded boot: one before its first disk change or progress note, and
+ * one after each.
+ */
 import { type Contents, type CrashState, CrashStates, type Fates, KEPT } from "../../sim/disk/crash-states.ts";
 import type { FileData } from "../../sim/disk/file-data.ts";
 import { FileSystem } from "../../sim/disk/file-system.ts";
@@ -6,12 +9,18 @@ import { Replay } from "../../sim/disk/replay.ts";
 import type { PlainData } from "../../sim/host.ts";
 import type { Entry, Recording, Start } from "./boot.ts";
 
-/** A crash after `position` entries of a recording. Without fates it is a kill. */
+/**
+ * A crash after the first `position` entries of a recording. `fates` says which unsynced data a power loss keeps, loses
+ * or tears; null means a kill.
+ */
 export type CrashChoice = { readonly recording: Recording; readonly position: number; readonly fates: Fates | null };
 
 const DOWNTIME_US = 1_000_000;
 
-/** File times and preinstalled folders are recorded, but no crash affects them. */
+/**
+ * True unless the entry only sets a file time or preinstalls a folder. Those changes are recorded, but no crash affects
+ * them.
+ */
 export function isOperation({ verb }: Entry): boolean {
   return verb !== "touch" && verb !== "install";
 }
@@ -20,7 +29,7 @@ export function crashPositions({ entries }: Recording): number[] {
   return [...entries.flatMap((entry, i) => (isOperation(entry) ? [i] : [])), entries.length];
 }
 
-/** Replays a recording, forward only. */
+/** A cursor that replays a recorded boot, forward only, and gives the possible crash states at its position. */
 export class CrashPoint {
   readonly recording: Recording;
   readonly replay: Replay;
@@ -30,7 +39,7 @@ export class CrashPoint {
   #position = 0;
   #states: CrashStates | null = null;
 
-  /** `onApplied` is called for the entries of the start too. */
+  /** `onApplied` is called for each replayed entry, including those that the boot inherited in `recording.start`. */
   constructor(recording: Recording, sectorBytes: number, onApplied?: (entry: Entry, replay: Replay) => void) {
     const { image, entries, notes } = recording.start;
     this.recording = recording;
@@ -58,12 +67,14 @@ export class CrashPoint {
     return this;
   }
 
-  /** What a program can read after this crash. A kill loses nothing. */
+  /** Returns the disk state that a program sees after a crash here. Null `fates` means a kill, which loses nothing. */
   state(fates: Fates | null): CrashState {
     return this.states.state(fates ?? this.states.unsynced.map(() => KEPT));
   }
 
-  /** The start of the next boot. After a kill, what is unsynced stays so. */
+  /**
+   * Returns the state in which the next boot starts after a crash here. After a kill, unsynced data remains unsynced.
+   */
   startAfter(fates: Fates | null, state: CrashState = this.state(fates)): Start {
     const { start, entries, endUs } = this.recording;
     const disk =

@@ -1,14 +1,20 @@
-/** Whether a recovery looks at anything that the workload wrote. One that does not passes in every crash state. */
+/**
+ * Determines whether a recovery reads anything that the workload wrote. A recovery that does not would pass in every
+ * crash state.
+ */
 import type { Entry, Recording } from "./boot.ts";
 
 const LISTED_MAX = 3;
-/** Operations whose outcome depends on what is there. A `stat` counts as "size". */
+/** Matches the disk operations whose result depends on the disk's contents. A `stat` counts as "size". */
 const READING = /^(read|size|list|rename)$/;
 
 export class WrittenPaths {
-  /** Files, and directories below which nothing was written. */
+  /** The changed files, and the changed directories below which nothing was written. */
   readonly #paths: ReadonlySet<string>;
-  /** What lies below the new name of a directory was written under another path. */
+  /**
+   * The targets of renames. Anything below a renamed directory counts as written, although it was written under another
+   * path.
+   */
   readonly #renamed: ReadonlySet<string>;
   readonly #parents: ReadonlySet<string>;
 
@@ -24,7 +30,8 @@ export class WrittenPaths {
 
   isReadBy({ accesses }: Recording): boolean {
     return accesses.some(({ verb, path, isOk }) => {
-      // A file that is only opened may be overwritten or ignored; one that is missing is noticed.
+      // A successful open is not a read, because the file may be overwritten or ignored. A failed open reveals a
+      // missing file.
       if (!READING.test(verb) && (verb !== "open" || isOk)) return false;
       if (this.#paths.has(path) || (verb === "list" && this.#parents.has(path))) return true;
       return parentsOf(path).some((parent) => this.#renamed.has(parent));

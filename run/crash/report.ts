@@ -1,57 +1,69 @@
-/** The result of a crash check, and its text. */
+/** The result of a crash check, and its formatting as text. */
 
 export type CrashCoverage = {
   readonly crashPoints: number;
   readonly crashPointsVisited: number;
-  /** How many recoveries were run: one for each distinct combination of a disk state and notes. */
+  /** The number of recoveries that were run: one for each distinct combination of a disk state and progress notes. */
   readonly checks: number;
   /** True if every state at every crash point was checked. */
   readonly isExhaustive: boolean;
 };
 
 export type CrashOperation = {
-  /** 1 for the workload, 2 for the recovery. */
+  /** The boot that performed the operation: 1 for the workload, 2 for the recovery. */
   readonly boot: number;
   readonly text: string;
-  /** "kept": it survived without a sync. "partial": some of its sectors did. "note": not a disk operation. */
+  /**
+   * The effect of the crash on the operation. "kept": it survived without a sync. "partial": only some of its sectors
+   * survived. "note": it is a progress note, not a disk operation.
+   */
   readonly fate: "synced" | "kept" | "lost" | "partial" | "torn" | "note";
-  /** The source location that requested it, if known. */
+  /** The source location that requested the operation, if known. */
   readonly site?: string;
 };
 
 export type Crash = {
   readonly kind: "kill" | "power-loss";
-  /** Everything that preceded the crash, in order. */
+  /** The disk operations and progress notes that preceded the crash, in order. */
   readonly operations: readonly CrashOperation[];
-  /** The files after the crash. */
+  /** The files on the disk after the crash, with their sizes in bytes. */
   readonly files: readonly { readonly path: string; readonly size: number }[];
 };
 
 export type CrashFailure = {
   /** How the last recovery failed. */
   readonly reason: string;
-  /** One crash, or two if the failure needs a second one during recovery. None if recovery reads nothing. */
+  /**
+   * One crash, or two if the failure needs a second crash during recovery. Empty if recovery reads nothing that the
+   * workload wrote.
+   */
   readonly crashes: readonly Crash[];
 };
 
 export type CrashReport = {
-  /** "unknown": a recovery exceeded a limit of the checker, or none read what was written. `failure` has the reason. */
+  /**
+   * The result of the check. "unknown" means that a recovery exceeded a limit of the checker, or that no recovery read
+   * what the workload wrote. `failure` has the reason.
+   */
   readonly verdict: "held" | "failed" | "unknown";
   /** False if only kills were checked. */
   readonly hasPowerLoss: boolean;
-  /** The number of distinct disk states that were checked. States differ in a name or a byte. */
+  /** The number of distinct disk states that were checked. Two states are distinct if any file name or byte differs. */
   readonly states: number;
   /** True if both `workload` and `recovery` are exhaustive. A failure ends the search, so it makes all three false. */
   readonly isExhaustive: boolean;
   readonly workload: CrashCoverage;
-  /** Second crashes, during recovery. */
+  /** The coverage of second crashes, which happen during recovery. */
   readonly recovery: CrashCoverage;
   readonly failure: CrashFailure | null;
-  /** All of the above, for printing. */
+  /** The whole report as text, for printing. */
   readonly text: string;
 };
 
-/** Lines shown of each crash: the last ones, and the first that did not reach the disk. */
+/**
+ * The report shows this many of the last operations before a crash. Of the earlier operations, it shows the first
+ * `DAMAGED_SHOWN` that did not fully reach the disk.
+ */
 const LAST_SHOWN = 16;
 const DAMAGED_SHOWN = 12;
 const FILES_SHOWN = 8;

@@ -7,7 +7,7 @@ import { type CrashChoice, CrashPoint, crashPositions } from "./points.ts";
 import type { CrashCoverage } from "./report.ts";
 import { allCrashes, countCrashes, selectCrashes } from "./selection.ts";
 
-/** One crash, or one and then another during its recovery. */
+/** A failure that the search found. `crashes` has one crash, or a crash and a second one during its recovery. */
 export type Finding = { readonly crashes: readonly CrashChoice[]; readonly problem: Problem };
 
 export type SearchOptions = {
@@ -19,21 +19,33 @@ export type SearchOptions = {
 
 type Tally = { -readonly [name in keyof CrashCoverage]: CrashCoverage[name] };
 
-/** How often a selection may repeat a known state for each new one that it is asked for. */
+/**
+ * Maximum number of random crash states drawn per check in the quota. A draw may repeat a state that was already
+ * checked.
+ */
 const TRIES_PER_CHECK = 3;
-/** Replaying a recovery has a cost, so a small budget is spent on few recoveries with this many crashes each. */
+/**
+ * Minimum number of second crashes to try in a recovery. Replaying a recovery is costly, so a small budget goes to a
+ * few recoveries.
+ */
 const RECOVERY_CHECKS_MIN = 12;
-/** A kill leaves unsynced data for the second crash to lose, so its recovery gets a larger share of the budget. */
+/**
+ * The factor by which a recovery after a kill gets more checks of second crashes, because a kill leaves unsynced data
+ * for them to lose.
+ */
 const KILL_WEIGHT = 4;
 
 export class Search {
   readonly workload: Tally = { crashPoints: 0, crashPointsVisited: 0, checks: 0, isExhaustive: true };
   readonly recovery: Tally = { ...this.workload };
-  /** The keys of the distinct disk states. */
+  /** The keys of the distinct disk states that have been checked. */
   readonly states: Set<string> = new Set();
   readonly #options: SearchOptions;
   readonly #random: Random;
-  /** States with their notes; true if the recovery from it was eligible for a second crash. */
+  /**
+   * The checked combinations of disk state and progress notes. The value is true if the state came from a first crash,
+   * whose recovery may be crashed again.
+   */
   readonly #checked: Map<string, boolean> = new Map();
   #recoveryChecksMax = 0;
 
@@ -61,7 +73,8 @@ export class Search {
     let remaining = Math.min(total, budget);
     tally.crashPoints += positions.length;
     for (const [i, position] of positions.entries()) {
-      // An equal share of what is left, rounded at random so that small shares add up.
+      // If the budget cannot cover all crashes, give each point an equal share of the rest, rounded randomly so that
+      // fractions add up.
       const points = positions.length - i;
       const quota = total <= budget ? total : Math.floor((end - tally.checks + this.#random.below(points)) / points);
       point.moveTo(position);
@@ -82,7 +95,8 @@ export class Search {
         const finding = await this.#check(point, fates, { tally, notesKey, remaining });
         if (finding?.crashes.length === 1) return finding;
         if (finding === null) continue;
-        // One crash at this point may be enough, which is simpler.
+        // This failure needs two crashes. Keep searching this point with single crashes, which would give a simpler
+        // failure.
         twoCrashes = finding;
         this.#recoveryChecksMax = 0;
       }
@@ -95,7 +109,7 @@ export class Search {
     return allCrashes(point.states, this.#options.hasPowerLoss);
   }
 
-  /** The number of crashes at all points; stops counting once it exceeds `max`. */
+  /** Returns the number of possible crashes at all crash points, but stops counting once it exceeds `max`. */
   #count(recording: Recording, positions: readonly number[], max: number): number {
     if (positions.length > max) return positions.length;
     const point = new CrashPoint(recording, this.#options.sectorBytes);
@@ -107,7 +121,10 @@ export class Search {
     return total;
   }
 
-  /** `remaining` is at least the number of checks that will follow in this recording. */
+  /**
+   * Runs a recovery after one crash, unless that state was already checked, and may crash the recovery too. `remaining`
+   * is an upper bound on the checks that will follow in this recording.
+   */
   async #check(
     point: CrashPoint,
     fates: Fates | null,
@@ -115,7 +132,8 @@ export class Search {
   ): Promise<Finding | null> {
     const isFirstCrash = tally === this.workload;
     const state = point.state(fates);
-    // After a kill, a second crash also depends on what is unsynced, which the key does not cover.
+    // Never skip a kill with unsynced data: a second crash depends on what is unsynced, which the state's key does not
+    // cover.
     const hasUnsynced =
       isFirstCrash && this.#options.hasPowerLoss && fates === null && point.states.unsynced.length > 0;
     if (!hasUnsynced) {
@@ -136,7 +154,7 @@ export class Search {
 
   async #crashAgain(recovery: Recording, hasUnsynced: boolean, notesKey: string, remaining: number) {
     const points = crashPositions(recovery).length;
-    // A recovery that changes nothing leaves only states that the first crash can produce as well.
+    // Do not crash a recovery that changes nothing: the first crash can produce all the same states.
     if (points === 1) return null;
     const left = this.#recoveryChecksMax - this.recovery.checks;
     const weight = hasUnsynced ? KILL_WEIGHT : 1;

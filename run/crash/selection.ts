@@ -1,19 +1,28 @@
-/** Chooses the crashes to try at one crash point. Null stands for a kill. */
+/**
+ * Chooses the crashes to try at one crash point. A crash is a list of what happens to each unsynced item in a power
+ * loss, or null for a kill.
+ */
 import { type CrashStates, type Fates, KEPT, LOST } from "../../sim/disk/crash-states.ts";
 import type { Random } from "../../sim/random.ts";
 
-/** With fewer crashes than this, the fixed ones would displace all others. */
+/**
+ * Minimum quota at which a selection starts with the three fixed crashes: a kill, all lost, and all kept. In a smaller
+ * quota they would displace the random ones.
+ */
 const FIXED_FROM = 6;
 const KEEP_PERCENTS = [0, 25, 50, 75, 90, 100];
 const TEAR_PERCENT = 10;
 
-/** If nothing is unsynced, a power loss equals a kill. */
+/**
+ * Yields every crash at a point: a kill (null), and then each power loss. If nothing is unsynced, a power loss equals a
+ * kill, and is omitted.
+ */
 export function* allCrashes(states: CrashStates, hasPowerLoss: boolean): Generator<Fates | null> {
   yield null;
   if (hasPowerLoss && states.unsynced.length > 0) yield* states.all();
 }
 
-/** The number of crashes, or `max + 1` if it is greater than `max`. */
+/** Returns the number of crashes, or `max + 1` if there are more than `max`. */
 export function countCrashes(crashes: Iterable<unknown>, max: number): number {
   let count = 0;
   for (const _ of crashes) if (++count > max) break;
@@ -21,8 +30,8 @@ export function countCrashes(crashes: Iterable<unknown>, max: number): number {
 }
 
 /**
- * Endless, with repetitions: a kill, everything lost, everything kept; then alternately a state in which one item is
- * lost or torn, and a random state.
+ * Yields crashes endlessly, possibly with repetitions. With a large enough quota it starts with a kill, everything
+ * lost, and everything kept. Then it alternates between a state in which one item is lost or torn, and a random state.
  */
 export function* selectCrashes(states: CrashStates, quota: number, random: Random): Generator<Fates | null> {
   const { unsynced } = states;
@@ -37,7 +46,10 @@ export function* selectCrashes(states: CrashStates, quota: number, random: Rando
   }
 }
 
-/** As in a simulated power loss, the names share one probability of being kept, and so do the sectors of a file. */
+/**
+ * Draws a random outcome of a power loss. As in the simulator, all directory changes share one probability of being
+ * kept, and so do all sectors of a file.
+ */
 function drawFates({ unsynced }: CrashStates, random: Random): Fates {
   let keepPercent = random.pick(KEEP_PERCENTS);
   return unsynced.map(({ kind, fates }) => {

@@ -1,11 +1,14 @@
-/** Simplifies a failure: it keeps as much of the unsynced data as it can while recovery still fails. */
+/** Simplifies a failing crash, by keeping as much of the unsynced data as possible while recovery still fails. */
 import { type Fates, KEPT, LOST } from "../../sim/disk/crash-states.ts";
 import { type CrashChoice, CrashPoint } from "./points.ts";
 import { type Finding, Search, type SearchOptions } from "./search.ts";
 
-/** The number of recoveries to spend on each crash. One that hangs is slow. */
+/**
+ * Maximum number of recoveries to run while shrinking one crash, by kind of problem. A recovery that hangs or reaches a
+ * limit is slow.
+ */
 const RECOVERIES_MAX = { error: 2_000, hang: 30, limit: 30 };
-/** For finding the second crash again after the first has changed. */
+/** The budget of checks for finding a failing second crash again after the first crash has been simplified. */
 const SECOND_CRASH_CHECKS = 150;
 
 export async function shrink(options: SearchOptions, found: Finding): Promise<Finding> {
@@ -49,7 +52,10 @@ async function shrinkCrash(options: SearchOptions, found: Finding, index: number
   return best;
 }
 
-/** Compares in order, because keeping one item can expose others, which follow it. */
+/**
+ * True if `candidate` damages less than `fates` at the first item where they differ. The comparison is lexicographic,
+ * because keeping one item can expose later items to damage.
+ */
 function isSimpler(candidate: Fates, fates: Fates): boolean {
   const first = candidate.findIndex((fate, i) => fate !== fates[i]);
   return first >= 0 && candidate[first]! < fates[first]!;

@@ -1,6 +1,6 @@
 /**
- * Wraps the functions of a scenario: what they throw becomes a ScenarioError that names them, and what they return is
- * checked (return-checks.ts). Everything that executes a scenario calls it through these wrappers.
+ * Wraps the functions of a scenario. An exception becomes a ScenarioError that names the function, and return values
+ * are validated (return-checks.ts). All code that executes a scenario calls it through these wrappers.
  */
 import { isThenable, showValue } from "../../nemesis/issue.ts";
 import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
@@ -14,7 +14,7 @@ import { RESOURCES, type ResourceBounds } from "../leaks.ts";
 import { isGiven } from "./optional-parts.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
-/** Calls a function of the scenario. What it throws becomes a ScenarioError that names `part`. */
+/** Calls a function of the scenario. An exception becomes a ScenarioError that names the function as `part`. */
 export function callScenario<T>(part: string, call: () => T): T {
   try {
     return call();
@@ -24,14 +24,20 @@ export function callScenario<T>(part: string, call: () => T): T {
   }
 }
 
-/** No function of a scenario is async: nobody would wait for it. */
+/**
+ * Throws ScenarioError if `value` is a promise. A scenario's functions must be synchronous, because their callers do
+ * not await them.
+ */
 function requireNow<R>(value: R, part: string): R {
   if (!isThenable(value)) return value;
   value.then(undefined, () => {});
   throw new ScenarioError(part, "expected a synchronous result, found a promise.");
 }
 
-/** Wraps a function, and checks what it returns. `part` is its name in messages. */
+/**
+ * Wraps a function of the scenario, so that `check` validates its result and exceptions become ScenarioErrors. `part`
+ * is the function's name in messages.
+ */
 function guard<A extends readonly unknown[], R>(
   part: string | ((...args: A) => string),
   call: (...args: A) => R,
@@ -43,14 +49,14 @@ function guard<A extends readonly unknown[], R>(
   };
 }
 
-/** The same scenario, guarded. */
+/** Returns a copy of the scenario whose functions validate their results, and throw ScenarioError on any error. */
 export function guarded(scenario: Scenario): Scenario {
   const { node, upgrade, client, operations, watch, specification, checksLeaks } = scenario;
   return {
     ...scenario,
     node: guardedProgram("node", node),
     ...(upgrade && { upgrade: { ...upgrade, from: guardedProgram("upgrade.from", upgrade.from) } }),
-    // The client of a ready workload carries the names of its operations.
+    // Keep the properties of `client`: a ready workload stores the names of its operations on that function.
     client: isGiven(client) ? Object.assign(guard("client()", client, checks.requireClient), client) : client,
     operations: isGiven(operations)
       ? guard("operations()", operations, (list, part, [, { clients }]) =>

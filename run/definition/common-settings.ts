@@ -1,4 +1,4 @@
-/** Settings that every scenario has; it may declare them itself with other ranges. */
+/** The settings that every scenario has. A scenario may redeclare them with other ranges. */
 import { COMMON_CORRECTIONS } from "../../sim/behaviours.ts";
 
 const DESCRIBED = {
@@ -46,5 +46,8 @@ const DESCRIBED = {
   },
 } as const;
 
-/** The type omits the settings for older repros, which code reads only through the record of behaviours. */
+/**
+ * The settings that every scenario has. The type omits the compatibility settings for older repros, which code must
+ * read through `behavioursOf`.
+ */
 export const COMMON_SETTINGS: typeof DESCRIBED = { ...DESCRIBED, ...COMMON_CORRECTIONS };

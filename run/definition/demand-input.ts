@@ -1,6 +1,6 @@
 /**
- * Settings and plan of an input, checked before any process is started: what is wrong with them is told by the place
- * they came from.
+ * Validates the settings, plan and workload of an input before any worker process starts. An error names the flag or
+ * the repro field that supplied the value.
  */
 import { PlanError } from "../../nemesis/index.ts";
 import { ScenarioError } from "./scenario-error.ts";
@@ -11,19 +11,22 @@ import { UsageError, WorkloadError } from "../../runtime/command/errors.ts";
 import { resolveInput } from "../resolve.ts";
 import type { RunInput } from "../result.ts";
 
-/** How messages call the parts: the names of flags, or of fields of a repro. */
+/** The labels that error messages use for the parts of an input: names of flags, or of fields of a repro. */
 export type InputPlaces = { readonly settings: string; readonly plan: string; readonly workload?: string };
 
-/** What a repro calls its parts. */
+/** Returns the labels that error messages use for the input's fields in the repro file `where`. */
 export function reproPlaces(where: string): InputPlaces {
   return { settings: `${where}: input.settings`, plan: `${where}: input.plan`, workload: `${where}: input.workload` };
 }
 
-/** Throws UsageError. An error in the scenario's own functions is left to its runs, which report it. */
+/**
+ * Throws UsageError if the input is invalid for the scenario. An error in the scenario's own functions is left for its
+ * runs to report.
+ */
 export function demandInput(scenario: Scenario, input: RunInput, places: InputPlaces): void {
   demandSpecification(scenario);
   try {
-    // What is valid does not depend on a profile, and only the workers need to learn one.
+    // Validate without learned timing: validity does not depend on it, and only the workers need to learn it.
     resolveInput({ ...scenario, faults: { ...scenario.faults, learnsTiming: false } }, input);
   } catch (error) {
     if (error instanceof ScenarioError) return;
@@ -31,7 +34,10 @@ export function demandInput(scenario: Scenario, input: RunInput, places: InputPl
   }
 }
 
-/** Errors of settings, plans and workloads become errors of usage that name their place; others stay as they are. */
+/**
+ * Converts an error of the settings, plan or workload into a UsageError that names its source. Returns other errors
+ * unchanged.
+ */
 export function asUsageError(error: unknown, places: InputPlaces): unknown {
   if (error instanceof SettingError) return new UsageError(`${places.settings}: ${error.message}`);
   if (error instanceof PlanError) {

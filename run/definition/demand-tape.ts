@@ -1,14 +1,17 @@
-/** Validates the tape of an input (docs/reference/store.md). */
+/** Validates the tape of an input: the recorded random choices of a run (docs/reference/store.md). */
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { DRAWS_AT, isOnTape, SHIFT_US_MAX, type TapeData } from "../../sim/tape.ts";
 
 export const TAPE_ENTRIES_MAX = 500_000;
 
 const FIELDS = ["format", "entries", "generation", "reseeds", "recording"];
-/** The draws of one packet: more than it has purposes would only cost time. */
+/**
+ * Maximum length of a tape entry, which holds the random draws of one packet or similar subject. A valid entry is
+ * shorter, so a longer one would only cost time.
+ */
 const ENTRY_LENGTH_MAX = 64;
 
-/** `where` begins each message. Throws UsageError. */
+/** Throws UsageError unless `value` is a valid tape of recorded random choices. Each message begins with `where`. */
 export function demandTape(value: unknown, where = "tape"): asserts value is TapeData {
   const refuse = (part: string, expected: string, found: unknown): never => {
     throw new UsageError(
@@ -41,7 +44,7 @@ export function demandTape(value: unknown, where = "tape"): asserts value is Tap
   }
 }
 
-/** Null for a valid entry. */
+/** Returns a description of what an invalid tape entry should have been, or null if the entry is valid. */
 function expectedOf(entry: unknown, earliestUs: number): string | null {
   if (!Array.isArray(entry) || entry.length < DRAWS_AT || entry.length > ENTRY_LENGTH_MAX || entry.length % 2 === 0)
     return "a time, a shift, a hash, and pairs of a purpose and its bits";

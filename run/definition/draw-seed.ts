@@ -1,4 +1,4 @@
-/** The seed from which a run's settings, plan and workload are drawn. */
+/** Derives the seed from which a run's settings, plan and workload are drawn. */
 import { settingFor } from "../../sim/behaviours.ts";
 
 export type Drawing = { readonly name: string; readonly drawsIndependently?: boolean | string };
@@ -6,8 +6,9 @@ export type Drawing = { readonly name: string; readonly drawsIndependently?: boo
 const CORRECTIONS: readonly string[] = Object.keys(settingFor("drawsByName"));
 
 /**
- * Scenarios that share their settings and faults would get nearly the same run from one seed, unless their names are
- * part of it. `settings` may be those that an input fixes, where a correction is on unless it is switched off.
+ * Returns the seed for drawing a run's input. With `drawsIndependently` it includes the scenario's name, or scenarios
+ * with the same settings and faults would get nearly the same run. `settings` may be partial: a missing compatibility
+ * setting counts as on.
  */
 export function drawSeed(scenario: Drawing, seed: string, settings: { readonly [name: string]: unknown }): string {
   const { name, drawsIndependently } = scenario;

@@ -19,8 +19,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly clientKinds?: readonly FaultKind[];
   /**
-   * Those of the scenario's `targets` that match only clients, such as the holder of a lock. With `timing: "auto"`,
-   * half of the clients' faults go to them.
+   * The names among the scenario's `targets` that match only clients, such as the holder of a lock. With `timing:
+   * "auto"`, half of the clients' faults go to these targets.
    */
   readonly clientTargets?: readonly string[];
   /** Nodes or clients that faults never target: `["db"]`, or for some kinds only, `{ db: ["kill", "power-loss"] }`. */
@@ -28,11 +28,11 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   /** How many nodes may suffer permanent disk damage in a run. Default: 0. */
   readonly lastingHarmMax?: (settings: Settings<S>) => number;
   /**
-   * Undetectable fault kinds after which the system keeps the node out of quorums by itself, for example by not voting
-   * with an empty disk. Seedbed does not quarantine the node for these.
+   * The kinds of undetectable disk damage after which the system itself keeps the node out of quorums, for example by
+   * not voting with an empty disk. Seedbed does not quarantine (silence) the node after these.
    */
   readonly selfQuarantined?: readonly FaultKind[];
-  /** A host with permanent damage may refuse to work by throwing an uncaught error. Default: false. */
+  /** If true, a host with permanent disk damage may refuse to work by throwing an uncaught error. Default: false. */
   readonly mayRefuseDamage?: boolean;
   /**
    * The disk operations, message types, marks and states that can trigger faults in generated plans. Default: common
@@ -43,30 +43,54 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly killsClients?: boolean;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
-  /** Chains of faults that generated plans may have in addition (docs/simulation/nemesis.md). Default: none. */
+  /**
+   * Returns the fault chains, such as a crash during recovery, that generated plans may add
+   * (docs/simulation/nemesis.md). Default: none.
+   */
   readonly episodes?: (settings: Settings<S>) => FaultChains;
-  /** Fits the durations of faults to the timeouts of the programs. Default: 10 ms to a few seconds. */
+  /**
+   * Returns the timeouts of the programs, to which the durations of faults are fitted. Default: faults last from 10 ms
+   * to a few seconds.
+   */
   readonly timing?: (settings: Settings<S>) => Timing;
-  /** With `timing: "auto"`: what some plans get besides their sequence (docs/simulation/nemesis.md). Default: none. */
+  /**
+   * Adverse situations, such as slow storage, that some plans get in addition to their other faults. They require
+   * `timing: "auto"` (docs/simulation/nemesis.md). Default: none.
+   */
   readonly conditions?: readonly Condition[];
   /**
-   * Most plans repeat one theme of faults throughout (docs/simulation/nemesis.md). It adds the settings `storm`,
-   * `hasNoise` and `hasLostReplies`. Default: false.
+   * If true, most plans are storms, which repeat one combination of faults throughout the run
+   * (docs/simulation/nemesis.md). It adds the settings `storm`, `hasNoise` and `hasLostReplies`. Default: false.
    */
   readonly storms?: boolean;
-  /** Returns the fields that are different in a run with these settings, such as the kinds that a feature survives. */
+  /**
+   * Returns the fields of this policy to override in a run with these settings, such as the fault kinds that a feature
+   * survives.
+   */
   readonly variant?: (settings: Settings<S>) => FaultVariant<S>;
-  /** Set by `scenario()` in the place of `timing: "auto"`. A `timing` function takes precedence. */
+  /**
+   * True if the timing is learned from a run without faults. `scenario()` sets it in place of `timing: "auto"`. A
+   * `timing` function takes precedence.
+   */
   readonly learnsTiming?: boolean;
-  /** Set by ready workloads: the kinds that the user has not named. No warning says that these cannot be tested. */
+  /**
+   * The fault kinds that a ready workload enabled without the user naming them. Seedbed does not warn if these cannot
+   * be tested.
+   */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
-  /** Set by ready workloads: plans also call the programs' `actions`. */
+  /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
   readonly hasActions?: boolean;
-  /** Set by ready workloads with an edition: each class of runs gets a fixed share of a campaign's events. */
+  /**
+   * If true, each class of runs (small, full, long and so on) gets a fixed share of a campaign's events. Set by ready
+   * workloads with an edition.
+   */
   readonly hasShares?: boolean;
-  /** Set by `compose`: the kinds that any part names. A warning lists those that the composition lacks. */
+  /**
+   * The fault kinds that any part of a composition names. A warning lists those that the composition lacks. Set by
+   * `compose`.
+   */
   readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
-  /** Set by `learnTiming`. */
+  /** The timers and messages that were learned from a run without faults. Set by `learnTiming`. */
   readonly profile?: Profile;
 };
 
@@ -74,25 +98,31 @@ export type FaultVariant<S extends SettingsSpec = SettingsSpec> = Partial<
   Pick<FaultPolicy<S>, "kinds" | "points" | "killsClients" | "intensityPerMille" | "episodes" | "timing">
 >;
 
-/** The policy of a run with these settings. */
+/** Returns the fault policy of a run with these settings, with the overrides of `variant` applied. */
 export function policyOf(faults: FaultPolicy, settings: Settings): FaultPolicy {
   return { ...faults, ...faults.variant?.(settings) };
 }
 
-/** The kinds that the author of a test has asked for. */
+/** Returns the fault kinds for nodes or clients that the test's author named explicitly. */
 export function namedKindsOf(faults: FaultPolicy, role: "nodes" | "clients"): FaultKind[] {
   const own = role === "nodes" ? faults.kinds : (faults.clientKinds ?? []);
   const all = new Set([...own, ...(faults.kindsOfParts?.[role] ?? [])]);
   return [...all].filter((kind) => !faults.impliedKinds?.[role].includes(kind));
 }
 
-/** `faults` as `scenario()` takes it. */
+/** The type of the field `faults` in the argument of `scenario()`, which also accepts `timing: "auto"`. */
 export type FaultsDefinition<S extends SettingsSpec = SettingsSpec> = Omit<FaultPolicy<S>, "timing"> & {
-  /** "auto" learns the timing from a run without faults (docs/simulation/nemesis.md). A function declares it. */
+  /**
+   * The programs' timeouts, to which faults are fitted. "auto" learns them from a run without faults
+   * (docs/simulation/nemesis.md), and a function declares them.
+   */
   readonly timing?: FaultPolicy<S>["timing"] | "auto";
 };
 
-/** A program may back off for about as long as an outage has lasted, and the longest one lasts 90 s. */
+/**
+ * The default deadline for recovery with `timing: "auto"`. A program may back off for about as long as an outage has
+ * lasted, and the longest outage lasts 90 s.
+ */
 const RECOVERY_US = 120_000_000;
 
 type Timed = {
@@ -104,7 +134,10 @@ type Timed = {
 
 type Untimed<T> = Omit<T, "faults"> & { readonly faults: FaultPolicy };
 
-/** Replaces `timing: "auto"`, and sets the defaults that come with it. Any other definition is returned as it is. */
+/**
+ * Replaces `timing: "auto"` with `learnsTiming`, and sets longer default deadlines. Returns any other definition
+ * unchanged.
+ */
 export function withAutoTiming<T extends Timed>(definition: T): Untimed<T> {
   const { timing, profile: _learned, ...faults } = definition.faults;
   if (timing !== "auto") return definition as Untimed<T>;
@@ -116,7 +149,10 @@ export function withAutoTiming<T extends Timed>(definition: T): Untimed<T> {
   };
 }
 
-/** Named nodes usually have roles of their own, so a majority of them is not expected to work alone. */
+/**
+ * For a scenario with `nodeNames`, makes all nodes run after healing by default. Named nodes usually have distinct
+ * roles, so a majority of them is not expected to work alone.
+ */
 export function withHealing<T extends Timed>(definition: T): T {
   const healing = { kind: "choice", of: ["all"], others: ["core"], about: "all nodes run after the chaos phase" };
   return definition.nodeNames === undefined

@@ -56,7 +56,7 @@ function conforming<T>(schema: z.ZodObject, value: T, part: string): T {
   throw new ScenarioError(at, `unknown field ${showValue(issue.keys[0])}; fields are ${known.join(", ")}`);
 }
 
-/** The schema of an object within another, which may be optional. */
+/** Returns the schema of the nested object `key`, unwrapped if the field is optional. */
 function fieldOf(parent: z.ZodObject, key: PropertyKey): z.ZodObject {
   const field = parent.shape[String(key)];
   return field instanceof z.ZodOptional ? (field.unwrap() as z.ZodObject) : field;

@@ -1,4 +1,7 @@
-/** The shape of a scenario's field `faults`, and what its fields must have in common with the hosts. */
+/**
+ * The schema of a scenario's field `faults`, and the checks that its fields agree with each other and with the host
+ * names.
+ */
 import { z } from "zod";
 import { CONDITIONS } from "../../nemesis/draw/fitted/conditions.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";

@@ -1,17 +1,21 @@
 /**
- * Features: Boolean settings that declare what they require of others. A drawn feature yields to whatever the user
- * has fixed, so adding one to a scenario breaks no `--set` and no `--plan`.
+ * Resolves features: Boolean settings that require certain values of other settings. A randomly enabled feature yields
+ * to whatever the user has fixed, so adding a feature to a scenario breaks no `--set` and no `--plan`.
  */
 import type { SettingsSpec, SettingValue } from "../settings.ts";
 
-/** What a run is given besides settings. A stored input is taken as it is, because shrinking lowers its settings. */
+/**
+ * What the caller supplied for a run besides settings. A stored input may violate the requirements of features, because
+ * shrinking lowers its settings.
+ */
 export type Given = "nothing" | "plan" | "stored input";
 
 type Requirement = readonly [setting: string, values: readonly SettingValue[]];
 
 /**
- * Changes drawn `settings` so that each feature that stays on has what it requires. Fixed features go first, then the
- * others in the order of `spec`. Returns why fixed settings contradict each other, or null.
+ * Changes the drawn `settings` so that each feature (a Boolean setting with `requires`) that stays on has the values it
+ * requires. Fixed features are handled first, then the others in the order of `spec`. Returns a message if fixed
+ * settings contradict each other, or else null.
  */
 export function fitFeatures(
   settings: { [name: string]: SettingValue },
@@ -28,18 +32,20 @@ export function fitFeatures(
   const fitted: Requirement[][] = [];
   for (const [position, [name, own]] of features.entries()) {
     if (settings[name] !== true) continue;
-    // A variant of this feature is one that requires it. Where the two contradict each other, the variant decides.
+    // A feature that requires this feature is a variant of it. Where their requirements conflict, the variant's win.
     const ofVariants = fitted.filter((earlier) => requiresFeature(earlier, name)).flat();
     const requires = own.filter((requirement) => !ofVariants.some((other) => contradicts(requirement, other)));
     const unmet = requires.filter(([other, values]) => !values.includes(settings[other]!));
     const conflicts = unmet.filter(([other]) => settled.has(other));
-    // A plan may name a host that the feature leaves idle, or a fault that it does not survive.
+    // Turn a randomly enabled feature off if it conflicts, or if a plan is given. That plan may name a host that the
+    // feature leaves idle, or a fault that it does not survive.
     if (!settled.has(name) && (given !== "nothing" || conflicts.length > 0)) {
       settings[name] = false;
       continue;
     }
     const [other, values] = conflicts.find(([, values]) => values.length > 0) ?? [];
-    // A later variant switches this feature on with its own requirements, so the settings of such a run fit too.
+    // A conflict is not an error if a fixed feature later in the list requires this feature, because its requirements
+    // override these.
     const hasLaterVariant = features
       .slice(position + 1)
       .some(([variant, needs]) => isFixed(variant) && settings[variant] === true && requiresFeature(needs, name));

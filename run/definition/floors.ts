@@ -1,14 +1,20 @@
-/** How little a run may do and still pass, and how much it may take. */
+/**
+ * Defines a scenario's floors, which are the minimum work that a run must do to pass, and its limits on time and
+ * events.
+ */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { isNamedRead } from "../../checkers/writes.ts";
 import type { Scenario } from "../scenario.ts";
 import { readyOperations } from "./optional-parts.ts";
 
-/** What `acceptedGaps` can name. Some may have a subject, as in "crashes: db". */
+/** The kinds of untested area that a scenario may list in `acceptedGaps`. Some take a subject, as in "crashes: db". */
 export type GapKind = "workload" | "writes" | "reads" | "overlap" | "clients" | GapWithSubject;
 type GapWithSubject = "operations" | "errors" | "crashes" | "faults" | "monitors";
 
-/** Three older fields stand for entries of `acceptedGaps`. */
+/**
+ * True if the scenario accepts leaving this area untested. Besides `acceptedGaps`, three older fields can say so:
+ * `optionalMonitors`, an empty `floors.writes`, and an empty `faults.clientKinds`.
+ */
 export function acceptsGap(scenario: Scenario, kind: GapKind, subject?: string): boolean {
   const { acceptedGaps = [], optionalMonitors = [], floors, faults } = scenario;
   return [
@@ -19,7 +25,10 @@ export function acceptsGap(scenario: Scenario, kind: GapKind, subject?: string):
   ].some((each) => each === kind || each === `${kind}: ${subject}`);
 }
 
-/** In a ready workload, each operation that does not write is a read. Elsewhere its name decides. */
+/**
+ * Returns a predicate for whether an operation is a read. In a ready workload, every operation that is not a write is a
+ * read. In other scenarios, the operation's name decides.
+ */
 export function readTest(scenario: Scenario): (f: string) => boolean {
   const names = readyOperations(scenario);
   const writes = scenario.floors?.writes;
@@ -33,23 +42,26 @@ export type Floors = {
    * `operations` it also counts what the monitors checked, and the conditions that came true.
    */
   readonly operationsMin: number;
-  /** Further floors, each for the operations whose `f` begins with its key. */
+  /**
+   * Further minimum numbers of `ok` operations. Each key is a prefix, and counts the operations whose `f` begins with
+   * it.
+   */
   readonly byPrefix?: { readonly [prefix: string]: number };
   /**
-   * A run that would end below the floor continues its workload after healing until it reaches the floor, for at most
-   * this many microseconds of true time. It needs enough remaining operations. Absent: the workload ends with the
-   * chaos phase.
+   * Maximum time, in simulated microseconds, for which a run continues its workload after healing in order to reach
+   * `operationsMin`. The workload needs enough remaining operations. If absent, the workload ends with the chaos phase.
    */
   readonly catchUpUsMax?: number;
   /**
-   * Makes a campaign unknown if in most of its runs a host crashed in a loop, no fault had an effect, or a check saw no
-   * data. By default, its summary only reports such runs. Some seeds draw no fault on purpose, or damage a disk so that
-   * its node cannot start. Without `--verbose`, the summary mentions those only if most runs had them.
+   * If true, a campaign is unknown if in most of its runs a host crashed in a loop, no fault had an effect, or a check
+   * saw no data. By default, the summary only reports such runs. Some seeds draw no fault on purpose, or damage a disk
+   * so that its node cannot start. Without `--verbose`, the summary mentions such seeds only if they are the majority.
    */
   readonly mustTest?: boolean;
   /**
-   * One in ten of a campaign's runs may stay undecided, if it has decided 20 smaller runs near each, and one with all
-   * answered calls. The summary names them. Default: false, so each makes the campaign unknown.
+   * If true, the checker may leave one in ten of a campaign's runs undecided. For each such run, 20 variants with fewer
+   * calls must hold, and so must one with all calls that got a reply. The summary names those runs. Default: false, so
+   * any undecided run makes the campaign unknown.
    */
   readonly allowsUndecided?: boolean;
   /**
@@ -57,37 +69,47 @@ export type Floors = {
    * default they are recognized by their names. An empty list is for a workload whose writes are meant to fail.
    */
   readonly writes?: readonly string[];
-  /** Returns what a passing run has left untested, or null. Such a run counts as one that tested little. */
+  /**
+   * Returns a description of what a passing run has left untested, or null. A run with such a gap is reported as having
+   * tested little.
+   */
   readonly gap?: (history: readonly HistoryEvent[], counts?: { readonly [name: string]: number }) => string | null;
 };
 
 /** The deadlines of a run, and the limits on its work. A scenario may give any of them. */
 export type Limits = {
-  /** A run with more events fails the property `bounded`. Default: 4 million. */
+  /** Maximum number of events in a run. A run with more fails the property `bounded`. Default: 4 million. */
   readonly eventsMax: number;
   /** If true, a run that reaches `eventsMax` is unknown. By default it fails. */
   readonly isEventsMaxUnknown?: boolean;
-  /** The deadline for the liveness operations, in microseconds of true time after healing. Default: 15 s. */
+  /**
+   * The time after healing within which the liveness operations must complete, in simulated microseconds. Default: 15
+   * s.
+   */
   readonly livenessUsMax: number;
   /** The time that the final operations may take, in microseconds, besides their `afterUs` pauses. Default: 10 s. */
   readonly finalUsMax?: number;
   /**
-   * How long a run goes on after a deadline has passed, to see whether it recovers late. It fails in both cases, and
-   * what monitors receive in that time changes no verdict. Default: 0, except in ready workloads.
+   * How long a run continues after a missed deadline, in microseconds, to see whether it recovers late. It fails in
+   * both cases, and what monitors observe in that time changes no verdict. Default: 0, except in ready workloads.
    */
   readonly overtimeUs?: number;
   /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
   readonly runMsMax?: number;
-  /** The marks that are not costs, such as "cache hit". `--cost-limit` does not fail when they rise. Default: none. */
+  /**
+   * The names of marks (`host.mark`) that do not count as costs, such as "cache hit". `--cost-limit` does not fail when
+   * their counts rise. Default: none.
+   */
   readonly exemptMarks?: readonly string[];
   /**
-   * A campaign spends less on its failures. It stores the trace of only one of each kind, and its default shrinking ends
-   * when it is stuck, or soon after a run has ten operations and three faults left. `report` and `shrink` do the rest.
-   * Default: false.
+   * If true, a campaign spends less time on its failures. It stores only one trace per kind of failure. Its default
+   * shrinking ends when it makes no progress, or soon after a run is down to ten operations and three faults. The
+   * commands `report` and `shrink` can do the rest. Default: false.
    */
   readonly hasBriefFollowUp?: boolean;
   /**
-   * The steps that a guest may make without waiting. More are an endless loop. Default: 5 million.
+   * Maximum number of steps that a guest program may take without waiting. More count as an endless loop. Default: 5
+   * million.
    * - No steps are counted in a loop that only computes, in one that only calls `time.Since` in Go 1.19, or in a plain
    *   Go build for `GOOS=js`. Processor time decides there.
    * - A loop of requests waits for each reply, so only `eventsMax` and `runMsMax` bound it.
@@ -97,6 +119,9 @@ export type Limits = {
    * - In Go, a channel operation or lock counts 1, a system call or clock reading 10, and a print 20 more.
    */
   readonly loopStepsMax?: number;
-  /** The total number of steps that the checks may take, apart from a second try at likely orders. Default: 5 million. */
+  /**
+   * Maximum total number of search steps for the history checks, not counting a second attempt at likely orders of
+   * operations. Default: 5 million.
+   */
   readonly checkerStepsMax: number;
 };

@@ -10,7 +10,10 @@ type Range = {
   readonly about: string;
 };
 
-/** Use one as `settings: { latencyUs: LATENCIES.internet }`, or with `--set latencyUs=internet`. */
+/**
+ * Ranges of network latency for typical deployments. Use one as `settings: { latencyUs: LATENCIES.internet }`, or with
+ * `--set latencyUs=internet`.
+ */
 export const LATENCIES: { readonly [preset in LatencyPreset]: Range } = {
   rack: range({ min: 20, max: 200 }, "within a rack"),
   datacenter: range({ min: 100, max: 1_000 }, "within a data center"),

@@ -1,8 +1,9 @@
 /**
- * Looks at the liveness and final operations before a run, which would reach them only at its end.
+ * Validates what `livenessOperations` and `finalOperations` return before a run starts, since the run would call them
+ * only at its end.
  *
  * These functions may read what `watch` learns during the run. So an error that they throw, or a field without a value
- * yet, is left to the real call. They get a context and random streams of their own, so that the run is not affected.
+ * yet, is left to the real call. They get their own context and random streams, so that the run is not affected.
  */
 import { requireOperations } from "./return-checks.ts";
 import { contextOf } from "../resolve.ts";
@@ -14,7 +15,10 @@ import { underGuards } from "./under-guards.ts";
 
 const PLACEHOLDERS = { process: 0, afterUs: 0, f: "f", key: "", value: null };
 
-/** The caller holds the guards. */
+/**
+ * Returns an error if the liveness or final operations are malformed, or else null. The caller must have called
+ * `installGuards`.
+ */
 export function malformedOperations(given: Scenario, { seed, settings }: ResolvedInput): RunError | null {
   const scenario = underGuards(given, seed);
   const context = contextOf(settings as Settings, scenario);
@@ -46,7 +50,7 @@ function returnedBy(call: () => unknown): unknown {
   }
 }
 
-/** The operation with a placeholder in each field that it has, and whose value may still come. */
+/** Returns the operation with placeholders in the fields that may get their values only during the run. */
 function completed(operation: unknown): unknown {
   if (typeof operation !== "object" || operation === null || Array.isArray(operation)) return operation;
   const isOpen = (value: unknown): boolean => [undefined, null, Number.NaN, -1].includes(value as null);

@@ -1,8 +1,8 @@
-/** Which names a scenario may give to its nodes. */
+/** Validates the names that a scenario gives to its nodes. */
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { BUILT_IN_TARGETS } from "../../nemesis/execute/targets.ts";
 
-// A node may be named "busiest": in a plan, its name then takes precedence over the target.
+// Target names are reserved, except "busiest". If a node has that name, a plan's "busiest" means the node.
 const TARGETS = BUILT_IN_TARGETS.filter((target) => target !== BUSIEST);
 const RESERVED: readonly string[] = [...TARGETS, "trigger", "sender", "localhost"];
 

@@ -1,6 +1,6 @@
 /**
- * What `scenario()` puts in the place of an omitted `client` or `operations`. The placeholders carry a mark, so that
- * they are recognized in a copy of the scenario, and by another copy of this module.
+ * The placeholders that `scenario()` uses for an omitted `client` or `operations`. They carry a marker property, so
+ * that they are recognized in a copy of the scenario, and by another copy of this module.
  */
 import type { Client, Scenario, ScenarioDefinition } from "../scenario.ts";
 
@@ -12,28 +12,34 @@ const NO_CLIENT: Scenario["client"] = Object.assign(
 );
 const NO_OPERATIONS: Scenario["operations"] = Object.assign(() => [], MARK);
 
-/** What a scenario leaves out if its service executes all runs. The type `Scenario` demands these fields. */
+/**
+ * Empty values of `node` and `faults`, for a scenario whose `service` executes all runs. The type `Scenario` requires
+ * both fields.
+ */
 export const NO_SIMULATION: Pick<ScenarioDefinition, "node" | "faults"> = {
   node: () => () => {},
   faults: { kinds: [] },
 };
 
-/** Whether the scenario's author gave this `client` or `operations`. */
+/** True if `part` is a function that the scenario's author supplied, and not a placeholder. */
 export function isGiven(part: unknown): boolean {
   return typeof part === "function" && !("isPlaceholder" in part);
 }
 
-/** Whether this is what `cluster` returns, with nothing added that a run could check. */
+/**
+ * True if the scenario is the unchanged result of `cluster()`, with no script, operations, monitors or checks added.
+ */
 export function isBareCluster({ watch, script, operations, livenessOperations, checks = [] }: Scenario): boolean {
   return (
     watch !== undefined && ![watch, operations, livenessOperations].some(isGiven) && !script && checks.length === 0
   );
 }
 
-/** A complete definition is returned as it is. */
+/** Fills in the optional fields of a scenario definition. A complete definition is returned as the same object. */
 export function withDefaults(definition: ScenarioDefinition & Pick<Scenario, "faults">): Scenario {
   const { client = NO_CLIENT, operations = NO_OPERATIONS, checks = [], floors } = definition;
-  // JavaScript may give the options themselves. The exported types cannot widen, as programs may call `disk`.
+  // Plain JavaScript may give `disk` as an object instead of a function. The exported type cannot allow that, because
+  // existing programs may call `disk`.
   const disk: unknown = definition.disk;
   const fixed = typeof disk === "object" ? { disk: () => disk } : null;
   const floor = floors && floors.operationsMin === undefined ? { floors: { ...floors, operationsMin: 1 } } : null;
@@ -53,7 +59,10 @@ type Parts = {
   readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
 };
 
-/** The first of the omitted parts that another field needs, with the reason; null if there is none. */
+/**
+ * Returns `client` or `operations`, with the reason, if the scenario omits that field but needs it. Otherwise returns
+ * null.
+ */
 export function missingPart(parts: Parts): { readonly field: "client" | "operations"; readonly why: string } | null {
   if (!isGiven(parts.client)) {
     const user = Object.entries({
@@ -70,12 +79,18 @@ export function missingPart(parts: Parts): { readonly field: "client" | "operati
   return { field: isGiven(parts.client) ? "operations" : "client", why: "there is no watch" };
 }
 
-/** The operations of a ready workload, whose client carries them. Undefined for any other scenario. */
+/**
+ * Returns the operation names of a ready workload, which are stored on its `client` function. Returns undefined for any
+ * other scenario.
+ */
 export function readyOperations({ client }: Scenario): readonly string[] | undefined {
   return (client as { readonly operationNames?: readonly string[] }).operationNames;
 }
 
-/** The default of `leftOut`: what a ready workload would test, and this scenario neither has nor declines. */
+/**
+ * Returns the default of `leftOut`, the list of what a scenario does not test: storms and final reads, if the scenario
+ * could use them but neither has nor disables them.
+ */
 export function lacksOf(scenario: Scenario): NonNullable<Scenario["leftOut"]> {
   const { faults, plan, script, service, operations, finalOperations, checks } = scenario;
   if (script !== undefined || service !== undefined) return [];

@@ -1,6 +1,6 @@
 /**
- * What the functions of a scenario return, checked in one place: each `require…` returns the value, or throws a
- * ScenarioError that names the function, the place in its result, what was expected and what was found.
+ * Validates the values that a scenario's functions return. Each `require…` function returns the value, or throws a
+ * ScenarioError that names the function, the path in its result, what was expected and what was found.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Mismatch } from "../../checkers/differences.ts";
@@ -20,9 +20,12 @@ import { ScenarioError } from "./scenario-error.ts";
 import type { Traits } from "../states.ts";
 import { warn } from "../warnings.ts";
 
-/** Operations that one function may return; a run of the default length has room for some thousands. */
+/**
+ * Maximum number of operations that one function of a scenario may return. A run of the default length can execute a
+ * few thousand.
+ */
 export const OPERATIONS_MAX = 1_000_000;
-/** Thinking time that a clock of the simulation can still count. */
+/** Maximum pause or deadline, in microseconds. It keeps simulated times within the range of exact integers. */
 const AFTER_US_MAX = 1_000_000_000_000_000;
 
 export function requireFunction(value: unknown, part: string, expected: string): void {
@@ -31,14 +34,15 @@ export function requireFunction(value: unknown, part: string, expected: string):
 
 const OPERATION_FIELDS = ["process", "afterUs", "atUs", "f", "key", "value", "isShared", "isConcurrent"];
 
-/** The workload, liveness or final operations for this many processes; values are copied. */
+/** Validates a list of workload, liveness or final operations for this many processes, and returns a deep copy. */
 export function requireOperations(value: unknown, part: string, processes: number): readonly PlannedOperation[] {
   const list = requireList(value, part, "a list of operations");
   if (list.length > OPERATIONS_MAX)
     throw new ScenarioError(part, `expected at most ${OPERATIONS_MAX} operations, found ${list.length}.`);
   return list.map((item, i) => {
     try {
-      // To name thousands of places takes longer than to check them: only one that is wrong gets its name.
+      // Building a path for each of thousands of operations costs more than checking them, so build it only after an
+      // error.
       return requireOperation(item, "", processes);
     } catch {
       return requireOperation(item, `${part}[${i}]`, processes);
@@ -72,7 +76,7 @@ export function requireClient(value: unknown, part: string): Client {
   return value as Client;
 }
 
-/** An outcome, its values copied. */
+/** Validates the outcome that a client returned, and returns a copy with its JSON values cloned. */
 export function requireOutcome(value: unknown, part: string): GivenOutcome {
   const found = requireObject(value, part, 'an outcome, such as { type: "ok", value: 1 }');
   const { type } = found;
@@ -96,7 +100,7 @@ export function requireOutcome(value: unknown, part: string): GivenOutcome {
   return { type, error: typeof error === "string" ? error : complain(`${part}.error`, "a string", error), ...rest };
 }
 
-/** Names of hosts that exist. */
+/** Validates that `value` is a list of names from `hosts`, and returns it. */
 export function requireHosts(value: unknown, part: string, hosts: ReadonlySet<string>): readonly string[] {
   requireList(value, part, "a list of host names").forEach((host, i) => {
     if (typeof host === "string" && hosts.has(host)) return;
@@ -126,7 +130,7 @@ function requireConditions(value: unknown, part: string): void {
   });
 }
 
-/** What `watch` returned; the targets that the scenario declares must be there. */
+/** Validates the result of a scenario's `watch` function, which must have a resolver for each name in `targets`. */
 export function requireWatch(value: unknown, part: string, targets: readonly string[]): Watch {
   const found = requireObject(value, part, "an object with targets, monitors, eventually, counts, witness and states");
   if (Object.getPrototypeOf(found) === Object.prototype) requireFields(found, part, WATCH_FIELDS);
@@ -196,7 +200,7 @@ export function requireCounts(value: unknown, part: string): { readonly [name: s
   return value as { readonly [name: string]: number };
 }
 
-/** A verdict as checkers/verdict.ts describes it. */
+/** Validates that `value` is a verdict, as checkers/verdict.ts defines it, and returns it. */
 export function requireVerdict(value: unknown, part: string): Verdict {
   const expected = "a verdict: validVerdict(…), invalidVerdict(…) or unknownVerdict(…)";
   const found = requireObject(value, part, expected);
@@ -213,7 +217,7 @@ function requireEvidence(value: unknown, part: string): void {
   const found = requireObject(value, part, "evidence, { property, lines, proof }");
   requireText(found["property"], `${part}.property`);
   const { sort = "safety", entry = 0 } = found;
-  // An older check may have fields of its own with these names.
+  // Only warn about `sort` and `entry`, because an older check may use those field names for its own data.
   if (sort !== "safety" && sort !== "liveness") warn(`${part}.sort: explanations need "safety" or "liveness"`);
   if (!Number.isInteger(entry)) warn(`${part}.entry: explanations need the index of an entry of the history`);
   requireMismatch({ kinds: found["kinds"] }, part);
@@ -230,7 +234,7 @@ function requireEvidence(value: unknown, part: string): void {
   if (found["details"] !== undefined) requireJson(found["details"], `${part}.details`);
 }
 
-/** Groups by node: names of nodes only, each with a list of group names. */
+/** Validates the result of a scenario's `groups` function: an object that maps node names to lists of group names. */
 export function requireGroups(
   value: unknown,
   part: string,
@@ -246,7 +250,10 @@ export function requireGroups(
   return value as { readonly [node: string]: readonly string[] };
 }
 
-/** An options record whose fields are known; what their values may be is checked by what takes them. */
+/**
+ * Validates that an options object has only known fields. `known` gives the nested fields of each, or null. The values
+ * are validated by the code that uses them.
+ */
 export function requireOptions<T>(
   value: unknown,
   part: string,

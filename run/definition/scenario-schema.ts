@@ -1,6 +1,6 @@
 /**
- * The shape of a scenario, checked when it is made: every field, its type and its range. Objects are strict: in plain
- * JavaScript nothing else finds a `chekcs` that nobody reads.
+ * Validates a scenario when it is defined: every field, its type and its range. Unknown fields are rejected, because in
+ * plain JavaScript nothing else would catch a typo such as `chekcs`.
  */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
@@ -135,8 +135,8 @@ type Shape = z.infer<typeof scenarioSchema>;
 type SettingShape = z.infer<typeof setting>;
 
 /**
- * Throws TypeError for the first thing that is wrong: the scenario, the field, what was expected, what was found, and
- * what to do.
+ * Validates a scenario definition. Throws TypeError for the first problem, naming the scenario, the field, what was
+ * expected, what was found, and what to do.
  */
 export function requireScenario(definition: unknown): void {
   const result = scenarioSchema.safeParse(definition);
@@ -148,9 +148,10 @@ export function requireScenario(definition: unknown): void {
   if (result.success) requireSense(result.data, complain);
   else {
     const { issues } = result.error;
-    // A misspelt field may be the one that is missing: the near name helps more than "is missing".
+    // Report an unknown field first. It may be a misspelling of a missing field, and a suggestion helps more than "is
+    // missing".
     const issue = issues.find(({ code, path }) => code === "unrecognized_keys" && path.length === 0) ?? issues[0]!;
-    complainAbout(issue, definition, complain); // a failure has an issue
+    complainAbout(issue, definition, complain); // a failed parse has at least one issue
   }
 }
 
@@ -163,7 +164,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
   const next = NEXT[formatPath(issue.path.filter((part) => typeof part === "string"))] ?? SEE;
   switch (issue.code) {
     case "unrecognized_keys": {
-      const key = issue.keys[0]!; // the issue is about at least one key
+      const key = issue.keys[0]!; // this kind of issue lists at least one key
       return complain(
         path,
         `unknown field ${showValue(key)}.`,
@@ -189,7 +190,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
   return complain(path, describeIssue(issue, found), next);
 }
 
-/** What to do about a field that is missing or of another type. */
+/** The advice that ends the error message for a missing or mistyped field, keyed by the field's path. */
 const NEXT: { readonly [path: string]: string } = {
   node: "It must return a node's program: node: () => (host) => { … }.",
   client: "It must return a client: client: (host) => ({ invoke: async (operation) => … }).",
@@ -228,7 +229,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
   }
 }
 
-/** What no type says: names, ranges that fit together, and that something is judged. */
+/** Validates what the schema cannot: names, consistency between fields, and that the scenario checks something. */
 function requireSense(scenario: Shape, complain: Complain): void {
   if (!NAME.test(scenario.name))
     complain(

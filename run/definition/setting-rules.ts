@@ -1,7 +1,7 @@
-/** The values that the settings of every run may have. */
+/** The allowed values of the settings that every run has. */
 import { COMMON_CORRECTIONS } from "../../sim/behaviours.ts";
 
-/** Hosts of one kind; the largest scenario that comes with the tool has a thousand. */
+/** Maximum number of nodes, and of clients, in a run. The largest built-in scenario has a thousand. */
 export const HOSTS_MAX = 10_000;
 export const US_MAX = 1_000_000_000_000;
 
@@ -17,7 +17,7 @@ const wordRule = (words: readonly string[]): Rule => ({
 });
 const BOOLEAN: Rule = { expected: "true or false", fits: (value) => typeof value === "boolean", isBoolean: true };
 
-/** What the values of the settings that every run has must be, whatever a scenario or --set makes of them. */
+/** The allowed values of each common setting. They apply however a scenario redeclares the setting, and to --set. */
 export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   nodes: integerRule(1, HOSTS_MAX),
   clients: integerRule(1, HOSTS_MAX),

@@ -1,4 +1,7 @@
-/** The shapes of a project's own mapping and observations, which no type checker sees in plain JavaScript. */
+/**
+ * Schemas for the TLA+ trace mapping and the observations that a user supplies. In plain JavaScript, no type checker
+ * validates them.
+ */
 import { z } from "zod";
 import { demandDocument } from "../../runtime/files/json-document.ts";
 
@@ -32,13 +35,13 @@ const value = z.custom((found) => found !== undefined, "is missing");
 const changes = z.array(z.looseObject({ variable: z.string(), path: values, value }));
 const observation = z.looseObject({ event: z.string(), args: values, changes: changes.optional() });
 
-/** Throws UsageError. */
+/** Throws UsageError unless the trace mapping is well formed and the TLA+ configuration is a string. */
 export function demandModelInput(given: { readonly mapping: unknown; readonly config: unknown }): void {
   demandDocument(mapping, given.mapping, "mapping", SEE);
   demandDocument(z.string(), given.config, "config()", SEE);
 }
 
-/** Throws UsageError. */
+/** Throws UsageError unless `given` is a well-formed observation for TLA+ validation. */
 export function demandObservation(given: unknown): void {
   demandDocument(observation, given, "an observation", SEE);
 }

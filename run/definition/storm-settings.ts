@@ -22,9 +22,12 @@ function themeSetting(weights: typeof WEIGHTS): Setting {
   };
 }
 
-/** The setting `storm` with a theme for only one seed in three. */
+/** A variant of the setting `storm` in which only one seed in three gets a storm of faults. */
 export const FEW_STORMS: Setting = themeSetting({ ...WEIGHTS, none: 38 });
-/** That of the core's scenarios, with a theme for one seed in four. A composition does not inherit it. */
+/**
+ * The setting `storm` of the core systems' scenarios, in which one seed in four gets a storm of faults. A composition
+ * does not inherit it.
+ */
 export const CORE_STORMS: Setting = themeSetting({ ...WEIGHTS, none: 57 });
 
 export const STORM_SETTINGS: SettingsSpec = {

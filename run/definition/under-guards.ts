@@ -1,9 +1,10 @@
 /**
- * The functions of a scenario as the run calls them: under the guards, like code on hosts. `Math.random` in
- * `operations` then draws from the seed, and `Date.now` is the time at which every run begins, so that a workload is
- * the same in every process.
+ * Makes a scenario's functions deterministic, by running them under the same replaced globals (the guards) as code on
+ * hosts. `Math.random` in `operations` then draws from the seed, and `Date.now` is the time at which every run begins,
+ * so that a workload is the same in every process.
  *
- * They are synchronous and run outside of any event: a timer in one of them is an error that says so.
+ * These functions are synchronous and run outside of any event. Setting a timer in one of them throws an explanatory
+ * error.
  */
 import { printable } from "../../runtime/text/printable.ts";
 import { GuardError, runAs } from "../../runtime/guards/guards.ts";
@@ -14,7 +15,10 @@ import { EPOCH_US } from "../../sim/control.ts";
 import type { HostGlobals } from "../../sim/engine.ts";
 import { Random } from "../../sim/random.ts";
 
-/** Functions that are called for data. What `watch` returns and schedules runs in events, or is asked between them. */
+/**
+ * The scenario functions to wrap. Callbacks that `watch` returns or schedules are not wrapped: they run in or between
+ * events.
+ */
 const FUNCTIONS = [
   "node",
   "operations",
@@ -30,8 +34,8 @@ const FUNCTIONS = [
 ] as const;
 
 /**
- * The scenario of this seed with guarded functions, for a caller who holds the guards. Each draws from a stream of its own
- * name.
+ * Returns the scenario for this seed, with functions that see deterministic clocks and randomness. Each function draws
+ * from a random stream named after it. The caller must have called `installGuards`.
  */
 export function underGuards(given: Scenario, seed: string): Scenario {
   const scenario = scenarioFor(given, seed);
@@ -70,8 +74,8 @@ function globalsOf(who: string, seed: string, stream: string): HostGlobals {
     after: () => {
       throw new GuardError("A timer", globals, "it is called for data, and nothing of it runs later.");
     },
-    // There is no run yet, or none any more, that the line could be part of: it goes to the terminal, where results are
-    // not.
+    // These functions run outside any event, so their output belongs to no trace. Print it to stderr, because stdout is
+    // for results.
     print: (_stream, text) => void runAs(null, () => process.stderr.write(printable(text))),
     uncaught: (error) => {
       throw error;

@@ -1,16 +1,19 @@
-/** Checks of the plain values in what a scenario returns. Each throws a ScenarioError that names the place. */
+/**
+ * Validators for plain values in the results of a scenario's functions. Each throws a ScenarioError with the value's
+ * path.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { isThenable, showValue } from "../../nemesis/issue.ts";
 import { nearest } from "../../nemesis/suggest.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
-/** Levels of lists and objects in a value of an operation. */
+/** Maximum nesting depth of lists and objects in a JSON value, such as an operation's argument. */
 const LEVELS_MAX = 200;
 
 export type Fields = { readonly [name: string]: unknown };
 
 export function complain(part: string, expected: string, found: unknown): never {
-  // Nobody will wait for it: a rejection must not end the process.
+  // Nothing will await this promise, so handle its rejection, which would otherwise end the process.
   if (isThenable(found)) found.then(undefined, () => {});
   throw new ScenarioError(part, `expected ${expected}, found ${showValue(found)}.`);
 }
@@ -45,8 +48,8 @@ export function requireText(value: unknown, part: string): string {
 }
 
 /**
- * A copy of a JSON value, so that what is recorded changes no more. Refused is what JSON would drop or change: NaN,
- * undefined, functions, BigInt, dates, holes in lists, circles.
+ * Validates a JSON value, and returns a deep copy, so that later changes do not affect the record. Rejects what JSON
+ * would drop or change: NaN, undefined, functions, BigInt, dates, holes in lists and cycles.
  */
 export function requireJson(value: unknown, part: string, level = 0): PlainJson {
   switch (typeof value) {
@@ -82,7 +85,10 @@ function requireJsonList(value: unknown, part: string, level: number): PlainJson
   return copy as PlainJson;
 }
 
-/** True for most values, whose place then needs no name. */
+/**
+ * True for a JSON primitive that needs no copying, so that the caller can skip building its path. Zero is excluded,
+ * because -0 must be normalized.
+ */
 function isItsOwnCopy(value: unknown): value is PlainJson {
   if (typeof value === "number") return value !== 0 && Number.isFinite(value);
   return typeof value === "string" || typeof value === "boolean" || value === null;

@@ -1,4 +1,7 @@
-/** What a run of episodes reports, and how a seed selects one (docs/services/episodes.md). */
+/**
+ * Types, seeds and report formatting for episodes. An episode executes one or two requests of a service from a restored
+ * state, under a chosen schedule (docs/services/episodes.md).
+ */
 import type { PlannedOperation, Scenario } from "../scenario.ts";
 
 export const CHECKS = [
@@ -11,93 +14,117 @@ export const CHECKS = [
   "recovers",
 ] as const;
 
-/** A bug that an episode has shown twice, the second time in a fresh boot. */
+/**
+ * A bug that an episode, a controlled execution of one or two requests, has shown twice, the second time in a fresh
+ * boot.
+ */
 export type Finding = {
-  /** The property, such as "as-if-serial". */
+  /** The violated property, such as "as-if-serial". */
   readonly check: string;
-  /** Findings with the same check and cause need the same fix. */
+  /** Identifies the bug's cause. Findings with the same `check` and `cause` need the same fix. */
   readonly cause: string;
   readonly title: string;
-  /** The requests that reach its state, if that is no state of the flow. */
+  /**
+   * The earlier requests that lead to the state in which the bug occurs, if the service's flow does not reach that
+   * state itself.
+   */
   readonly before?: readonly string[];
-  /** A, and B if there are two. */
+  /** The requests of the episode with their responses: request A, and request B if there are two. */
   readonly requests: readonly { readonly text: string; readonly response: string }[];
   readonly steps: readonly FindingStep[];
-  /** The rows that differ: those found, and then those of each reference. */
+  /** The data rows that differ: first as the episode left them, then as each reference execution left them. */
   readonly rows: readonly { readonly label: string; readonly lines: readonly string[] }[];
   readonly remedy: string;
-  /** The entry of the scenario's `accept` that turns it into a note. */
+  /** The entry to add to the scenario's `accept` list to turn this finding into a note. */
   readonly accept: string;
-  /** The two routes of a race, in either order. A campaign reports those with one remedy together. */
+  /**
+   * For a race, a key made of its two routes, independent of their order. A campaign merges findings with the same pair
+   * and remedy.
+   */
   readonly pair?: string;
-  /** The other ways in which it has shown. */
+  /** Other symptoms of the same bug, which were merged into this finding. */
   readonly also?: readonly { readonly title: string; readonly accept: string }[];
-  /** The episode that shows it. */
+  /** The operation that executes the episode which shows the bug. */
   readonly operation: PlannedOperation;
 };
 
-/** A message of a program, or without `who` something that Seedbed did. */
+/**
+ * One step in a finding's schedule: a message that a program sent for request `who`. Without `who`, it is something
+ * that Seedbed did.
+ */
 export type FindingStep = {
   readonly who?: "A" | "B";
   readonly text: string;
   readonly reply?: string;
-  /** The line of the program that sent it. */
+  /** The source location that sent the message. */
   readonly site?: string;
 };
 
-/** Something that a test has left out. Only the service that reports it interprets its `kind`. */
+/** Something that a test has left untested. Only the service that reports the gap interprets its `kind`. */
 export type Gap<Kind extends string = string> = {
-  /** A route, a job, a host or a table; empty for the whole application. */
+  /** The untested route, job, host or table. Empty if the gap concerns the whole application. */
   readonly subject: string;
   readonly kind: Kind;
-  /** For the user only. Printed as "subject: reason", where gaps with one reason share a line. */
+  /**
+   * An explanation for the user, which no code interprets. It is printed as "subject: reason", and gaps with the same
+   * reason share a line.
+   */
   readonly reason: string;
 };
 
-/** Earlier versions stored no `kind`. */
+/** A route that was not fully tested, with the reason. `kind` is absent in reports that earlier versions stored. */
 export type RouteGap = { readonly route: string; readonly reason: string; readonly kind?: string };
 
 export type EpisodeReport = {
-  /** The write routes whose episodes ran. */
+  /** The write routes for which episodes were executed. */
   readonly routes: readonly string[];
-  /** The write routes that did not get their status without faults, other than the scenario's `skipped`. */
+  /**
+   * The write routes that did not return their expected HTTP status without faults, except those in the scenario's
+   * `skipped`.
+   */
   readonly missed?: readonly string[];
-  /** The routes that got their status without faults and, if they are writes, changed data. */
+  /** The routes that returned their expected HTTP status without faults and, if they are writes, changed data. */
   readonly effective?: readonly string[];
-  /** The routes of the other steps. Another step may test the same route. */
+  /**
+   * The routes of the flow steps that missed their expected status or changed no data. Another step may still test the
+   * same route.
+   */
   readonly ineffective?: readonly RouteGap[];
-  /** The routes that do not count as tested, even if they are effective. */
+  /** The routes that do not count as tested, even if they are listed in `effective`. */
   readonly untested?: readonly RouteGap[];
-  /** The data that comparisons left out, each as "place (reason)". */
+  /** The data that was excluded when the results of episodes were compared, each as "place (reason)". */
   readonly leftOut?: readonly string[];
-  /** The executions of requests from a restored state, serial references included. */
+  /** The number of executions of requests from a restored state, including the serial executions used as references. */
   readonly episodes: number;
-  /** The interleavings, crash points and failures that were checked. */
+  /** The number of interleavings, crash points and injected failures that were checked. */
   readonly schedules: number;
-  /** Why those were not all; empty if they were. */
+  /** The reasons why not all schedules were checked; empty if all were. */
   readonly gaps: readonly string[];
-  /** The same gaps as records. Earlier versions stored none. */
+  /** The entries of `gaps` in structured form. Absent in reports that earlier versions stored. */
   readonly gapRecords?: readonly Gap[];
-  /** The routes that changed compared data, whatever their method. */
+  /** The routes that changed any data that episodes compare, whatever their HTTP method. */
   readonly writing?: readonly string[];
-  /** The routes that take part in a finding. */
+  /** The routes whose requests are involved in a reported bug. */
   readonly failing?: readonly string[];
   readonly findings: readonly Finding[];
-  /** Differences that fail no check. */
+  /** Descriptions of differences in data or responses that fail no check. */
   readonly notes: readonly string[];
 };
 
-/** The runs that a campaign has before its seeds. They are numbered from 1, and have the settings of the scenario. */
+/**
+ * The runs of episodes that a campaign executes before its random seeds. They are numbered from 1, and have the
+ * settings of the scenario.
+ */
 export type EpisodeRuns = {
   readonly count: number;
   readonly scenarioOf: (number: number) => Scenario;
-  /** The runs that skip no schedule. */
+  /** Returns the variant of these runs that checks every schedule instead of a selection. */
   readonly exhaustive?: () => EpisodeRuns;
 };
 
 const WIDTH_MAX = 140;
 const REPLY_MIN = 24;
-/** A longer source line gets a line of its own. */
+/** Maximum length of a source location that is printed inline. A longer location gets its own line. */
 const SITE_MAX = 44;
 
 /** A run of episodes does the work of many others, so it may take this many times `--run-timeout`. */
@@ -107,12 +134,15 @@ export function episodeSeed(number: number, isExhaustive = false): string {
   return `episodes/${isExhaustive ? "exhaustive/" : ""}${number}`;
 }
 
-/** Null for the seed of a run with random faults. */
+/** Returns the number in a seed such as "episodes/3", or null for an ordinary seed. */
 export function episodeNumber(seed: string): number | null {
   return /^episodes\/(?:exhaustive\/)?[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.lastIndexOf("/") + 1)) : null;
 }
 
-/** Only a service reserves such seeds. In any other scenario, they draw faults like all others. */
+/**
+ * True if this seed selects a run of episodes. Only a service scenario reserves seeds such as "episodes/3"; in other
+ * scenarios they are ordinary seeds.
+ */
 export function runsEpisodes({ service }: Scenario, seed: string): boolean {
   return service?.episodes !== undefined && episodeNumber(seed) !== null;
 }
@@ -158,7 +188,7 @@ export function findingLines(finding: Finding): string[] {
   ];
 }
 
-/** One line, and another for an error. */
+/** Formats a request and its reply on one line. An error reply gets a second line. */
 function exchangeLines(request: string, reply: string | undefined): string[] {
   if (reply === undefined) return [cut(request, WIDTH_MAX)];
   if (reply.startsWith("ERROR")) return [cut(request, WIDTH_MAX), cut(`       -> ${reply}`, WIDTH_MAX)];
@@ -170,7 +200,10 @@ function cut(line: string, max: number): string {
   return line.length > max ? `${line.slice(0, max - 1)}…` : line;
 }
 
-/** The scenario that defines the run with this seed. */
+/**
+ * Returns the scenario to execute for this seed: a service's episode scenario for a seed such as "episodes/3", and
+ * otherwise `scenario` itself.
+ */
 export function scenarioFor(scenario: Scenario, seed: string): Scenario {
   const number = episodeNumber(seed);
   if (number === null) return scenario;

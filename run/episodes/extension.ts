@@ -1,4 +1,7 @@
-/** In a run of episodes, each operation is a group of episodes. Only the run's `watch` says whether it is one. */
+/**
+ * The extension for runs of episodes, in which each operation executes a group of schedules of a service's requests.
+ * Its hooks act only if the run's `watch` returns `episodes`.
+ */
 import type { Extension } from "../extension.ts";
 
 export function episodes(): Extension {

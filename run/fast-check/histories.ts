@@ -1,4 +1,6 @@
-/** Concurrent histories that are linearizable by construction: what a checker or a model must accept. */
+/**
+ * Generates concurrent histories that are linearizable by construction, to test that a checker or a model accepts them.
+ */
 import type { Arbitrary } from "fast-check";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { fastCheck } from "./library.ts";
@@ -17,7 +19,10 @@ export type HistoriesOptions<State> = {
   readonly operationsMax?: number;
 };
 
-/** Operations take effect this far apart, and begin and end up to three such steps away from that. */
+/**
+ * The time between the points at which consecutive operations take effect. Each operation begins and ends within three
+ * such steps of its point.
+ */
 const STEP_US = 10;
 const MARGIN_US_MAX = 3 * STEP_US;
 

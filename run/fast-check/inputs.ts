@@ -1,4 +1,4 @@
-/** Whole inputs of a scenario: what fast-check draws, and makes smaller when a property fails. */
+/** A fast-check arbitrary for complete inputs of a scenario, which fast-check can shrink when a property fails. */
 import type { Arbitrary } from "fast-check";
 import { resolveInput } from "../resolve.ts";
 import type { ResolvedInput, RunInput } from "../result.ts";
@@ -10,7 +10,7 @@ export type InputsOptions = Omit<RunInput, "seed" | "aim">;
 
 const SEED_MAX = 0xffff_ffff;
 
-/** Seeds are names, not sizes: they do not shrink. */
+/** Generates seeds. They do not shrink, because a smaller seed does not give a simpler run. */
 export function seeds(): Arbitrary<string> {
   const fc = fastCheck();
   return fc.noShrink(fc.integer({ min: 0, max: SEED_MAX })).map(String);

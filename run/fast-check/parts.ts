@@ -1,4 +1,4 @@
-/** Plans and workloads alone, for a run whose other parts stay as they are. */
+/** fast-check arbitraries for only the fault plan, or only the workload, of a run whose other inputs are fixed. */
 import type { Arbitrary } from "fast-check";
 import type { Plan } from "../../nemesis/index.ts";
 import { resolveInput } from "../resolve.ts";

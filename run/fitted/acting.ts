@@ -1,11 +1,20 @@
-/** Actions reach hosts and messages that the workload does not, so one of the profile runs calls each of them. */
+/**
+ * Supports the profiling run that calls each of the programs' actions, because actions can reach hosts and messages
+ * that the workload does not.
+ */
 import { CLIENTS, type HostProfile, type Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { Fault } from "../../nemesis/plan.ts";
 
-/** An action may work only after another, or choose its hosts at random. */
+/**
+ * The number of times that the profiling run calls each action. An action may work only after another, or choose its
+ * hosts at random.
+ */
 const ROUNDS = 4;
 
-/** Calls each action in turn on all hosts that have it, evenly spaced from start-up to `endUs`. */
+/**
+ * Returns plan entries that call each action in turn on all hosts that offer it, evenly spaced from start-up to
+ * `endUs`.
+ */
 export function callsOfActions({ hosts, startUs }: Profile, clients: readonly string[], endUs: number): Fault[] {
   const names = [...new Set(Object.values(hosts).flatMap(({ actions = [] }) => actions))];
   const count = ROUNDS * names.length;
@@ -17,7 +26,10 @@ export function callsOfActions({ hosts, startUs }: Profile, clients: readonly st
   });
 }
 
-/** Adds what only that run has reached. The timing stays as it is, because an action may stop the system's work. */
+/**
+ * Adds to `profile` the trigger points, peers and commands that the run with actions (`acting`) reached. The timing is
+ * unchanged, because an action may stop the system's work.
+ */
 export function withReached(profile: Profile, acting: Profile): Profile {
   const extended = (hosts: Profile["hosts"]): Profile["hosts"] =>
     Object.fromEntries(Object.entries(hosts).map(([name, host]) => [name, united(host, acting.hosts[name] ?? host)]));

@@ -1,4 +1,7 @@
-/** What a scenario's profile adds to the settings and the plan that resolve.ts draws. */
+/**
+ * Fits the settings and the plan that resolve.ts draws to a scenario's profile: the timing learned from a run without
+ * faults.
+ */
 import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";
@@ -19,18 +22,24 @@ export function needsProfile({ faults }: Pick<Scenario, "faults">): boolean {
   return faults.learnsTiming === true && faults.timing === undefined && faults.profile === undefined;
 }
 
-/** Whether a run draws something that a profile decides. A stored input has all of that. */
+/**
+ * True if the run must draw something that depends on the learned profile: a plan, `chaosUs`, or aimed faults. It is
+ * false for a stored input.
+ */
 export function drawsFromProfile({ settings, plan, aim }: RunInput): boolean {
   return plan === undefined || settings?.["chaosUs"] === undefined || aim !== undefined;
 }
 
-/** `settings` may be those that an input fixes, where a correction is on unless it is switched off. */
+/**
+ * True if the classes of runs get fixed shares of a campaign's events (shares.ts). `settings` may be partial: a missing
+ * compatibility setting counts as on.
+ */
 function hasShares({ faults }: Scenario, settings: RunInput["settings"] = {}): boolean {
   const corrections = Object.keys(settingFor("sharesEvents"));
   return faults.hasShares === true && corrections.every((name) => String(settings[name]) !== "false");
 }
 
-/** The seed's longer chaos phase, if it has one. */
+/** Draws whether this seed gets a longer chaos phase than usual, and returns its length. The result is empty if not. */
 export function longerChaos(scenario: Scenario, seed: string, settings: Settings): ReturnType<typeof drawLongerChaos> {
   const { profile } = scenario.faults;
   if (profile === undefined || !hasShares(scenario, settings)) return drawLongerChaos(scenario, seed, CHANCES);
@@ -43,12 +52,14 @@ function weighted(scenario: Scenario, profile: Profile, input: RunInput): Scenar
     : withWeightedSizes(scenario, profile);
 }
 
-/** A composition puts the name of a part before that of its setting. */
+/** True if the Boolean setting `wanted` is on, either under that name or with the prefix of a composition's part. */
 function isOn(settings: Settings, wanted: string): boolean {
   return Object.entries(settings).some(([name, value]) => value === true && name.split(/\W/).at(-1) === wanted);
 }
 
-/** The settings with `isLoad`, each at the value that `choose` returns for its name and its highest value. */
+/**
+ * Returns a value for each setting with `isLoad`. `choose` picks it, given the setting's name and its highest value.
+ */
 export function loadsOf(
   { settings = {} }: Scenario,
   choose: (name: string, max: number) => number,
@@ -60,7 +71,10 @@ export function loadsOf(
   );
 }
 
-/** The seed's load within the profile's bound. An input that needs no profile has the same run with and without one. */
+/**
+ * Returns the seed's load settings, capped at the profile's `loadMax`. The cap is 1 for an input that needs no profile,
+ * so that its run is the same with and without one.
+ */
 function affordableLoads(scenario: Scenario, input: RunInput): ReturnType<typeof loadsOf> {
   if (scenario.faults.learnsTiming !== true) return {};
   const loadMax = drawsFromProfile(input) ? (scenario.faults.profile?.loadMax ?? 1) : 1;
@@ -71,7 +85,10 @@ export function largestSizes(scenario: Scenario): { readonly [name: string]: num
   return Object.fromEntries(sizesOf(scenario).map(({ name, largest }) => [name, largest]));
 }
 
-/** Draws the settings of a new run. The faults of a given plan have their times, so its run has the largest size. */
+/**
+ * Draws the settings of a new run. If a plan is given, the run gets the largest size, because the times of the plan's
+ * faults are fixed.
+ */
 export function fittedSettings(scenario: Scenario, input: RunInput, hasPlan: boolean): Settings {
   const { profile } = scenario.faults;
   const isFitted = profile !== undefined && drawsFromProfile(input);
@@ -95,7 +112,10 @@ function lateRetriesOf(scenario: Scenario, seed: string, settings: Settings): Pi
   return { lateRetries: new Random(seed, "late-retries").chance(perMillion) ? "alone" : "added" };
 }
 
-/** The seed's own workload counts, so that a given one does not change the plan. */
+/**
+ * Returns the options that fit a generated plan to the learned profile and the workload. `drawWorkload` must give the
+ * seed's own workload, so that a workload supplied by the caller does not change the plan.
+ */
 export function fittingOf(
   scenario: Scenario,
   seed: string,
@@ -107,7 +127,8 @@ export function fittingOf(
   const { settings } = context;
   const isNeeded = !profile.isBusyAlone || conditions.includes("missed-bulk") || conditions.includes("quiet-period");
   const workload = isNeeded ? drawWorkload() : [];
-  // The pauses of shared operations add up over all clients. Scenarios without storms keep their plans.
+  // The pauses of shared operations add up over all clients. Count them only with storms, so that other scenarios keep
+  // their plans.
   const shared = storms === true ? workload.filter(({ isShared }) => isShared) : [];
   const sharedEndUs = shared.reduce((sum, { afterUs }) => sum + afterUs, WORKLOAD_START_US);
   const busyUntilUs = profile.isBusyAlone

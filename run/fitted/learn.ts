@@ -1,7 +1,7 @@
 /**
- * `faults.timing: "auto"`: learns a scenario's profile from one run without faults, for storms from a busy one, and for
- * actions from one that calls them. They have a fixed seed and fixed settings, so the profile is a function of the
- * scenario alone, the same in every process.
+ * Implements `faults.timing: "auto"`, which learns a scenario's profile from up to three kinds of run: one without
+ * faults, a busy one for storms and load, and one that calls the actions. These runs have a fixed seed and fixed
+ * settings, so the profile depends only on the scenario, and is the same in every process.
  */
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";
@@ -22,14 +22,21 @@ import { hasHung } from "../stuck/hangs.ts";
 import { callsOfActions, withReached } from "./acting.ts";
 
 const SEED = "profile";
-/** The run ends a while after the workload, within these bounds. It is repeated with the last if nothing has started. */
+/**
+ * The length of the profiling run: it ends `afterWorkload` after the workload, but between `min` and `max`. If the
+ * programs have not started by then, it is repeated with the length `slow`.
+ */
 const LENGTH_US = { min: 4_000_000, afterWorkload: 2_000_000, max: 10_000_000, slow: 60_000_000 };
 const EVENTS_MAX = 30_000;
-/** The events that a load may add to the busy run, and to any other run. */
+/**
+ * Budgets of extra events: `busy` for the later profiling runs, beyond the first run's events, and `load` for what a
+ * higher load may add to an ordinary run.
+ */
 const ADDED_EVENTS = { busy: 10_000, load: 25_000 };
 /**
- * Small runs are there to give a result soon, so a scenario that has them learns from fewer events: in the first run,
- * and in both together. That is enough if the programs have worked for this long.
+ * Smaller profiling budgets for a scenario with small runs, which should give results quickly. `events` limits the
+ * first run, and `eventsOfBoth` the first and the busy run together. They suffice if the programs have worked for
+ * `workUs`.
  */
 const BRIEF = { events: 6_000, eventsOfBoth: 15_000, workUs: 2_000_000 };
 
@@ -40,7 +47,8 @@ export function fittedTiming(scenario: Scenario): Extension | null {
   return {
     execute(input, options, execute) {
       if (!drawsFromProfile(input)) return null;
-      // For a run that is killed while it learns. Its size, its load and the length of its chaos phase are not known yet.
+      // Record the settings now, in case the run is killed while it learns. Omit the size, load and `chaosUs`, which
+      // depend on the profile.
       const drawn = Object.entries(resolveSettings(scenario, input.seed, input.settings ?? {}));
       const unknown = ["chaosUs", ...Object.keys({ ...loadsOf(scenario, () => 1), ...largestSizes(scenario) })];
       noteSettings(input.seed, Object.fromEntries(drawn.filter(([name]) => !unknown.includes(name))));
@@ -49,7 +57,10 @@ export function fittedTiming(scenario: Scenario): Extension | null {
   };
 }
 
-/** Returns the scenario with its profile and the fitted length of its chaos phase, if it needs them. */
+/**
+ * Returns the scenario with its learned profile and a fitted range for `chaosUs`. Returns it unchanged if it needs no
+ * profile.
+ */
 export async function withProfile(scenario: Scenario, execute: Execute): Promise<Scenario> {
   if (!needsProfile(scenario)) return scenario;
   const known = learned.get(scenario);
@@ -59,14 +70,17 @@ export async function withProfile(scenario: Scenario, execute: Execute): Promise
   return fitted;
 }
 
-/** A comparison of costs passes the profile of its baseline. */
+/**
+ * Returns the scenario with this profile, and with a range for `chaosUs` fitted to it. A comparison of costs passes the
+ * profile of its baseline.
+ */
 export function fittedTo(scenario: Scenario, profile: Profile): Scenario {
   const about = "length of the chaos phase, in simulated microseconds; fitted to the programs";
   const chaosUs = { kind: "integer", ...profile.chaosUs, isExtensible: true, about } as const;
   return { ...scenario, settings: { chaosUs, ...scenario.settings }, faults: { ...scenario.faults, profile } };
 }
 
-/** Undefined until this process has learned it. */
+/** Returns the scenario's timing profile, or undefined if this process has not learned it yet. */
 export function learnedProfile(scenario: Scenario): Profile | undefined {
   return learned.get(scenario)?.faults.profile;
 }
@@ -115,7 +129,10 @@ type Profiled = {
   readonly result: RunResult;
 };
 
-/** The highest load reaches compactions and snapshots, and the absence of the busiest node causes votes and transfers. */
+/**
+ * Profiles a busy run. It has the highest load, to reach compactions and snapshots. With storms it also interrupts the
+ * busiest node, to cause elections and transfers.
+ */
 async function learnBusy(
   scenario: Scenario,
   usual: RunInput,
@@ -137,7 +154,8 @@ async function learnBusy(
   const limits = { untilUs: calm.virtualUs, eventsMax, keepsRare: true };
   const busy = await profileRun(scenario, { ...input, workload: workloadOf(scenario, input) }, limits, execute);
   if (busy === null || busy.profile.startUs === 0) return {};
-  // Heartbeats and polls cost the same under any load, so only the difference between the two runs counts.
+  // Measure what the load adds as the busy run's count minus the first run's, because heartbeats and polls cost the
+  // same under any load.
   const added = (countOf: (result: RunResult) => number): number =>
     Math.max(1, countOf(busy.result) - (countOf(calm) * busy.result.virtualUs) / calm.virtualUs);
   const eventsEach = Math.min(
@@ -162,7 +180,10 @@ async function learnActions(
   return profileRun(scenario, { ...usual, plan: { format: 1, faults } }, limits, execute);
 }
 
-/** For a scenario that cannot set up a run. Its runs then report why. */
+/**
+ * The fallback profile for a scenario whose profiling run cannot be set up or hangs. Its ordinary runs then report the
+ * error.
+ */
 const UNKNOWN: Profile = {
   startUs: 0,
   operationUs: 0,
@@ -189,7 +210,7 @@ async function profileRun(
   let profiler = null as Profiler | null;
   const watch: Scenario["watch"] = (control, context, options) => {
     const found = scenario.watch?.(control, context, options) ?? {};
-    // Such an error fails every run at its start, so there is nothing to learn from loading the program again.
+    // An uncaught error at time 0 fails every run, so restarting the program would add nothing to the profile.
     control.world.properties.onUncaught = () => {
       if (control.nowUs === 0 && scenario.uncaughtIsFailure !== false) control.isSupervising = false;
     };

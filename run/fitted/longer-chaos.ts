@@ -1,19 +1,28 @@
-/** The chaos phases that are longer than usual: for a rare timer, a long outage or a grace period. */
+/**
+ * Draws chaos phases that are longer than usual, so that a run can include a rare timer, a long outage or a grace
+ * period.
+ */
 import { extensionsUs, LONG_RUN_TIMES, longRunUs } from "../../nemesis/draw/fitted/conditions.ts";
 import { Random } from "../../sim/random.ts";
 import type { Scenario } from "../scenario.ts";
 import { COMMON_SETTINGS, type Setting } from "../settings.ts";
 
-/** Per million: that a run is extended, and that one which is not extended is a long run. */
+/**
+ * Probabilities per million. `extendedRun`: a fault condition extends the chaos phase. `longRun`: a run that is not
+ * extended lasts several times as long as usual.
+ */
 export type LongChances = { readonly extendedRun: number; readonly longRun: number };
 
-/** The setting `chaosUs`, unless the scenario has declared a range that a run must keep to. */
+/** Returns the setting `chaosUs` if runs may exceed its range, or null if the scenario has declared a binding range. */
 export function flexibleChaos({ settings }: Scenario): Extract<Setting, { readonly kind: "integer" }> | null {
   const usual: Setting = settings?.["chaosUs"] ?? COMMON_SETTINGS.chaosUs;
   return usual.kind === "integer" && (usual.isExtensible || usual === COMMON_SETTINGS.chaosUs) ? usual : null;
 }
 
-/** The seed's chaos phase, if a condition extends it or else if it has a long run. */
+/**
+ * Draws a longer chaos phase for a seed: `extendedUs` if a fault condition extends it, or else `longUs` for a long run.
+ * The result is empty for a usual run.
+ */
 export function drawLongerChaos(
   scenario: Scenario,
   seed: string,
@@ -27,7 +36,10 @@ export function drawLongerChaos(
   return longUs !== null && ofLongRun.chance(chances.longRun) ? { longUs } : {};
 }
 
-/** For each sort that the scenario can have, how many times the usual phase it lasts on average. */
+/**
+ * Returns the mean length of an extended and of a long chaos phase, as multiples of the usual length. Omits a kind that
+ * the scenario cannot have.
+ */
 export function meanLongerChaos(scenario: Scenario): { readonly [Sort in keyof LongChances]?: number } {
   const usualUs = flexibleChaos(scenario)?.max ?? 1;
   const { extendedUs, longUs } = lengthsOf(scenario, (LONG_RUN_TIMES.min + LONG_RUN_TIMES.max) / 2);

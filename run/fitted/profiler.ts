@@ -1,4 +1,7 @@
-/** Records what the programs of a run do, and summarizes it as a profile. It draws and schedules nothing. */
+/**
+ * Records the timers, messages and disk operations of a run's programs, and summarizes them as a profile. It draws no
+ * random numbers and schedules no events.
+ */
 import { type HistoryEvent, pairOperations } from "../../checkers/history.ts";
 import type { When } from "../../nemesis/plan.ts";
 import {
@@ -16,31 +19,42 @@ import type { ScenarioContext } from "../scenario.ts";
 import { drawableActions } from "../../nemesis/kinds/action.ts";
 import { serverFaultsOn } from "../../nemesis/kinds/servers.ts";
 
-/** Shorter timers schedule work. Longer ones do not fit into a run. */
+/**
+ * The range of timer delays that count as timeouts. Shorter timers only schedule work, and longer ones do not fit into
+ * a run.
+ */
 const TIMEOUT_US = { min: 20_000, max: 60_000_000 };
-/** The periods that faults can aim at. */
+/** The range of periods of the recurring timers at which faults can aim. */
 const PERIOD_US = { min: 1_000_000, max: 900_000_000 };
-/** Of each host. Names that contain a number would otherwise never end. */
+/**
+ * Maximum number of trigger points, commands or periods kept per host. Names that contain a number could otherwise grow
+ * without bound.
+ */
 const POINTS_MAX = 24;
 const CHAOS_US = { min: 3_000_000, max: 120_000_000 };
-/** The chaos phase of a busy system is cut to about this many events, if that leaves five seconds. */
+/** The chaos phase of a busy system is shortened to about this many events, but not below five seconds. */
 const CHAOS_EVENTS = 40_000;
 const BUSY_CHAOS_US = 5_000_000;
 const EXTENDED_EVENTS = 100_000;
-/** Syncs and changes. A crash around a read leaves the same disk as one of these. */
+/**
+ * Matches the disk operations that are kept as trigger points: syncs and changes. A crash at a read leaves the same
+ * disk as a crash at one of these.
+ */
 const DISK_POINTS = /^(sync|write|append|truncate|rename|unlink)(-done)?$/;
-/** Reads before this time load the program, and are no sign of storage. */
+/** Disk reads before this time are assumed to load the program, and do not show that the host stores data. */
 const LOADING_US = 100_000;
 
 type Sighting = { readonly on: When["on"]; readonly name: string; readonly timesUs: number[] };
 
-/** How often a timer of each duration was set, and when for the first time. */
+/** Maps a timer delay in microseconds to how often such a timer was set, and when it was first set. */
 type Timers = Map<number, { readonly times: number; readonly firstUs: number }>;
 
 type HostLog = {
   readonly sightings: Map<string, Sighting>;
   readonly timers: Timers;
-  /** Those of a guest, whose own timers share one timer of the host. */
+  /**
+   * The timers of a guest program. They are recorded separately, because the guest runs them all from one host timer.
+   */
   readonly guestTimers: Timers;
   readonly commands: Set<string>;
   hasDisk: boolean;
@@ -53,9 +67,9 @@ export type ProfiledRun = {
   readonly history: readonly HistoryEvent[];
   readonly events: number;
   readonly endUs: number;
-  /** Whether a host with many points keeps its rarest ones besides its most frequent. */
+  /** If true, a host with too many trigger points keeps its rarest points as well as its most frequent. */
   readonly keepsRare: boolean;
-  /** When the workload would end if every operation took this long. */
+  /** Returns the time at which the workload would end if every operation took `operationUs`. */
   readonly workloadEndUs: (operationUs: number) => number;
 };
 
@@ -64,10 +78,10 @@ export class Profiler {
   readonly #context: ScenarioContext;
   readonly #logs: Map<string, HostLog> = new Map();
   readonly #userTimeoutUs: number;
-  /** Of messages and observations, in ascending order. */
+  /** The times of all messages and observations, in ascending order. */
   readonly #activityUs: number[] = [];
 
-  /** To be called before the first event. */
+  /** Starts recording. Create the profiler before the run's first event. */
   constructor(control: Control, context: ScenarioContext, userTimeoutUs: number = STREAM_DEFAULT.userTimeoutUs) {
     this.#control = control;
     this.#context = { ...context, clients: clientHostsOf(context) };
@@ -110,9 +124,12 @@ export class Profiler {
     return { startUs, operationUs, isBusyAlone, chaosUs, chaosUsMax, hosts };
   }
 
-  /** Whether, once the workload has ended, a quarter of the earlier rate of messages and observations goes on. */
+  /**
+   * True if, after the workload has ended, messages and observations continue at a quarter or more of their earlier
+   * rate.
+   */
   #isBusyAfter({ startUs, idleFromUs, endUs }: { startUs: number; idleFromUs: number; endUs: number }): boolean {
-    // The first half is left to the last operations.
+    // Measure only the second half of the idle time, because the last operations may still run in the first half.
     const quietFromUs = Math.floor((idleFromUs + endUs) / 2);
     if (quietFromUs >= endUs) return false;
     const during = this.#activityUs.filter((us) => us >= startUs && us < idleFromUs).length;
@@ -134,7 +151,7 @@ export class Profiler {
     const points = reached.filter(({ on }) => on !== "code");
     const code = reached.filter(({ on }) => on === "code").sort((x, y) => y.gapUs - x.gapUs);
     const own = guestTimers.size > 0 ? guestTimers : timers;
-    // The operating system gives up on a connection like a timer of the program.
+    // Count TCP's user timeout as one of the program's timeouts, because it ends a connection just as a timer would.
     const all = new Map([...own].map(([delayUs, { times }]) => [delayUs, times]));
     if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
     const machines = this.#control.hosts.filter((host) => this.#roleOf(host.name) === name);
@@ -196,7 +213,10 @@ export class Profiler {
   }
 }
 
-/** The timeout of a request is set more often than that. The longest periods are kept. */
+/**
+ * Returns the recurring timers, longest period first. A timer counts as recurring if it was set at most about once per
+ * period; request timeouts are set more often.
+ */
 function periodsOf(timers: Timers, { sharers, endUs }: { sharers: number; endUs: number }): Period[] {
   return [...timers]
     .filter(([us, { times }]) => us >= PERIOD_US.min && us <= PERIOD_US.max && times <= sharers * (endUs / us + 2))
@@ -205,7 +225,10 @@ function periodsOf(timers: Timers, { sharers, endUs }: { sharers: number; endUs:
     .slice(0, POINTS_MAX);
 }
 
-/** Randomized timers have many durations. Of those within a factor of two, the most frequent or the longest is kept. */
+/**
+ * Returns one timer delay for each power-of-two range: the most frequent, or the longest in a tie. This condenses
+ * randomized timers, which have many different delays.
+ */
 function usualOfEachOctave(counts: ReadonlyMap<number, number>): number[] {
   const usual = new Map<number, readonly [delayUs: number, times: number]>();
   for (const [delayUs, times] of [...counts].sort(([x], [y]) => x - y)) {

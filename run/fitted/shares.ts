@@ -1,6 +1,7 @@
 /**
- * How a campaign with an edition divides its events among the classes of runs. Runs differ tenfold in cost, so the chance
- * of a class is its share divided by its cost, which the profile predicts. The seed still decides the class of its run.
+ * Divides a campaign's events among the classes of runs, for workloads with an edition. Runs differ tenfold in cost, so
+ * the probability of a class is proportional to its share divided by its cost, which the profile predicts. The seed
+ * still determines the class of its run.
  */
 import { CHANCES } from "../../nemesis/draw/fitted/chances.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
@@ -9,41 +10,52 @@ import type { Setting } from "../settings.ts";
 import { type LongChances, meanLongerChaos } from "./longer-chaos.ts";
 import { costOf, meanLoad, sizesOf } from "./sizes.ts";
 
-/** In percent of a campaign's events. A class that a test cannot have leaves its share to the others. */
+/**
+ * The percentage of a campaign's events that each class of runs gets. If a test cannot have a class, its share goes to
+ * the others.
+ */
 export const SHARES = {
-  // A run belongs to one of these four.
+  // Each run belongs to exactly one of the next four classes.
   small: 55,
   full: 20,
   long: 15,
   bulk: 10,
-  // These are drawn independently of the size, so their shares are also their chances.
+  // The next two classes are drawn independently of a run's size, so their shares are also their probabilities.
   withoutFaults: 5,
   lateMessagesAlone: 10,
 } as const;
 
 export const PER_MILLION_IN_PERCENT = 10_000;
-/** A smaller size is drawn only if it costs at most this much of a full run. */
+/** A smaller run size is used only if it costs at most this fraction of a full run. */
 const SMALL_COST_MAX = 0.5;
-/** Fewer than one seed in a hundred may draw a bulk, so a usual campaign would have none without this run. */
+/**
+ * The number of the run that always has a bulk: thousands of operations at once. Fewer than one seed in a hundred may
+ * draw a bulk, so a usual campaign would otherwise have none.
+ */
 const BULK_RUN = 30;
-/** How finely the chances of sizes are divided. */
+/**
+ * The approximate length of the list from which a run's size is drawn, which sets the resolution of the probabilities.
+ */
 const SIZE_SLOTS = 200;
 
 export type Shared = {
-  /** Its settings have the chances that follow from the shares. */
+  /** The scenario, with the probabilities of its settings adjusted to give each class of runs its share of events. */
   readonly scenario: Scenario;
-  /** For a run of the full size without a bulk. */
+  /** The probabilities of a longer chaos phase, for a run of the full size without a bulk of operations. */
   readonly longChances: LongChances;
 };
 
-/** Proportional to the numbers of runs. `sizes` counts long runs with the largest size, and no bulks. */
+/**
+ * The relative numbers of runs in each class. In `sizes`, the largest size includes the long runs, and runs with a bulk
+ * are not counted.
+ */
 type Weights = { readonly sizes: Map<number, number>; readonly full: number; readonly bulk: number } & LongChances;
 
 export function withShares(scenario: Scenario, profile: Profile): Shared {
   const settings: { [name: string]: Setting } = { ...scenario.settings };
   let longChances: LongChances = CHANCES;
   for (const { name, setting } of sizesOf(scenario)) {
-    // A composition puts the name of a part before that of its setting.
+    // Replace only the end of the name, because in a composition the setting has its part's prefix.
     const bulkName = name.replace(/runSize$/, "hasBulk");
     const bulk = settings[bulkName];
     const bulkSize = bulk?.kind === "boolean" ? bulk.size : undefined;

@@ -1,4 +1,7 @@
-/** Settings with `isSize`: how often a seed draws each size, and how long the chaos phase of a smaller run is. */
+/**
+ * Handles settings with `isSize`: how often a seed draws each size of run, and how long the chaos phase of a smaller
+ * run is.
+ */
 import { type Profile, timeoutsOf } from "../../nemesis/draw/fitted/profile.ts";
 import { US_MAX } from "../definition/setting-rules.ts";
 import type { Scenario } from "../scenario.ts";
@@ -6,30 +9,43 @@ import type { Setting, Settings } from "../settings.ts";
 
 type Choice = Extract<Setting, { readonly kind: "choice" }>;
 
-/** Sizes are percentages of a usual run. */
+/** The size of a usual run. Sizes are percentages of it. */
 export const USUAL_SIZE = 100;
-/** A storm needs this long for its rounds, and a fault must be able to outlast the longest timeout. */
+/**
+ * The minimum chaos phase of a small run: `us` microseconds, which a storm needs for its rounds, or `timeouts` times
+ * the longest timeout, so that a fault can outlast it.
+ */
 const SHORTEST_CHAOS = { us: 2_000_000, timeouts: 1.5 };
-/** What every run spends on booting, healing and checking: as much as this idle time, and this share of a usual run. */
+/**
+ * The fixed cost of a run's booting, healing and checking, modelled as `us` of idle time plus a `share` of a usual run.
+ */
 const OVERHEAD = { us: 2_000_000, share: 0.1 };
-/** How finely the chances of sizes are divided. */
+/**
+ * The number of copies of the largest size in the list from which sizes are drawn. More copies allow finer
+ * probabilities.
+ */
 const WEIGHT_OF_LARGEST = 4;
 
-/** The scenario's settings with `isSize`, each with its largest value. */
+/** Returns the scenario's settings with `isSize`, each with its largest value. */
 export function sizesOf({ settings = {} }: Scenario): { name: string; setting: Choice; largest: number }[] {
   return Object.entries(settings).flatMap(([name, setting]) =>
     setting.kind === "choice" && setting.isSize ? { name, setting, largest: Math.max(...setting.of.map(Number)) } : [],
   );
 }
 
-/** The size of a run, and whether it is below the largest. A composition is as large as its largest part. */
+/**
+ * Returns the size of a run, and whether it is below the largest size. A composition is as large as its largest part.
+ */
 export function sizeIn(scenario: Scenario, settings: Settings): { readonly size: number; readonly isSmall: boolean } {
   const all = sizesOf(scenario).map(({ name, largest }) => ({ size: Number(settings[name]), largest }));
   if (all.length === 0) return { size: USUAL_SIZE, isSmall: false };
   return { size: Math.max(...all.map(({ size }) => size)), isSmall: all.every(({ size, largest }) => size < largest) };
 }
 
-/** The chaos phase of a run of this size, if that of a usual run is `usualUs`. Start-up takes as long at any size. */
+/**
+ * Returns the length of the chaos phase for a run of this size, given the usual length `usualUs`. The start-up time is
+ * not scaled.
+ */
 export function scaledChaosUs({ startUs, hosts }: Profile, usualUs: number, size: number): number {
   const shortestUs = Math.max(SHORTEST_CHAOS.us, SHORTEST_CHAOS.timeouts * (timeoutsOf(hosts).at(-1) ?? 0));
   const workUs = Math.max(0, usualUs - startUs);
@@ -38,8 +54,8 @@ export function scaledChaosUs({ startUs, hosts }: Profile, usualUs: number, size
 }
 
 /**
- * Predicts the events of a run, as a multiple of those of a usual one. `load` multiplies its operations, and `stretch`
- * its chaos phase.
+ * Predicts the number of events of a run, as a multiple of a usual run's. `load` multiplies the run's operations, and
+ * `stretch` multiplies the length of its chaos phase.
  */
 export function costOf(profile: Profile, size: number, load: number, stretch: number = 1): number {
   const { chaosUs, operationsPerMille = 1_000 } = profile;
@@ -48,15 +64,19 @@ export function costOf(profile: Profile, size: number, load: number, stretch: nu
   return OVERHEAD.share + (operationsPerMille * busy + (1_000 - operationsPerMille) * idle) / 1_000;
 }
 
-/** That of the largest size. The others have no load. */
+/**
+ * Returns the mean load factor of runs of the largest size, with each load capped at `loadMax`. Smaller runs always
+ * have the load 1.
+ */
 export function meanLoad({ settings = {} }: Scenario, loadMax: number = 1): number {
   const loads = Object.values(settings).flatMap((it) => (it.kind === "choice" && it.isLoad ? it.of : []));
   return loads.reduce<number>((sum, load) => sum + Math.min(loadMax, Number(load)) / loads.length, 0) || 1;
 }
 
 /**
- * Repeats the smaller values of each size, so that every entry of `of` gets about the same number of events. This is for
- * a scenario's own `isSize` and for baselines of 0.8.0. An edition has the table of shares.ts instead.
+ * Makes smaller run sizes more likely, by repeating them in the setting's `of`, so that each original entry gets about
+ * the same number of events. It applies to a scenario's own `isSize` settings and to baselines of 0.8.0. A workload
+ * with an edition uses shares.ts instead.
  */
 export function withWeightedSizes(scenario: Scenario, profile: Profile): Scenario {
   const load = meanLoad(scenario, profile.loadMax);

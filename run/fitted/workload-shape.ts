@@ -1,11 +1,14 @@
-/** What conditions (nemesis/draw/fitted/conditions.ts) aim at in a planned workload. All times are as if operations took none. */
+/**
+ * Finds the bulks and quiet periods in a planned workload, at which fault conditions aim
+ * (nemesis/draw/fitted/conditions.ts). All times assume that operations complete instantly.
+ */
 import type { Conditioning } from "../../nemesis/draw/fitted/conditions.ts";
 import type { PlannedOperation } from "../scenario.ts";
 
-/** A bulk has more concurrent operations than this. */
+/** A burst of concurrent operations counts as a bulk if it has more operations than this. */
 const BULK_MIN = 100;
 
-/** When each bulk is invoked. */
+/** Returns the sorted times at which the workload invokes a bulk: a very large burst of concurrent operations. */
 export function bulksUs(workload: readonly PlannedOperation[], startUs: number): number[] {
   const latest = new Map<number, { readonly atUs: number; readonly followers: number }>();
   const timesUs = workload.flatMap(({ process, afterUs, isConcurrent }) => {

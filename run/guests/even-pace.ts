@@ -1,6 +1,7 @@
 /**
- * The clock races during a very long chain of immediates, which is taken to be polling. If the chain is chunked work,
- * that can make it miss a timeout. So a run that has raced and does not hold is repeated at an even pace.
+ * The simulator speeds up the clock during a very long chain of `setImmediate` callbacks, which it assumes to be
+ * polling. If the chain is chunked work instead, that can make it miss a timeout. So a run that was sped up and does
+ * not pass is repeated without the speed-up.
  */
 import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import { noteProgress } from "../../runtime/processes/progress.ts";
@@ -8,7 +9,10 @@ import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Extension } from "../extension.ts";
 import type { Confirm } from "../reruns.ts";
 
-/** A chain that does poll never ends. Unless the scenario has its own limit, it gets this many times the events. */
+/**
+ * The rerun's event limit, as a multiple of the first run's events, unless the scenario sets its own. A chain of
+ * immediates that really polls would never end.
+ */
 const EVENTS_FACTOR = 3;
 
 export function evenPace(): Extension {

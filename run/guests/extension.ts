@@ -1,10 +1,16 @@
-/** What unmodified programs (runtime/guests/) and Seedbed's own servers (servers/) add to the outcome of a run. */
+/**
+ * Adds to a run's outcome the packages that unmodified programs (runtime/guests/) loaded, and makes the run unknown if
+ * one of Seedbed's own servers (servers/) cannot serve it.
+ */
 import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import type { Undecided } from "../../runtime/engine/undecided.ts";
 import type { Extension } from "../extension.ts";
 import { watchUndecided } from "../verdict/undecided.ts";
 
-/** Every run has this extension, because any program may start a guest or a server. */
+/**
+ * Returns the extension for guest programs and Seedbed's own servers. Every run has it, because any program may start
+ * either.
+ */
 export function guests(): Extension {
   let undecided: () => Undecided | undefined;
   return {

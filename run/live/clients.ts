@@ -22,8 +22,8 @@ export function liveWorkload({ context, rate }: LiveInput, clock: LiveClock, onE
 }
 
 /**
- * Each client invokes at most one operation per tick. The ticks are the same for all clients, so that operations overlap
- * even at a low rate.
+ * Returns a ClientStage that limits the rate: each client invokes at most one operation per tick. All clients share the
+ * same ticks, so that operations overlap even at a low rate.
  */
 export function pacedStage(
   clock: Pick<LiveClock, "nowUs" | "at" | "trace">,
@@ -56,7 +56,7 @@ export function openClients(input: LiveInput, folder: string, onError: OnError):
       invoke: async (operation) => {
         const outcome = await within(timeUs, () => client.invoke(operation));
         if (outcome !== TIMED_OUT) return outcome;
-        // The old client still has an operation outstanding.
+        // Replace the client, because the old one still has the timed-out operation outstanding.
         client = scenario.client(host, context);
         return { type: "info", error: `no outcome within ${timeUs / 1000} ms` };
       },

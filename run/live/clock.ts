@@ -14,7 +14,10 @@ export class LiveClock {
     return this.#startNs === null ? 0 : Number((process.hrtime.bigint() - this.#startNs) / 1000n);
   }
 
-  /** Never calls back early, although a timer of Node can fire early. Returns a function that cancels it. */
+  /**
+   * Calls `callback` at `atUs`, and never earlier, although a Node timer can fire early. Returns a function that
+   * cancels the call.
+   */
   at(atUs: number, callback: () => void): () => void {
     const wait = (): NodeJS.Timeout => setTimeout(fire, Math.min(Math.ceil((atUs - this.nowUs()) / 1000), 2 ** 30));
     const fire = (): void => {
@@ -33,7 +36,7 @@ export class LiveClock {
 
 export const TIMED_OUT: unique symbol = Symbol("timed out");
 
-/** The result of `ask`, or TIMED_OUT. A later result is ignored. */
+/** Resolves to the callback's result, or to TIMED_OUT if it takes longer than `timeUs`. A later result is ignored. */
 export async function within<T>(timeUs: number, ask: () => T | Promise<T>): Promise<T | typeof TIMED_OUT> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<typeof TIMED_OUT>((resolve) => {
@@ -46,7 +49,10 @@ export async function within<T>(timeUs: number, ask: () => T | Promise<T>): Prom
   }
 }
 
-/** Polls until the condition is true or the time has passed, and returns its last value. Rejects on `signal`. */
+/**
+ * Polls `isTrue` until it returns true or `withinUs` has passed, and resolves to its last result. Rejects if `signal`
+ * is aborted.
+ */
 export async function until(
   isTrue: () => boolean | Promise<boolean>,
   { withinUs, everyMs, signal }: { readonly withinUs: number; readonly everyMs: number; readonly signal?: AbortSignal },

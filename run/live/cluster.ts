@@ -1,4 +1,4 @@
-/** The nodes of a live run together: their start, their health and their roles. */
+/** Manages the nodes of a live run: starts them, checks their health, and tracks their roles. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -36,7 +36,7 @@ export class Cluster {
     this.#healthyUsMax = options.input.target.healthyUsMax ?? HEALTHY_US_MAX;
   }
 
-  /** The latest known holders of each role. */
+  /** Maps each role, such as "leader", to a function that returns the nodes last known to hold it. */
   get targets(): TargetResolvers {
     const names = Object.keys(this.#options.input.target.roles ?? {});
     return Object.fromEntries(names.map((name) => [name, () => this.#roles.get(name) ?? []]));
@@ -72,7 +72,10 @@ export class Cluster {
     for (const name of Object.keys(target.roles ?? {})) this.#follow(name).catch(onError);
   }
 
-  /** Waits until every node has been healthy. Resolves with null, or describes a node that was not. */
+  /**
+   * Waits until every node has passed a health check. Resolves to null, or to a description of a node that did not pass
+   * in time.
+   */
   async unhealthy({ mayExit }: { readonly mayExit: boolean }): Promise<string | null> {
     const { input, signal } = this.#options;
     const nodes = [...this.nodes.values()];
@@ -122,7 +125,7 @@ export class Cluster {
   }
 }
 
-/** Null if `ask` returns true in time; otherwise what it did instead. */
+/** Resolves to null if the callback returns true within `timeUs`. Otherwise describes what it did instead. */
 async function failureOf(timeUs: number, ask: () => boolean | Promise<boolean>): Promise<string | null> {
   try {
     const answer = await within(timeUs, ask);

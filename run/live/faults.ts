@@ -1,4 +1,4 @@
-/** The nemesis's stage in a live run: packet filters and signals. */
+/** Injects the faults of a live run, with packet filters and process signals. */
 import { scopeOf } from "../../nemesis/kinds/links.ts";
 import { cutLinks } from "../../nemesis/kinds/partition.ts";
 import type { Where } from "../../nemesis/kinds/record.ts";
@@ -18,13 +18,18 @@ export type FaultsOptions = {
   readonly clock: LiveClock;
   readonly nodes: ReadonlyMap<string, NodeProcess>;
   readonly onError: (error: unknown) => void;
-  /** Called when a fault has been healed and its effects are known. */
+  /**
+   * Called when a fault has been healed. `effects` is the number of packets that it dropped, or of nodes that it
+   * affected.
+   */
   readonly onHealed: (index: number, where: Where, effects: number) => void;
 };
 
 export class LiveFaults {
   readonly stage: FaultStage;
-  /** By index in the plan: packets dropped, or nodes affected. */
+  /**
+   * Maps the plan index of each healed fault to the number of packets that it dropped, or of nodes that it affected.
+   */
   readonly effects: Map<number, number> = new Map();
   readonly #options: FaultsOptions;
   #work: Promise<void> = Promise.resolve();
@@ -63,7 +68,7 @@ export class LiveFaults {
     };
   }
 
-  /** Resolves when every filter that was asked for is in place or removed. */
+  /** Resolves when all queued changes to the packet filters have been applied. */
   get settled(): Promise<void> {
     return this.#work;
   }
@@ -102,13 +107,16 @@ export class LiveFaults {
       });
   }
 
-  /** Filters change in the background, so that they do not delay the clients. */
+  /**
+   * Queues a step to run in the background after earlier steps, so that changing packet filters does not delay the
+   * clients.
+   */
   #queue(step: () => void | Promise<void>): void {
     this.#work = this.#work.then(step).catch(this.#options.onError);
   }
 }
 
-/** plan.ts refuses every plan that would need it. */
+/** Returns a stub that throws for a feature that live runs lack. plan.ts rejects every plan that would call it. */
 function unsupported(what: string): () => never {
   return () => {
     throw new RangeError(`a live run does not support ${what}.`);

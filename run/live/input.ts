@@ -37,7 +37,7 @@ export type LiveInput = {
   readonly target: LiveTarget;
   readonly seed: string;
   readonly workload: string;
-  /** The workload as a scenario, whose functions have their results checked. */
+  /** The workload as a scenario, wrapped so that the results of its functions are validated. */
   readonly scenario: Scenario;
   readonly context: LiveContext;
   readonly durationUs: number;
@@ -46,7 +46,10 @@ export type LiveInput = {
   readonly operations: readonly PlannedOperation[];
 };
 
-/** Throws UsageError, SettingError, PlanError or ScenarioError. */
+/**
+ * Resolves the workload, settings, plan and operations of a live run. Throws UsageError, SettingError, PlanError or
+ * ScenarioError.
+ */
 export function resolveLiveInput(target: LiveTarget, request: LiveRequest): LiveInput {
   const names = Object.keys(target.workloads);
   const { seed, workload = names[0]!, rate = target.rate ?? RATE } = request;

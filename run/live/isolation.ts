@@ -1,6 +1,7 @@
 /**
- * Runs a command in new network, process and mount namespaces. They have no names and no link to the host, so the kernel
- * removes them, with all their processes, links and rules, when the command or this process ends in any way.
+ * Runs a command in new network, process and mount namespaces. The namespaces are anonymous and have no link to the
+ * host, so the kernel removes them, with all their processes, links and rules, when the command or this process ends in
+ * any way.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -17,7 +18,7 @@ const PROXY = /^(https?|all|grpc)_proxy$/i;
 
 const NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const AS_USER = ["--user", "--map-root-user"];
-/** The shell stays as process 1, and collects orphans. */
+/** A shell that wraps the command. It stays as process 1 of the namespace, and reaps orphaned processes. */
 const INIT = ["/bin/sh", "-c", '"$@"; exit $?', "seedbed-live"];
 
 export function networkOf(pid: number | "self"): string {
@@ -32,17 +33,26 @@ export function requireIsolation(): void {
     throw new CannotRun(`this process is not in a namespace of its own. Unset ${SCRATCH}.`);
 }
 
-/** In the command of `runIsolated`, a directory that is removed after it; otherwise null. */
+/**
+ * Returns a scratch directory, which is removed afterwards, if this process was started by `runIsolated`. Otherwise
+ * returns null.
+ */
 export function isolatedScratch(): string | null {
   return process.env[SCRATCH] ?? null;
 }
 
-/** In the command of `runIsolated`, when the calling process started, in milliseconds since the epoch. */
+/**
+ * Returns the start time of the process that called `runIsolated`, in milliseconds since the epoch. Valid only inside
+ * the isolated command.
+ */
 export function startedMs(): number {
   return Number(process.env[STARTED]);
 }
 
-/** Resolves with the exit code when no process is left. `signal` closes the command's IPC channel. */
+/**
+ * Runs `command` in new namespaces, and resolves to its exit code when no process is left. Aborting `signal` closes the
+ * command's IPC channel.
+ */
 export async function runIsolated(command: readonly string[], signal: AbortSignal): Promise<number> {
   if (process.platform !== "linux")
     throw new CannotRun(
@@ -54,14 +64,15 @@ export async function runIsolated(command: readonly string[], signal: AbortSigna
   try {
     const child = spawn(findProgram("setpriv"), ["--pdeathsig", "KILL", ...unshare, ...INIT, ...command], {
       env: {
-        // No proxy can be reached from there, and both nodes and clients would try.
+        // Drop the proxy variables: no proxy is reachable from the namespace, but nodes and clients would try to use
+        // it.
         ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !PROXY.test(name))),
         [HOST_NETWORK]: networkOf("self"),
         [SCRATCH]: scratch,
         [STARTED]: `${Math.round(performance.timeOrigin)}`,
       },
       stdio: ["ignore", "inherit", "inherit", "ipc"],
-      // Ctrl-C reaches only this process, so that the command can save its results.
+      // Detach, so that Ctrl-C reaches only this process, and the command can still save its results.
       detached: true,
     });
     signal.addEventListener("abort", () => child.connected && child.disconnect());
@@ -76,7 +87,7 @@ function permittedFlags(): readonly string[] {
   const choices = [...(process.geteuid?.() === 0 ? [NAMESPACES] : []), [...AS_USER, ...NAMESPACES]];
   let refusal = "";
   for (const flags of choices) {
-    // Some systems allow a user namespace, and deny the capabilities in it.
+    // Probe with a privileged operation, because some systems allow a user namespace but deny the capabilities in it.
     const probe = [...flags, findProgram("ip"), "link", "set", "lo", "up"];
     const { status, stderr, error } = spawnSync(findProgram("unshare"), probe, { encoding: "utf8" });
     if (status === 0) return flags;

@@ -13,7 +13,10 @@ export function addressesOf(nodes: readonly string[]): { readonly [node: string]
   return Object.fromEntries(nodes.map((node, i) => [node, `10.77.0.${11 + i}`]));
 }
 
-/** Creates the network. Returns, for each address, the process that keeps its namespace alive. */
+/**
+ * Creates the bridge and one network namespace per address. Returns, for each address, the pid of the process that
+ * keeps its namespace alive.
+ */
 export async function createNetwork(addresses: readonly string[]): Promise<readonly number[]> {
   requireIsolation();
   const holders = await Promise.all(addresses.map(holdNamespace));
@@ -32,18 +35,21 @@ export async function createNetwork(addresses: readonly string[]): Promise<reado
       const lines = [`address add ${addresses[i]}/24 dev eth0`, ...bringUp("eth0")];
       return runTool("nsenter", [enter(pid), findProgram("ip"), "-batch", "-"], lines.join("\n"));
     }),
-    // A kernel that lacks a part of the filter is found before the run.
+    // Check a sample filter now, to detect missing kernel support before the run starts.
     runTool("nft", ["--check", "-f", "-"], tableOf("probe", [[CLIENT_ADDRESS, CLIENT_ADDRESS]], 1)),
   ]);
   return holders;
 }
 
-/** The flag of `nsenter` for the namespace of this process. */
+/** Returns the `nsenter` flag that enters the network namespace of the process `holder`. */
 export function enter(holder: number): string {
   return `--net=/proc/${holder}/ns/net`;
 }
 
-/** Without an IPv6 address, which the filter would not match. */
+/**
+ * Returns the `ip` commands that bring up loopback and `link`. The link gets no IPv6 address, because the packet filter
+ * matches only IPv4.
+ */
 function bringUp(link: string): string[] {
   return ["link set lo up", ...(hasIpv6() ? [`link set ${link} addrgenmode none`] : []), `link set ${link} up`];
 }
@@ -63,21 +69,24 @@ function holdNamespace(): Promise<number> {
 
 export type AddressPair = readonly [from: string, to: string];
 
-/** Silently drops this share of the packets between the addresses, and counts them. */
+/** Adds a filter that silently drops, and counts, `perMillion` of every million packets between the address pairs. */
 export async function addFilter(name: string, pairs: readonly AddressPair[], perMillion: number): Promise<void> {
   await runTool("nft", ["-f", "-"], tableOf(name, pairs, perMillion));
 }
 
-/** Resolves with the number of packets that the filter has dropped. */
+/** Removes a packet filter, and resolves to the number of packets that it has dropped. */
 export async function removeFilter(name: string): Promise<number> {
-  // The rules go first, so that the count is final.
+  // Remove the rules before reading the counter, so that the count is final.
   await runTool("nft", ["flush", "table", "bridge", name]);
   const counter = await runTool("nft", ["list", "counter", "bridge", name, "dropped"]);
   await runTool("nft", ["delete", "table", "bridge", name]);
   return Number(/packets (\d+)/.exec(counter)![1]);
 }
 
-/** Packets of nodes enter the bridge at `prerouting`, those of clients at `output`. */
+/**
+ * Returns the nftables script for a filter. It has two chains, because packets of nodes enter the bridge at
+ * `prerouting`, and packets of clients at `output`.
+ */
 function tableOf(name: string, pairs: readonly AddressPair[], perMillion: number): string {
   const links = [...new Set(pairs.map(([from, to]) => `${from} . ${to}`))].join(", ");
   const share = perMillion < 1_000_000 ? `numgen random mod 1000000 < ${perMillion}` : "";

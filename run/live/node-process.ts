@@ -23,7 +23,7 @@ const commandSchema = z.union([
 ]);
 
 export type NodeOptions = Omit<LiveNode, "boot"> & {
-  /** The process that keeps the node's network namespace alive. */
+  /** The pid of the process that keeps the node's network namespace alive. */
   readonly holder: number;
   readonly logFile: string;
   readonly clock: LiveClock;
@@ -31,10 +31,16 @@ export type NodeOptions = Omit<LiveNode, "boot"> & {
   readonly onError: (error: unknown) => void;
 };
 
-/** A method changes `state` at once, and queues its work behind that of earlier calls. */
+/**
+ * Controls the processes of one node in a live run. Each method changes `state` at once, and queues the actual work
+ * behind that of earlier calls.
+ */
 export class NodeProcess {
   state: MachineState = "down";
-  /** How the process has ended by itself, each time. It is started again, as under a supervisor. */
+  /**
+   * A description of each time that the node's process exited on its own. It is restarted afterwards, as under a
+   * supervisor.
+   */
   readonly exits: string[] = [];
   readonly #options: NodeOptions;
   #boot = 0;
@@ -65,7 +71,7 @@ export class NodeProcess {
     this.#queue(() => this.#spawn());
   }
 
-  /** The node stays down until `boot`. */
+  /** Kills all processes of the node. It stays down until `boot` is called. */
   kill(reason: string): void {
     clearTimeout(this.#restart);
     if (this.state === "down") return;
@@ -85,7 +91,7 @@ export class NodeProcess {
     });
   }
 
-  /** Returns a function that resumes the node, unless it has been paused again after a kill. */
+  /** Pauses the node with SIGSTOP. Returns a function that resumes it, unless a later pause has taken over. */
   pause(): () => void {
     const pause = ++this.#pauses;
     this.#change("up", "paused", "SIGSTOP", "pause");
@@ -98,7 +104,7 @@ export class NodeProcess {
     this.#change("paused", "up", "SIGCONT", "resume");
   }
 
-  /** The log file and its last lines, for a message. */
+  /** Returns the name of the node's log file and its last lines, for an error message. */
   describeLog(): string {
     const { logFile } = this.#options;
     const lines = fs.readFileSync(logFile).subarray(-LOG_TAIL.bytes).toString().split("\n");
@@ -132,7 +138,8 @@ export class NodeProcess {
     const { command, env } = await this.#command();
     const program = findProgram(command[0]!);
     this.#note("boot", { incarnation: this.#boot });
-    // etcd takes every flag from such a variable, and refuses one that it also gets as a flag.
+    // Drop inherited ETCD_* variables: etcd reads each as a flag, and refuses to start if the same flag is also on its
+    // command line.
     const inherited = Object.entries(process.env).filter(([name]) => !/^ETCD_(?!UNSUPPORTED_ARCH$)/.test(name));
     const log = fs.openSync(logFile, "a");
     const child = spawn(findProgram("nsenter"), [enter(holder), "--", program, ...command.slice(1)], {
@@ -150,7 +157,7 @@ export class NodeProcess {
       this.kill(`(${how})`);
       this.#restart = setTimeout(() => this.boot(), RESTART_MS);
     });
-    // Until it has entered the namespace, a signal would miss it.
+    // Wait until the child has entered the node's namespace, because signals are sent only to processes in it.
     await until(() => hasEnded(child) || this.#processes().includes(child.pid!), { withinUs: 5e6, everyMs: 5 });
   }
 
@@ -176,14 +183,17 @@ export class NodeProcess {
       throw new CannotRun(`${this.#options.name} is still running ${DEATH_US_MAX / 1e6} s after SIGKILL.`);
   }
 
-  /** Returns the number of processes. */
+  /** Sends a signal to all processes of the node, and returns their number. */
   #signal(signal: NodeJS.Signals): number {
     const pids = this.#processes();
     for (const pid of pids) unlessGone(() => process.kill(pid, signal));
     return pids.length;
   }
 
-  /** Everything in the node's network namespace, including processes that have left their parent. */
+  /**
+   * Returns the pids of all processes in the node's network namespace, including orphans, except the process that holds
+   * the namespace.
+   */
   #processes(): number[] {
     const { holder } = this.#options;
     const network = networkOf(holder);

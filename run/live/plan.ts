@@ -1,4 +1,4 @@
-/** The plans of live runs: which faults they can have, and how they are generated. */
+/** Validates and generates the fault plans of live runs. */
 import { namesBusiest } from "../../nemesis/execute/busiest.ts";
 import { showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import type { DrawContext } from "../../nemesis/kinds/record.ts";
@@ -21,7 +21,7 @@ function cannotApply(kind: string): string {
   return `${showValue(kind)} cannot be applied to a real process.`;
 }
 
-/** The value of `--faults`. Throws UsageError. */
+/** Parses the value of `--faults`: "none", or fault kinds separated by commas. Throws UsageError. */
 export function parseKinds(text: string): readonly LiveFaultKind[] {
   if (text === "none") return [];
   return text.split(",").map((kind) => {
@@ -54,7 +54,10 @@ export function parseLivePlan(json: unknown, source: string, nodes: readonly str
   throw new PlanError(source, `faults[${index}]`, 'a live run does not count messages for "busiest".', "Name a node.");
 }
 
-/** One fault at a time, each followed by a quiet period. The kinds take turns, so a short run has as many as fit. */
+/**
+ * Draws a plan with one fault at a time, each followed by a quiet period. The kinds take turns, so a short run has as
+ * many different kinds as fit.
+ */
 export function drawLivePlan(
   random: Random,
   { faultUs = FAULT_US, roles = {} }: Pick<LiveTarget, "faultUs" | "roles">,
@@ -73,7 +76,7 @@ export function drawLivePlan(
     driftPpmMax: 0,
     points: { disk: [], message: [], mark: [], state: [] },
   };
-  // No replicated system survives the loss of every disk.
+  // Always wipe the same node, because no replicated system survives the loss of every disk.
   const wiped = random.pick(nodes);
   const faults: Fault[] = [];
   let turn: LiveFaultKind[] = [];
@@ -88,7 +91,10 @@ export function drawLivePlan(
   return { format: 1, faults };
 }
 
-/** The simulator's draws aim at "leader", and can lose packets in bursts. */
+/**
+ * Adapts a fault that was drawn for the simulator to a live run: replaces the target "leader" with `role`, and removes
+ * correlated packet loss.
+ */
 function adapt(fault: Fault, role: string): Fault {
   const rename = (entry: string): string => entry.replace(/(?<=^|>)leader(?=$|>)/, () => role);
   const fields = Object.entries(fault)

@@ -3,7 +3,10 @@ import { execFile } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 
-/** The machine cannot do the run. The command line prints the message, and exits with 69. */
+/**
+ * This machine cannot perform a live run, for example because a program is missing. The command line prints the
+ * message, and exits with code 69.
+ */
 export class CannotRun extends Error {
   constructor(message: string) {
     super(message);
@@ -21,11 +24,11 @@ export const TOOLS: { readonly [program: string]: string } = {
   nft: "apt-get install nftables",
 };
 
-/** An ordinary user's PATH often lacks these. */
+/** Folders that are searched in addition to PATH, because an ordinary user's PATH often lacks them. */
 const SYSTEM_FOLDERS = ["/usr/sbin", "/sbin"];
 const TOOL_MS_MAX = 30_000;
 
-/** The absolute path of a program. Throws CannotRun, with `advice` on how to install it. */
+/** Returns the absolute path of a program. If it is not found, throws CannotRun, with `advice` on how to install it. */
 export function findProgram(program: string, advice: string | undefined = TOOLS[program]): string {
   const isPath = program.includes("/");
   const folders = isPath ? ["."] : [...(process.env["PATH"] ?? "").split(":").filter(Boolean), ...SYSTEM_FOLDERS];
@@ -45,14 +48,14 @@ function isExecutable(file: string): boolean {
   }
 }
 
-/** Resolves with the program's output. Rejects with CannotRun. */
+/** Runs a program with `input` on its stdin, and resolves to its stdout. Rejects with CannotRun if it fails. */
 export function runTool(program: string, words: readonly string[], input: string = ""): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(findProgram(program), words, { timeout: TOOL_MS_MAX }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
       else reject(new CannotRun(`${program} failed: ${(stderr.trim() || error.message).split("\n")[0]}`));
     });
-    // A program that exits without reading reports its own error.
+    // Ignore errors on stdin: a program that exits without reading its input reports its own error.
     child.stdin?.on("error", () => {}).end(input);
   });
 }

@@ -1,6 +1,7 @@
 /**
- * One live run: the nodes start; clients work under the plan; the faults heal and the nodes must recover; then
- * come the liveness operations, the final reads and the checks. It runs inside the namespaces of isolation.ts.
+ * Executes one live run. The nodes start, and clients work while the plan's faults are injected. Then the faults heal,
+ * the nodes must recover, and the liveness operations, the final reads and the checks follow. It runs inside the
+ * namespaces of isolation.ts.
  */
 import * as path from "node:path";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -25,24 +26,31 @@ import { LiveFaults } from "./faults.ts";
 import { type LiveInput, SIMULATOR_SETTINGS } from "./input.ts";
 
 const LIVENESS_US_MAX = 30_000_000;
-/** A role can be vacant for the time of an election. */
+/**
+ * How long a fault waits for its target role to match a node. A role such as "leader" can be vacant during an election.
+ */
 const TARGET_WAIT_US = 3_000_000;
 const CHECKER_STEPS = { base: 5_000_000, perEvent: 500 };
 
 export type LiveOptions = {
-  /** For the data of nodes and clients. */
+  /** A temporary directory for the data of nodes and clients. */
   readonly scratch: string;
   readonly logFolder: string;
-  /** Ends the run early. What has happened until then is checked. */
+  /** Aborting this signal ends the run early. The history up to that point is still checked. */
   readonly signal: AbortSignal;
   readonly onReady: () => void;
   readonly onHealed: (index: number, where: Where, effects: number) => void;
 };
 
 export type LiveOutcome = RunOutcome & {
-  /** For each fault of the plan, the packets that it dropped or the nodes that it affected; null if not injected. */
+  /**
+   * For each fault of the plan, the number of packets that it dropped or of nodes that it affected; null if it was not
+   * injected.
+   */
   readonly effects: readonly (number | null)[];
-  /** When the clients had no operation left, if that was before the end. */
+  /**
+   * The time at which the clients ran out of operations, or null if they were busy until the end of the chaos phase.
+   */
   readonly idleUs: number | null;
 };
 
@@ -91,7 +99,10 @@ export class LiveRun {
     this.#failure.abort(error);
   }
 
-  /** Rejects if the run ends before its first operation, or with an error that is not the target's. */
+  /**
+   * Executes the live run, and resolves to its outcome. Rejects if the run ends before its first operation, or with an
+   * error that does not come from the target's code.
+   */
   async run(): Promise<LiveOutcome> {
     await this.#unlessEnded(this.#start());
     let runError: RunError | null = null;
@@ -112,7 +123,10 @@ export class LiveRun {
     return this.#outcome({ history, trace, endUs, runError });
   }
 
-  /** The target's functions cannot be cancelled, so an ending run stops waiting for them. */
+  /**
+   * Waits for `work`, but rejects as soon as the run is aborted. The target's functions cannot be cancelled, so they
+   * are abandoned.
+   */
   #unlessEnded(work: Promise<void>): Promise<void> {
     const signal = this.#signal;
     return new Promise((resolve, reject) => {
@@ -155,7 +169,10 @@ export class LiveRun {
       await this.#completeAll("final-reads", scenario.finalOperations?.(context) ?? []);
   }
 
-  /** Each attempt is an operation of its own in the history. */
+  /**
+   * Retries the operations until they succeed, and records whether they met the deadline of the phase `name`. Each
+   * attempt is a separate operation in the history.
+   */
   async #completeAll(name: string, operations: readonly PlannedOperation[]): Promise<boolean> {
     if (operations.length === 0) return true;
     const { scenario, rate, context } = this.#input;
@@ -253,13 +270,16 @@ type Ending = {
   readonly runError: RunError | null;
 };
 
-/** A filter's counter is read after the nemesis has recorded the heal. */
+/**
+ * Adds a fault's count of effects to its "nemesis.heal" trace record. The count is known only after that record is
+ * written.
+ */
 function withEffects(record: TraceRecord, effects: LiveOutcome["effects"]): TraceRecord {
   if (record.action !== "nemesis.heal") return record;
   return { ...record, data: { ...record.data, effects: effects[Number(record.data?.["fault"])] ?? 0 } };
 }
 
-/** An error that the target's code threw in a callback, such as a socket's `error` event without a listener. */
+/** Wraps an error that the target's code threw in a callback, such as a socket's `error` event without a listener. */
 export function strayError(error: unknown): ScenarioError {
   return new ScenarioError("a callback of the target", null, error);
 }

@@ -1,13 +1,18 @@
-/** The directory for the nodes' data. It is all that a SIGKILL leaves behind, and its name says which process owns it. */
+/**
+ * Creates and removes the temporary directory for the data of a live run. It is all that a SIGKILL leaves behind, so
+ * its name identifies the owning process for later cleanup.
+ */
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { CannotRun } from "./programs.ts";
 
-/** Also removes the directories of this user's runs that were killed. */
+/**
+ * Creates the temporary directory of a live run. Also removes any directories that this user's killed runs left behind.
+ */
 export function makeScratch(): string {
   const parent = path.resolve(os.tmpdir());
-  // A process id has a meaning only in its namespace, and containers can share a directory.
+  // Include the pid namespace in the name: a pid is meaningful only within it, and containers can share a directory.
   const prefix = `seedbed-live-${fs.statSync("/proc/self/ns/pid").ino}-`;
   try {
     for (const name of fs.readdirSync(parent)) {
@@ -28,13 +33,13 @@ export function removeScratch(folder: string): void {
   try {
     remove();
   } catch {
-    // A node, which is root in its namespace, can leave folders that their owner may not change.
+    // A node runs as root in its namespace, so it can leave folders for which this user lacks write permission.
     makeWritable(folder);
     remove();
   }
 }
 
-/** Follows no link. */
+/** Makes a directory and all directories below it writable, without following symbolic links. */
 function makeWritable(folder: string): void {
   if (fs.lstatSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return;
   fs.chmodSync(folder, 0o700);

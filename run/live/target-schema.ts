@@ -1,4 +1,7 @@
-/** Validates a target. Objects are strict, because in plain JavaScript nothing else finds a misspelt field. */
+/**
+ * Validates the definition of a live target. Unknown fields are rejected, because in plain JavaScript nothing else
+ * would catch a misspelt field.
+ */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { isNodeName, NODE_NAMES } from "../definition/node-names.ts";
@@ -82,7 +85,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
   return complain(path, describeIssue(issue, found).replace("expected record", "expected an object"));
 }
 
-/** A workload is a part of a scenario, so it is completed to one and validated as one. */
+/** Validates a workload of a live target, by completing it to a scenario and validating that. */
 function requireWorkload(key: string, workload: object, complain: Complain): void {
   const path = `workloads.${key}`;
   if (!name.safeParse(key).success) complain(path, 'its name is not lower-case words joined by "-".');

@@ -1,6 +1,6 @@
 /**
- * A target says how to start the nodes of a real system, check their health and talk to them. See
- * docs/services/live.md.
+ * The types of a live target, which defines how to start the nodes of a real system, check their health and call them.
+ * See docs/services/live.md.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -11,7 +11,10 @@ export const LIVE_FAULT_KINDS = ["partition", "loss", "kill", "pause", "wipe"] a
 
 export type LiveFaultKind = (typeof LIVE_FAULT_KINDS)[number];
 
-/** A scenario's context, in which `settings.chaosUs` is the duration of the run. */
+/**
+ * The context passed to a live target's functions. It extends a scenario's context, and `settings.chaosUs` is the
+ * duration of the run.
+ */
 export type LiveContext = ScenarioContext & {
   /** The IPv4 address of each node, by name. */
   readonly addresses: { readonly [node: string]: string };
@@ -21,20 +24,28 @@ export type LiveContext = ScenarioContext & {
 
 export type LiveNode = {
   readonly name: string;
-  /** The node must listen here. Its loopback interface is its own, and nobody else can reach it. */
+  /**
+   * The IPv4 address on which the node must listen. Its loopback interface is private, so other nodes and clients
+   * cannot reach that.
+   */
   readonly address: string;
-  /** The data directory and working directory. It survives a kill, and a wipe empties it. */
+  /** The node's data directory and working directory. It survives a kill, and a wipe empties it. */
   readonly directory: string;
-  /** 1 at the first start. */
+  /** The number of this start of the node, beginning with 1. */
   readonly boot: number;
 };
 
-/** A program with its arguments, which stays in the foreground. No shell interprets it. */
+/**
+ * The command that starts a node: a program with its arguments. It must stay in the foreground. No shell interprets it.
+ */
 export type LiveCommand =
   | readonly string[]
   | { readonly command: readonly string[]; readonly env?: { readonly [name: string]: string } };
 
-/** The client side of a scenario. Any scenario is a workload; its other fields are for the simulator. */
+/**
+ * The client side of a live test: its clients, operations and checks. Any scenario can serve as one, and its other
+ * fields are then ignored.
+ */
 export type LiveWorkload = Pick<
   Scenario,
   "settings" | "livenessOperations" | "finalOperations" | "checks" | "floors" | "limits"
@@ -42,7 +53,7 @@ export type LiveWorkload = Pick<
   readonly title?: string;
   /** Creates a client, which must make one attempt for each operation. `host` is a production host (seedbed/host). */
   readonly client: (host: Host, context: LiveContext) => Client;
-  /** Operations that have not started when the duration ends are skipped. */
+  /** Generates the operations of the run. Those that have not started when the run's duration ends are skipped. */
   readonly operations: (random: Random, context: LiveContext) => readonly PlannedOperation[];
 };
 
@@ -50,27 +61,42 @@ export type LiveWorkload = Pick<
 export type LiveTarget = {
   readonly name: string;
   readonly title?: string;
-  /** The number of nodes, named n1, n2, …, which `--set nodes=5` changes; or their names. Default: 3. */
+  /**
+   * The number of nodes, or a list of their names. With a number, they are named n1, n2, …, and `--set nodes=5` changes
+   * it. Default: 3.
+   */
   readonly nodes?: number | readonly string[];
-  /** For each program that the nodes need, how to install it. They are looked up before anything starts. */
+  /**
+   * Maps each program that the nodes need to advice on how to install it. The programs are looked up before anything
+   * starts.
+   */
   readonly requires?: { readonly [program: string]: string };
-  /** Returns a node's command. Called at every boot, so it can also write configuration files. */
+  /** Returns the command that starts a node. Called at every boot, so it can also write configuration files. */
   readonly start: (node: LiveNode, context: LiveContext) => LiveCommand | Promise<LiveCommand>;
-  /** Polled after all nodes were started, and after healing, until it is true. A rejection counts as false. */
+  /**
+   * The health check of a node. Polled after all nodes were started, and after healing, until it returns true. A
+   * rejection counts as false.
+   */
   readonly isHealthy: (node: LiveNode, context: LiveContext) => boolean | Promise<boolean>;
-  /** Called once, when all nodes are healthy and before the first operation. */
+  /** Initializes the system. Called once, when all nodes are healthy and before the first operation. */
   readonly setUp?: (context: LiveContext) => void | Promise<void>;
   /** Symbolic fault targets, such as `leader`. Each is polled twice a second, and returns the nodes that match. */
   readonly roles?: { readonly [name: string]: (context: LiveContext) => Promise<readonly string[]> };
-  /** `--workload` selects one by name. Default: the first. */
+  /** The available workloads by name, of which `--workload` selects one. Default: the first. */
   readonly workloads: { readonly [name: string]: LiveWorkload };
-  /** The kinds in generated plans, unless `--faults` is given. Default: partition, loss, kill and pause. */
+  /** The fault kinds in generated plans, unless `--faults` is given. Default: partition, loss, kill and pause. */
   readonly faults?: readonly LiveFaultKind[];
-  /** How long a generated fault lasts. Choose it above the system's timeouts. Default: 1 to 5 s. */
+  /**
+   * The range of durations of a generated fault, in microseconds. Choose it above the system's timeouts. Default: 1 to
+   * 5 s.
+   */
   readonly faultUs?: { readonly min: number; readonly max: number };
   /** Operations per second of all clients together, unless `--rate` is given. Default: 50. */
   readonly rate?: number;
-  /** An operation without an outcome after this time is `info`, and its client is created again. Default: 10 s. */
+  /**
+   * The timeout of an operation, in microseconds. After it, the outcome is `info` (unknown), and the client is created
+   * again. Default: 10 s.
+   */
   readonly operationUsMax?: number;
   /** How long the nodes may take to become healthy. Default: 30 s. */
   readonly healthyUsMax?: number;

@@ -1,4 +1,4 @@
-/** Lets a run with `limits.overtimeUs` go on after a deadline (overtime.ts). */
+/** The extension that lets a run with `limits.overtimeUs` continue after a missed deadline (overtime.ts). */
 import type { Extension } from "../extension.ts";
 import { LIMITS, type Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
@@ -7,20 +7,24 @@ import { Overtime } from "./overtime.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { type FailingStart, failingStarts } from "../stuck/failing-starts.ts";
 
-/** Each boot loads a program again, which is slow. After this many that fail alike, the overtime ends. */
+/**
+ * Overtime ends after this many consecutive boots of a host fail with the same error, because each boot reloads the
+ * program, which is slow.
+ */
 const FAILED_BOOTS_MAX = 10;
 
 export function overtime({ limits }: Scenario): Extension | null {
   const { overtimeUs = 0 } = limits ?? {};
   if (overtimeUs <= 0) return null;
-  /** Null until a deadline has passed. */
+  /** The run's overtime, or null until a deadline has been missed. */
   let begun: Overtime | null = null;
   let failing: FailingStart | undefined;
   return {
     async missedDeadline(run, missed, wait) {
-      // A run that only looks for a property, or is to be stopped, has no use for more than the verdict.
+      // Skip overtime in a run that only searches for one property's violation, or that stops at a fixed time.
       if (run.options.soughtProperty !== undefined || run.untilUs !== Number.POSITIVE_INFINITY) return false;
-      // A stuck program explains the miss, and is slow to simulate.
+      // Skip overtime if a crash loop or an endless loop already explains the missed deadline. Both are slow to
+      // simulate.
       if (begun === null && run.stuck.judge(true).some(({ verdict }) => verdict?.kind === "invalid")) return false;
       const eventsMax = limits?.eventsMax ?? LIMITS.eventsMax;
       const sinceUs = run.control.nowUs;

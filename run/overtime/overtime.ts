@@ -1,8 +1,8 @@
 /**
- * Late is not never: a run that has missed a deadline goes on, to find out whether the system recovers.
+ * Overtime: a run that has missed a deadline continues, to find out whether the system recovers late or never.
  *
- * Its outcome is taken at the deadline, so its digest, history, trace and signature do not depend on what follows.
- * The overtime only adds a line to the evidence, and decides its kinds.
+ * The run's outcome is taken at the deadline, so its digest, history, trace and signature do not depend on what
+ * follows. Overtime only adds a line to the evidence, and decides the kinds of failure.
  */
 import type { Evidence, Verdict } from "../../checkers/verdict.ts";
 import { noteProgress } from "../../runtime/processes/progress.ts";
@@ -10,21 +10,21 @@ import type { World } from "../../sim/world.ts";
 import type { Wait } from "../extension.ts";
 import type { RunOutcome } from "../result.ts";
 
-/** Users store this kind, so keep its words. */
+/** The kind of failure for a late recovery. Users store this text, so do not change it. */
 export const LATE_KIND = "recovered after the deadline";
 
 type Stage = {
   readonly world: World;
   readonly overtimeUs: number;
   readonly eventsMax: number;
-  /** Resolves to false if the run has ended. */
+  /** Advances the simulation to `timeUs`. Resolves to false if the run has ended. */
   readonly runUntil: (timeUs: number) => Promise<boolean>;
 };
 
-/** The overtime may take twice the events of the run before it, and at least this many. */
+/** Overtime may use twice as many events as the run before the deadline, but always gets at least this many. */
 const EVENTS_MIN = 10_000;
 const STEP_US_MIN = 50_000;
-/** Waits are polled at this fraction of their length. */
+/** Overtime polls for recovery at intervals of the time waited so far, divided by this number. */
 const STEPS = 200;
 
 export class Overtime {
@@ -32,11 +32,13 @@ export class Overtime {
   readonly #missed: Verdict;
   readonly #stage: Stage;
   #firstReason: string | null = null;
-  /** The longest wait that came to its end. */
+  /** The longest overdue wait that ended in recovery, or null if none has. */
   #longest: { readonly tookUs: number; readonly wait: Wait } | null = null;
   #unmet: { readonly tookUs: number; readonly reason: string; readonly kinds: Evidence["kinds"] } | null = null;
 
-  /** `missed` is the verdict in `outcome` that says that the deadline has passed. */
+  /**
+   * `outcome` is the run's outcome at the deadline, and `missed` is the verdict in it that reports the missed deadline.
+   */
   constructor(outcome: RunOutcome, missed: Verdict, stage: Stage) {
     const { result, history, prints, trace } = outcome;
     const copies = { result: structuredClone(result), history: [...history], prints: [...prints], trace: [...trace] };
@@ -48,7 +50,10 @@ export class Overtime {
     world.reconfigure({ eventsMax });
   }
 
-  /** Resolves to whether the wait came to its end. The run's later phases may then miss their deadlines too. */
+  /**
+   * Continues an overdue wait, and resolves to true if the system recovers. The run's later phases may then miss their
+   * deadlines too.
+   */
   async extend(wait: Wait): Promise<boolean> {
     const { world, overtimeUs, runUntil } = this.#stage;
     const endUs = world.nowUs + overtimeUs;
@@ -57,7 +62,8 @@ export class Overtime {
     this.#firstReason ??= last;
     this.#unmet = { tookUs: tookUs(), reason: last, kinds: undefined };
     for (let goesOn = true; goesOn && world.nowUs < endUs; ) {
-      // A run that has already failed must not become unknown by exceeding its real time.
+      // Report progress, so that a run that has already failed does not become unknown by exceeding its real-time
+      // limit.
       noteProgress();
       goesOn = await runUntil(Math.min(endUs, world.nowUs + Math.max(STEP_US_MIN, Math.ceil(tookUs() / STEPS))));
       const pending = wait.pending();
@@ -72,17 +78,20 @@ export class Overtime {
     return false;
   }
 
-  /** `cause` names what has ended the overtime, unless a deadline has. */
+  /**
+   * Returns the outcome at the deadline, amended with whether the system recovered later. `cause` names what cut
+   * overtime short, or is null.
+   */
   outcome(cause: string | null): RunOutcome {
     const { result, verdicts } = this.#outcome;
-    // The outcome has a copy of the verdict, with the defaults of its evidence.
+    // Find the verdict by the identity of its `lines`, because the outcome holds a copy of it, with defaults added.
     const linesOf = (verdict: Verdict): unknown => verdict.kind === "invalid" && verdict.evidence.lines;
     const at = verdicts.findIndex(({ verdict }) => linesOf(verdict) === linesOf(this.#missed));
     const missed = verdicts[at]?.verdict;
     if (missed?.kind !== "invalid") return this.#outcome;
     const evidence = this.#amended(missed.evidence, cause);
-    const property = result.properties[at]!; // the two lists are made together
-    // Notes may stand both before and after the evidence.
+    const property = result.properties[at]!; // `properties` and `verdicts` have the same order
+    // Replace only the evidence within the reason, because notes may precede and follow it.
     const reason = property.reason.replace(missed.evidence.lines.join("\n"), () => evidence.lines.join("\n"));
     const properties = result.properties.with(at, { ...property, reason });
     const amended = verdicts.with(at, { name: property.name, verdict: { ...missed, evidence } });
@@ -97,20 +106,21 @@ export class Overtime {
       const end = isCut ? `, when ${cut}` : "";
       const isSaid = evidence.lines.some((line) => line.endsWith(reason));
       const line = `It had not recovered after ${seconds(tookUs)}${end}`;
-      // Reports cut long lines, and a reason ends with its error.
+      // Put the reason on its own line if overtime was cut short: reports truncate long lines, and a reason ends with
+      // its error.
       const added = isSaid ? [`${line}.`] : isCut ? [`${line}:`, reason] : [`${line}: ${reason}`];
-      // Reports expect the differences right after the first line.
+      // Insert after the differences, which reports expect right after the first line.
       const lines = evidence.lines.toSpliced(1 + (evidence.differences?.length ?? 0), 0, ...added);
       return { ...evidence, lines, ...(kinds?.length && { kinds: [...new Set(kinds)] }) };
     }
-    const { tookUs, wait } = this.#longest!; // no wait is unmet, and there was one
+    const { tookUs, wait } = this.#longest!; // every overdue wait has ended in recovery, and there was at least one
     const limit = wait.limit === undefined ? "" : ` (limits.${wait.limit} outside a ready workload)`;
     const effect = isCut ? `be enough for that${limit}, but then ${cut}` : `pass${limit}`;
     const line = `It recovered after ${seconds(tookUs)}, which is too late. withinUs: ${enough(tookUs)} would ${effect}.`;
     const [first = "", ...rest] = evidence.lines;
     const details = rest.filter((each) => each !== this.#firstReason);
     const lines = [line, `At the deadline: ${this.#firstReason}`, ...details];
-    // The differences are those of the deadline, so they stay behind its line.
+    // Clear `differences`: they describe the state at the deadline, which is no longer the first line.
     return { ...evidence, lines, differences: [], signatureLine: first, kinds: [LATE_KIND] };
   }
 }
@@ -119,7 +129,10 @@ function seconds(us: number): string {
   return `${us < 10_000_000 ? Math.round(us / 100_000) / 10 : Math.round(us / 1_000_000)} s`;
 }
 
-/** A tenth more, since the deadline moves the polls, rounded up to two digits and written as in a program. */
+/**
+ * Formats a deadline that would have sufficed, as a numeric literal. It adds 10%, since the deadline shifts the polls,
+ * and rounds up to two significant digits.
+ */
 function enough(tookUs: number): string {
   const us = Math.ceil(tookUs * 1.1);
   const unit = Number("1".padEnd(String(us).length - 1, "0"));

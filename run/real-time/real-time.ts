@@ -1,23 +1,35 @@
-/** Scenarios whose runs use real processes. They are no pure functions of their input (docs/services/processes.md). */
+/**
+ * Supports scenarios that run real processes. Such runs are not pure functions of their input
+ * (docs/services/processes.md).
+ */
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Extension } from "../extension.ts";
 import type { RunInput, RunOutcome } from "../result.ts";
 import type { Scenario } from "../scenario.ts";
 
 export type RealTimeOptions = {
-  /** False runs the project's commands without namespaces. No file can set it. Default: true. */
+  /**
+   * If false, the project's commands run without isolation in Linux namespaces. No scenario file can set it. Default:
+   * true.
+   */
   readonly isIsolated?: boolean | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
-  /** `--run-timeout`. Default: only the budgets and the limits on single waits. */
+  /**
+   * The real-time limit of a run in milliseconds, from `--run-timeout`. Without it, only the scenario's budgets and the
+   * limits on single waits apply.
+   */
   readonly runMsMax?: number | undefined;
-  /** For `try`, whose probe has already run the scenario's `prepare` commands. */
+  /**
+   * The result of the scenario's `prepare` commands, if they have already run. The command `try` sets it, so that they
+   * do not run twice.
+   */
   readonly prepared?: object | undefined;
 };
 
-/** Keeps the application running between runs. Several runs may overlap. */
+/** Executes runs against real processes, and keeps the application running between them. Several runs may overlap. */
 export type RealTimeSession = { execute(input: RunInput): Promise<RunOutcome>; close(): Promise<void> };
 
-/** Set by `processes`, whose runs are not simulated. */
+/** Opens a session that executes runs against real processes. `processes()` puts one into its scenario. */
 export type RealTime = (options: RealTimeOptions) => RealTimeSession;
 
 export function isRealTime({ service }: Scenario): boolean {
@@ -51,7 +63,10 @@ export async function withSession<T>(
   }
 }
 
-/** Throws UsageError if the scenario has real processes, and one of these features is asked for. */
+/**
+ * Throws UsageError if the scenario runs real processes and any value in `features` is truthy. Its keys name features
+ * that need a simulation.
+ */
 export function demandSimulated(scenario: Scenario, features: { readonly [name: string]: unknown }): void {
   const [feature] = Object.entries(features).find(([, isWanted]) => isWanted) ?? [];
   if (isRealTime(scenario) && feature !== undefined)

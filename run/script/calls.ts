@@ -1,4 +1,4 @@
-/** The steps with which a script waits, and calls its hosts. */
+/** Implements the script functions that wait, or that call code on hosts, such as `t.sleep`, `t.on` and `t.invoke`. */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { fetchClient } from "../../runtime/guests/fetch/client.ts";
 import { handleOf } from "../../sim/handles.ts";
@@ -13,11 +13,14 @@ import type { Steps } from "./steps.ts";
 
 type Fetcher = typeof fetchClient;
 
-/** The latest boot of a host. */
+/** A script's record of a host's latest boot. `handle` is what its program returned. */
 export type Boot = { readonly host: Host; isReady: boolean; handle?: unknown; fetcher?: ReturnType<Fetcher> };
 
 const POLL_US = 10_000;
-/** How long `t.on` waits for exports. A top-level `await` may never end, and the task may need only the host. */
+/**
+ * How long `t.on` waits for a program's exports before it runs the task without them. A top-level `await` may never
+ * end, and the task may need only the host.
+ */
 const EXPORTS_US = 10_000_000;
 
 export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>): Omit<Script, keyof FaultVerbs> {
@@ -56,7 +59,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
           const boot = readyBoot(name);
           if (boot === undefined || (control.nowUs < exportsDueUs && isStarting(boot))) return schedule(POLL_US);
           const result = await task(boot);
-          // The code of a process that has exited runs on to the end of its event.
+          // Ignore the result if the process has exited meanwhile: its code still runs to the end of the current event.
           if (readyBoot(name) === boot) resolve(result);
         };
         const schedule = (afterUs: number): void =>
@@ -108,7 +111,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
       lookAt("client", client, context.clients);
       const operation = { value: null, ...given, process: context.clients.indexOf(client), afterUs: 0 };
       requireOperations([operation], "t.invoke", context.clients.length);
-      // The client of a ready workload would take an unknown operation for one of its own.
+      // Reject an unknown operation name here, because the client of a ready workload would treat it as one of its own.
       const operationNames = readyOperations(run.scenario);
       if (operationNames?.includes(operation.f) === false)
         steps.refuse(`there is no operation ${showValue(operation.f)}. The workload has ${operationNames.join(", ")}.`);
@@ -124,7 +127,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
     },
     fetch(url, { from = context.clients[0] ?? context.nodes[0]!, ...init } = {}) {
       lookAt("host", new URL(url).hostname, hosts);
-      // Every scenario loads this file, and few need guests.
+      // Load the fetch client lazily: every scenario imports this file, and few need the guest runtime.
       steps.loading = async () => {
         fetcher ??= (await import("../../runtime/guests/fetch/client.ts")).fetchClient;
       };

@@ -1,4 +1,4 @@
-/** Plays a scenario's script before the chaos phase. */
+/** The extension that runs a scenario's script before the chaos phase. */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { handleOf } from "../../sim/handles.ts";
 import { unknownVerdict, validVerdict } from "../checks.ts";
@@ -41,7 +41,8 @@ export function script({ script }: Scenario): Extension | null {
         const { input, control, workload } = run;
         scripted = workload.fates.map(({ operation }) => operation);
         run.input = { ...input, settings: { ...input.settings, scriptUs: control.nowUs - WORKLOAD_START_US } };
-        // The chaos phase follows only if the script asks for a search, or the input has operations or faults for it.
+        // Start the chaos phase only if the script has the option `search`, or the input has operations or faults for
+        // that phase.
         const isGiven = input.workload.length > 0 || input.plan.faults.some(({ step }) => step === undefined);
         if (script.search || isGiven) await start();
       },
@@ -50,7 +51,10 @@ export function script({ script }: Scenario): Extension | null {
   };
 }
 
-/** A scenario's final reads know only the keys of its workload, and a script may have used others. */
+/**
+ * Extends the final reads to any keys that the script used. The scenario's own final reads cover only the keys of its
+ * workload.
+ */
 function withKeysOf(scripted: readonly PlannedOperation[], reads: readonly PlannedOperation[]): PlannedOperation[] {
   const keys = new Set(scripted.flatMap(({ key }) => (reads.some((read) => read.key === key) ? [] : (key ?? []))));
   const ofOneKey = reads.filter(({ key }) => key !== undefined && key === reads.at(-1)!.key);
@@ -70,7 +74,8 @@ async function play(run: Run, steps: Steps, body: () => Promise<void>): Promise<
         steps.fail(`the script waited ${withinUs / 1000} ms for a promise that is no step of it`, steps.all.at(-1));
     }
   } catch (error) {
-    // The world ends at a rejection that the script has not handled.
+    // An unhandled rejection in the script ends the simulation with an exception. Rethrow only if the error is not the
+    // script's.
     if (steps.verdict === null && !steps.rejections.has(error)) throw error;
     fail(error);
   }

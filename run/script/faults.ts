@@ -1,4 +1,7 @@
-/** The steps with which a script injects faults. They go through the nemesis, so results list them like any other. */
+/**
+ * Implements the script functions that inject faults. They go through the nemesis, so results list these faults like
+ * any other.
+ */
 import type { Injected } from "../../nemesis/execute/nemesis.ts";
 import { PlanError, parsePlan } from "../../nemesis/parse-plan.ts";
 import { shared } from "../../nemesis/kinds/fields.ts";
@@ -13,7 +16,10 @@ export type FaultVerbs = Pick<Script, "fault" | "isolate" | "kill" | "powerLoss"
 type Filter = (message: OfferedMessage) => boolean;
 type Given = Parameters<Script["fault"]>[0];
 
-/** A script ends its faults itself. The resolved plan has their real durations. */
+/**
+ * The nominal duration of a script's fault, which lasts until the script ends it. The resolved plan has the real
+ * duration.
+ */
 const YEAR_US = 365 * 86_400_000_000;
 const DOWNING: readonly string[] = ["kill", "power-loss", "wipe", "stop", "group-crash", "upgrade"];
 
@@ -60,7 +66,7 @@ export function faultsOf(run: Run, steps: Steps): FaultVerbs {
       const downing = [...active].filter(({ kind }) => DOWNING.includes(kind));
       forEach("restart", hosts, (host) => {
         const own = downing.filter((fault) => fault.hosts.includes(host));
-        // A program that has exited by itself is down without a fault.
+        // A program that has exited on its own is down without a fault to end, so boot it directly.
         const hasExited =
           own.length === 0 && control.hosts.some(({ name, state }) => name === host && state === "down");
         if (hasExited) control.boot(host);
@@ -86,7 +92,7 @@ function holdOf({ control }: Run, steps: Steps, filter: Filter, begin: (start: S
   const matches: Filter = (message) => {
     types.add(message.type);
     if (!filter(message)) return false;
-    // The script must not go on inside the receiver's event.
+    // Wake the script in a new event, so that it does not resume inside the receiving host's event.
     for (const wake of waiting.splice(0)) control.after(0, wake);
     return true;
   };

@@ -1,4 +1,6 @@
-/** Tests that are async functions. Each is an ordinary scenario. */
+/**
+ * Defines scripted tests, which are async functions that spell out calls and faults. Each becomes an ordinary scenario.
+ */
 import { z } from "zod";
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import type { Host, Program } from "../../sim/host.ts";
@@ -9,9 +11,9 @@ import type { Script } from "./script.ts";
 import { MARK } from "../definition/optional-parts.ts";
 import { rememberScript } from "../scenario-file.ts";
 
-/** A scenario that knows the types of its nodes' handles. */
+/** A scenario that carries the types of its nodes' handles: the values that their programs return to a script. */
 export type Cluster<Handles> = Scenario & {
-  /** Only for type inference: it is never set. */
+  /** Carries the types of the nodes' handles, for type inference only. It is never set. */
   readonly handles?: Handles;
 };
 
@@ -21,22 +23,23 @@ export type StartNode<Handle> = (host: Host, context: ScenarioContext) => Handle
 /** The options of `scripted`. */
 export type ScriptOptions = {
   /**
-   * Settings that every run has. The seed draws the others, except that features are off, and `nodes` is the
-   * scenario's smallest number from three on, or else its largest.
+   * Fixed values of settings. The seed draws the others, with two exceptions: features (Boolean settings with
+   * `requires`) are off, and `nodes` is the scenario's smallest choice of at least three, or else its largest.
    */
   readonly settings?: { readonly [name: string]: SettingValue };
-  /** How long one step may wait. Default: 30 s. */
+  /** How long one step of the script may wait, in simulated microseconds. Default: 30 s. */
   readonly withinUs?: number;
   /**
-   * The scenario's workload and generated faults begin when the script ends. Faults that the script has left active
-   * last until healing. Default: false.
+   * If true, the scenario's workload and generated faults begin when the script ends. Faults that the script has left
+   * active last until healing. Default: false.
    */
   readonly search?: boolean;
 };
 
 /**
- * Nodes for a script: `count` nodes n1, n2, … with one program, or named nodes with one each, which may be a `guest`.
- * With `search` they get partitions, loss, delays, pauses and crashes. Spread the result to change any of its fields.
+ * Returns a system for a script: `count` nodes n1, n2, … with the same program, or named nodes with one program each,
+ * which may be a `guest`. With `search` they get partitions, loss, delays, pauses and crashes. Spread the result to
+ * change any of its fields.
  */
 export function cluster<Handle>(count: number, start: StartNode<Handle>): Cluster<Record<string, Awaited<Handle>>>;
 export function cluster<Handles>(
@@ -61,7 +64,8 @@ export function cluster(nodes: number | Record<string, StartNode<unknown>>, star
     faults: {
       kinds: ["partition", "loss", "delay", "pause", "kill", "power-loss"],
       clientKinds: [],
-      // The script decides what its nodes must survive.
+      // Allow permanent damage on every node, without quarantine, because the script decides what its nodes must
+      // survive.
       lastingHarmMax: () => programs.size,
       selfQuarantined: EVERY_KIND,
     },
@@ -119,7 +123,10 @@ export function scripted(name: string, system: Scenario, ...rest: unknown[]): Sc
 
 const SCRIPT_US: Setting = { kind: "choice", of: [0], about: "how long the script took; each run records it" };
 
-/** A story tests one thing, so what else it leaves out is no gap. */
+/**
+ * Returns the system without its generated workload and faults. A script tests one specific case, so anything else that
+ * it leaves untested is not reported.
+ */
 function withoutSearch({ operations: _, leftOut: __, faults, ...system }: Scenario): ScenarioDefinition {
   const { learnsTiming: _learns, conditions: _conditions, ...policy } = faults;
   return {
@@ -136,7 +143,7 @@ function withoutSearch({ operations: _, leftOut: __, faults, ...system }: Scenar
 function fixedSettings(system: Scenario, given: Required<ScriptOptions>["settings"]): SettingsSpec {
   const counts = boundsOf(system, "nodes");
   const fixed = { nodes: counts.find((count) => count >= 3) ?? counts.at(-1)!, ...given };
-  // As with a given plan, a drawn feature could leave a host idle that the script names.
+  // Resolve as for a given plan, which turns drawn features off: one could leave a host idle that the script names.
   const values = resolveSettings(system, "script", fixed, "plan");
   const settings: Record<string, Setting> = {};
   for (const [name, it] of Object.entries(settingsSpec(system))) {

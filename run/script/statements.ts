@@ -1,10 +1,16 @@
-/** Names the statement at a stack frame. Corpora store these names, so no formatter and no release may change them. */
+/**
+ * Identifies the source statement at a stack frame by its normalized text. Corpora store these texts, so neither
+ * reformatting the source nor a new release may change them.
+ */
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Frame } from "../../runtime/user-code/caller.ts";
 import { INSIGNIFICANT, tokensOf } from "../../runtime/user-code/imports-lexer.ts";
 
-/** `closers` has what to write at the end of each open bracket. A nested block is only "{}" in `words`. */
+/**
+ * A statement as a list of tokens (`words`), in which a nested block is only "{}". `closers` has the token to emit for
+ * each bracket that is still open.
+ */
 type Statement = { readonly words: string[]; readonly closers: string[] };
 
 const LENGTH_MAX = 100;
@@ -13,7 +19,10 @@ const ENDS_VALUE = /([\p{L}\d_$"`)\]}!]|.\/|\+\+|--)$/u;
 const BEFORE_VALUE = /^([([,=:?<|&]|\.\.\.|&&|\|\||\?\?|const|let|var|return|await|async|of|in|as)$/;
 const HEADER = /^(else|(if|for|while) .*\))$/s;
 
-/** Equal statements within one top-level statement, such as a script, are numbered. Empty without the source. */
+/**
+ * Returns the normalized text of the statement at a stack frame, or "" if the source is unreadable. Repeats within one
+ * top-level statement, such as a script, get a suffix like "#2".
+ */
 export function statementAt({ file, line, column }: Frame): string {
   let source: string;
   try {
@@ -34,7 +43,7 @@ export function statementAt({ file, line, column }: Frame): string {
   return count > 1 ? `${short} #${count}` : short;
 }
 
-/** The statements from the start of the enclosing top-level one to the one at `offset`. */
+/** Returns the statements from the start of the enclosing top-level statement up to the one that contains `offset`. */
 function statementsUpTo(source: string, offset: number): Statement[] {
   const outer: Statement[] = [];
   let [all, found]: [Statement[], Statement[] | undefined] = [[], undefined];
@@ -67,7 +76,10 @@ function statementsUpTo(source: string, offset: number): Statement[] {
   return found ?? [];
 }
 
-/** Leaves out what formatters choose: quotes, trailing commas, and parentheses that belong to no call. */
+/**
+ * Appends a token to a statement, normalizing what formatters may change: quotes, trailing commas, and grouping
+ * parentheses.
+ */
 function addWord({ words, closers }: Statement, type: string, value: string): void {
   const last = words.at(-1) ?? "";
   if (/^[([{]$/.test(value)) {

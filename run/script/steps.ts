@@ -1,4 +1,4 @@
-/** The steps that a script has taken, and its verdict. A step's `site` is an error that has the stack of its call. */
+/** Tracks the steps that a script has taken, and its verdict. */
 import type { AssertionError } from "node:assert";
 import { readFileSync } from "node:fs";
 import { inspect, stripVTControlCharacters } from "node:util";
@@ -10,9 +10,15 @@ import type { Run } from "../run.ts";
 import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
 import { statementAt } from "./statements.ts";
 
-/** `waits` has the stack of each place that has waited for the step. */
+/**
+ * One step of a script. `site` is an Error with the stack of the step's call, and `waits` has one for each place that
+ * awaited the step.
+ */
 type Step = { readonly text: string; readonly site: Error; waits?: Error[]; isPending: boolean; isSleep?: boolean };
-/** `why` adds to the message of a timeout. The trace has the result of a call. */
+/**
+ * Options for a step that waits. `why` returns extra text for the message of a timeout. With `isCall`, the step's
+ * result is traced.
+ */
 type Waiting = {
   readonly withinUs?: number | undefined;
   readonly why?: () => string;
@@ -23,20 +29,23 @@ type Waiting = {
 const STEPS_MAX = 100_000;
 const STEPS_SHOWN = 5;
 const CODE_LENGTH_MAX = 100;
-/** Tells apart the calls that one statement awaits together. */
+/**
+ * Matches the index of a `Promise.all` branch in a stack trace, which distinguishes calls that one statement awaits
+ * together.
+ */
 const BRANCH = /(?<=^\s+at async Promise\.all) \(index \d+\)/gm;
 const RACE = /^\s+at (Function|Promise)\.(race|any) \(<anonymous>/m;
 
 export class Steps {
   readonly all: Step[] = [];
   verdict: Verdict | null = null;
-  /** The script has looked at a host or a message, so it may have checked something. */
+  /** True once the script has inspected a host or a message, so that it may have checked something. */
   hasObserved = false;
-  /** When a step last began or ended. */
+  /** The time at which a step last began or ended. */
   activeUs = 0;
-  /** Real work for which the world has paused. */
+  /** Real asynchronous work, such as an import, for which the simulation has paused. Null if there is none. */
   loading: (() => Promise<void>) | null = null;
-  /** The errors with which steps have rejected. */
+  /** Maps each error with which a step has rejected to that step. */
   readonly rejections: Map<unknown, Step> = new Map();
   readonly #run: Run;
 
@@ -55,7 +64,10 @@ export class Steps {
     return step;
   }
 
-  /** A step that takes time. It settles in an event of its own, so that the script never goes on inside a host. */
+  /**
+   * Runs `work` as a step with a deadline. The result settles in a separate event, so that the script never resumes
+   * inside a host's event.
+   */
   wait<R>(text: string, work: () => Promise<R>, { withinUs, why, isCall, isSleep = false }: Waiting): Promise<R> {
     const { control, scenario } = this.#run;
     const limitUs = withinUs ?? scenario.script!.withinUs;
@@ -88,7 +100,10 @@ export class Steps {
     return watched(result, waits, behavioursOn(control.world).scriptsMayRace);
   }
 
-  /** Whether the step, or another one of its statement, was given to `Promise.race` or `any`. It then need not end. */
+  /**
+   * True if the step, or another step of the same statement, was passed to `Promise.race` or `Promise.any`. Such a step
+   * need not end.
+   */
   isInRace(step: Step): boolean {
     const isRaced = ({ waits = [] }: Step): boolean => waits.some(({ stack }) => RACE.test(stack ?? ""));
     const statementOf = ({ site }: Step): string => ownFramesOf(site).slice(-1).map(statementAt).join();
@@ -102,7 +117,10 @@ export class Steps {
     return new Promise((resolve) => this.#run.control.after(delayUs, resolve));
   }
 
-  /** Fails the run before it throws, so that `assert.rejects` cannot take a mistake for the expected error. */
+  /**
+   * Reports a mistake in the script. It fails the run before it throws, so that `assert.rejects` cannot mistake this
+   * error for an expected one.
+   */
   refuse(message: string): never {
     this.fail(message, { site: new Error() });
     throw new Error(message);
@@ -111,12 +129,12 @@ export class Steps {
   fail(error: unknown, step: Pick<Step, "site"> | undefined = this.rejections.get(error)): void {
     if (this.verdict !== null) return;
     const { world } = this.#run.control;
-    // An error from deep in the system is reported at the step that led to it.
+    // If the error comes from another file than the step's call, such as deep in the system, report the step's line.
     const own = lineOf(error);
     const called = lineOf(step?.site);
     const line = called === undefined || fileOf(own) === fileOf(called) ? own : called;
     const [message = "", ...details] = messageOf(error).split("\n").filter(Boolean);
-    // Its await may be missing, or may come later.
+    // Also name a running step that has not been awaited yet, since its `await` may be missing.
     const open = this.all.find((each) => each.waits?.length === 0 && each.isPending && each !== step);
     const texts = this.all.map(({ text }) => text).filter((text, i, all) => text !== all[i - 1]);
     const earlier = texts.length > STEPS_SHOWN ? [`${texts.length - STEPS_SHOWN} earlier`] : [];
@@ -143,7 +161,10 @@ export class Steps {
   }
 }
 
-/** `await` calls no method of a native promise, so only another object can tell whether it was awaited, and where. */
+/**
+ * Wraps a promise in a proxy that records in `waits` each place that awaits it. A proxy is needed because `await` calls
+ * no method of a native promise.
+ */
 function watched<R>(promise: Promise<R>, waits: Error[], followsChains: boolean): Promise<R> {
   return new Proxy(promise, {
     get(target, key) {
@@ -155,7 +176,10 @@ function watched<R>(promise: Promise<R>, waits: Error[], followsChains: boolean)
   });
 }
 
-/** Node's own message takes several lines for a short difference, and may quote the wrong line of a compiled file. */
+/**
+ * Returns an error's message, with a failed assertion condensed to one line. Node's own message takes several lines for
+ * a short difference, and may quote the wrong line of a compiled file.
+ */
 function messageOf(error: unknown): string {
   const { generatedMessage, operator, expected, actual } = Object(error) as AssertionError;
   const shown = (value: unknown): string => inspect(value, { breakLength: Infinity, depth: null });
@@ -172,7 +196,10 @@ function fileOf(line = ""): string {
   return line.replace(/:\d+$/, "");
 }
 
-/** The kind of a failure: the script's statement, and those of its helpers. Messages repeat, and line numbers change. */
+/**
+ * Returns the chain of statements, from the script into its helpers, that led to a failure. It identifies the kind of
+ * failure, because messages are not unique and line numbers change.
+ */
 function pathTo(error: unknown, site: Error | undefined): string {
   const callers = ownFramesOf(site);
   const own = ownFramesOf(error).filter(({ file }) => site === undefined || callers.some((it) => it.file === file));
@@ -181,13 +208,16 @@ function pathTo(error: unknown, site: Error | undefined): string {
   return path && path + branches.join("");
 }
 
-/** The kind that 0.6.0 gave a failure. */
+/**
+ * Returns the source text at "file:line", by which release 0.6.0 identified a script's failure. The list is empty if
+ * the file is unreadable.
+ */
 function codeAt(line = ""): string[] {
   try {
     const lines = runAs(null, () => readFileSync(fileOf(line), "utf8")).split("\n");
     return [lines[Number(line.split(":").at(-1)) - 1]!.replace(/^\s+|[;\s]+$/g, "").slice(0, CODE_LENGTH_MAX)];
   } catch {
-    // Without its source, all failures of a script are of one kind.
+    // If the source is unreadable, all failures of a script count as one kind.
     return [];
   }
 }

@@ -1,4 +1,7 @@
-/** Validation in batches is faster, but finds a mismatch late. Such a run is executed again, so that it ends there. */
+/**
+ * Validation against a TLA+ specification is faster in batches, but finds a mismatch late. A run with a mismatch is
+ * therefore executed again without batches, so that it ends at the mismatch.
+ */
 import type { Extension } from "../extension.ts";
 import type { Confirm, Simulation } from "../reruns.ts";
 import type { RunOptions } from "../run-options.ts";
@@ -11,12 +14,13 @@ export function batchedValidation({ specification }: Scenario): Extension | null
 }
 
 const confirm: Confirm = async (simulate, scenario, input, options) => {
-  // Runs that are traced or shrunk mostly fail, and so would mostly be executed twice.
+  // Do not batch runs that are traced or being shrunk: they mostly fail, and so would mostly be executed twice.
   if (options.isTracing === true || options.soughtProperty !== undefined) return simulate(scenario, input, options);
   const batched = await simulate<BatchingOptions>(scenario, input, { ...options, mayBatch: true });
   if (!hasMismatch(batched)) return batched;
   const exact = await simulate(scenario, input, options);
-  // A scenario that is not deterministic must not lose its mismatch.
+  // If the rerun has no mismatch, the scenario is not deterministic. Report the first run, so that its mismatch is not
+  // lost.
   return hasMismatch(exact) ? exact : batched;
 };
 

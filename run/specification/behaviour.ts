@@ -1,4 +1,4 @@
-/** A run as a behaviour of its specification, in Apalache's Informal Trace Format (its ADR-015). */
+/** Exports a run as a behaviour of its TLA+ specification, in Apalache's Informal Trace Format (its ADR-015). */
 import { behaviourOf, counterexampleToItf, type Observation } from "../../tla/index.ts";
 import { contextOf } from "../resolve.ts";
 import type { RunOutcome } from "../result.ts";
@@ -7,8 +7,8 @@ import type { Settings } from "../settings.ts";
 import { specificationModel, variantOf } from "./validate.ts";
 
 /**
- * The scenario, and what its runs tell of their steps. The steps are kept as the validation hears them, so a run must
- * be validated.
+ * Returns a copy of the scenario that collects its unlabelled observations for the specification in `observations`.
+ * They are collected only in a run that is validated.
  */
 export function listened(
   scenario: Scenario,
@@ -23,7 +23,9 @@ export function listened(
   return { scenario: { ...scenario, specification: { ...specification, observe, isBatched: false } }, observations };
 }
 
-/** The text of the document. Null where the steps of the run leave its states open. */
+/**
+ * Returns the run as JSON text in the Informal Trace Format, or null if the observations do not determine its states.
+ */
 export function toItf(
   specification: Specification,
   { result }: Pick<RunOutcome, "result">,

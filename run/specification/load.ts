@@ -4,7 +4,10 @@ import type { BatchingOptions } from "./batching.ts";
 import { hasOwnSpecification } from "./specification-files.ts";
 import type { ValidateRun } from "./validation.ts";
 
-/** Resolves to null if this run is not validated. */
+/**
+ * Loads the function that validates a run against its TLA+ specification. Resolves to null if this run is not
+ * validated.
+ */
 export async function loadValidation(scenario: Scenario, options: BatchingOptions): Promise<ValidateRun | null> {
   const isValidating = options.isValidating ?? hasOwnSpecification(scenario);
   if (!isValidating || scenario.specification === undefined) return null;

@@ -10,7 +10,7 @@ type Modules = { readonly folder: string; readonly module: string };
 type Specification = Modules & { readonly also?: readonly Modules[] };
 type Specified = { readonly specification?: Specification };
 
-/** A specification cannot be used, whatever the seed. */
+/** A TLA+ specification cannot be used in any run, for example because a module is missing or invalid. */
 export class SpecificationError extends UsageError {
   constructor({ module }: Modules, problem: string) {
     super(`The specification ${quoted(module)} cannot be used: ${problem}`);
@@ -21,7 +21,7 @@ export function partsOf({ specification }: Specified): readonly Modules[] {
   return specification === undefined ? [] : [specification, ...(specification.also ?? [])];
 }
 
-/** Whether the modules are among those that Seedbed includes. */
+/** True if the specification is one of those that ship with Seedbed, and not a project's own. */
 export function isIncluded({ folder, module }: Modules): boolean {
   return /^\w[\w/-]*$/.test(folder) && includedFolders(folder).some((each) => hasModule(each, module));
 }
@@ -45,7 +45,7 @@ export function withAbsoluteFolders<T extends Specified>(scenario: T, fileOf: ()
   return { ...scenario, specification: { ...main, ...(also.length === 0 ? {} : { also }) } };
 }
 
-/** The folder that has the root module. Throws SpecificationError. */
+/** Returns the folder that contains the specification's root module. Throws SpecificationError if there is none. */
 export function specificationFolder(part: Modules): string {
   const folder = findFolder(part, process.cwd());
   if (hasModule(folder, part.module)) return folder;
@@ -61,7 +61,7 @@ export function demandSpecification(scenario: Specified): void {
   for (const part of partsOf(scenario)) specificationFolder(part);
 }
 
-/** A hash of the project's own modules and configurations; undefined if the scenario has none. */
+/** Returns a hash of the project's own TLA+ modules and configurations, or undefined if the scenario has none. */
 export function hashSpecification(scenario: Specified): string | undefined {
   const own = partsOf(scenario).filter((part) => !isIncluded(part));
   if (own.length === 0) return undefined;
@@ -75,12 +75,15 @@ export function hashSpecification(scenario: Specified): string | undefined {
   return hashCode(Buffer.concat(parts));
 }
 
-/** Without the module, returns the folder in which it was most likely meant to be. */
+/**
+ * Returns the folder that contains the root module. If none does, returns the most likely intended folder, for the
+ * error message.
+ */
 function findFolder(part: Modules, base: string): string {
   const { folder, module } = part;
   if (path.isAbsolute(folder)) return folder;
   const own = [path.resolve(base, folder), ...[base, projectOf(base)].map((root) => specsIn(root, folder))];
-  // Paths from the package's tla/specs stay valid, as the last choice.
+  // Search Seedbed's own tla/specs last, so that paths relative to it keep working.
   const folders = [...(isIncluded(part) ? [] : own), ...includedFolders(folder)];
   return folders.find((each) => hasModule(each, module)) ?? own.find((each) => fs.existsSync(each)) ?? own[0]!;
 }

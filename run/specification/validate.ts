@@ -1,10 +1,9 @@
 /**
- * Runs against their specification: every protocol step that a scenario's mapping tells of is judged while the run goes
- * on.
+ * Validates runs against their TLA+ specification. Each protocol step that the scenario reports is checked during the
+ * run.
  *
- * Validation looks and never touches: a run has the same digest with and without it, except that a mismatch ends the
- * run early, as a monitor's violation does. Each run compiles its specification again, so that no run depends on those
- * before.
+ * Validation only observes: a run has the same digest with and without it, except that a mismatch ends the run early,
+ * as a monitor's violation does. Each run compiles its specification again, so that no run depends on earlier runs.
  */
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -36,7 +35,7 @@ import {
 import { forgettable } from "../../runtime/user-code/reload.ts";
 import { noteRead } from "../../runtime/loader/read-files.mjs";
 
-/** The observations of one specification that have one label. */
+/** One behaviour under validation: the observations of one specification that share a label. */
 type Behaviour = {
   readonly specification: Specification;
   readonly label: string | undefined;
@@ -45,7 +44,10 @@ type Behaviour = {
 
 type Moment = { readonly timeUs: number; readonly event: number };
 
-/** Steps that are judged together find the evaluator in the processor's caches, and take about half the time. */
+/**
+ * The number of steps that are validated together. Batching keeps the evaluator in the processor's caches, which about
+ * halves the time.
+ */
 const BATCH_SIZE = 1024;
 
 const NO_STEP =
@@ -53,7 +55,7 @@ const NO_STEP =
 
 const READ_OPTIONS = { bytesMax: 16 * MIB, escapesInvalidBytes: true };
 
-/** Texts of modules by path, which are read once. */
+/** Caches the source of each TLA+ module by path. Undefined means that the file does not exist. */
 const texts = forgettable(new Map<string, string | undefined>());
 
 function moduleText(folder: string, name: string): string | undefined {
@@ -67,8 +69,8 @@ function moduleText(folder: string, name: string): string | undefined {
 }
 
 /**
- * The specification compiled for one run: values that runs make are kept by the model, so that no two should share it.
- * Throws SpecificationError.
+ * Compiles the specification for one run. The model retains values from the run, so runs must not share it. Throws
+ * SpecificationError.
  */
 export function specificationModel(specification: Specification, context: ScenarioContext): TraceModel {
   const folder = specificationFolder(specification);
@@ -92,12 +94,15 @@ export function specificationModel(specification: Specification, context: Scenar
   }
 }
 
-/** The specification of a run with this context. */
+/** Returns the specification with the overrides of its `variant` for this run applied. */
 export function variantOf(specification: Specification, context: ScenarioContext): Specification {
   return { ...specification, ...specification.variant?.(context) };
 }
 
-/** Any other error is a bug in Seedbed, and stays as it is. */
+/**
+ * Converts a TLA+ or usage error into a SpecificationError. Any other error is a bug in Seedbed, and is returned
+ * unchanged.
+ */
 function asSpecificationError(specification: Specification, error: unknown, warnings: readonly string[]): unknown {
   if (error instanceof TlaError)
     return new SpecificationError(specification, [describeError(error), ...warnings].join("\nwarning: "));
@@ -106,7 +111,7 @@ function asSpecificationError(specification: Specification, error: unknown, warn
 
 /**
  * Attaches the specification of a scenario to a run that is about to start. Throws SpecificationError if it cannot be
- * used. In a batch, a mismatch is found late.
+ * used. With `mayBatch`, a mismatch may be found after its event.
  */
 export function validateRun(
   mayBatch: boolean,
@@ -121,7 +126,8 @@ export function validateRun(
   const behaviours: Behaviour[] = [];
   const warnings: string[] = [];
   let stop: (Moment & { readonly behaviour: Behaviour }) | null = null;
-  // An error of ours must not be thrown into the system, which would be blamed for it.
+  // An error of the validator is kept here and thrown at the end. Thrown during an event, it would be blamed on the
+  // system.
   let failure: unknown;
   const batchSize = mayBatch && specification.isBatched === true ? BATCH_SIZE : 1;
   const flushes: (() => void)[] = [];
@@ -135,7 +141,7 @@ export function validateRun(
       behaviours.push(behaviour);
       return behaviour;
     };
-    // Even without observations, its actions are listed as never matched.
+    // Start the unlabelled behaviour now, so that its actions are listed as never matched even if nothing is observed.
     start(undefined);
     const judge = (observation: Observation, label: string | undefined): void => {
       if (stop !== null) return;
@@ -192,7 +198,10 @@ export function validateRun(
   };
 }
 
-/** Sums the behaviours' counts. The actions of further specifications are named `Module!Action`. */
+/**
+ * Sums the validated steps and the matches per action over all behaviours. Actions of the specifications in `also` are
+ * named `Module!Action`.
+ */
 function countSteps(
   behaviours: readonly Behaviour[],
   main: Specification,

@@ -1,6 +1,6 @@
 /**
- * Which runs are validated against a specification, and what validation finds. Only validate.ts knows the TLA+ engine:
- * most processes never load it.
+ * Decides which runs are validated against a TLA+ specification, and defines the results. It does not import the TLA+
+ * engine, so that most processes never load it; validate.ts does.
  */
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Scenario, ScenarioContext, Specification } from "../scenario.ts";
@@ -14,42 +14,51 @@ export type ValidationMode = "sampled" | "all" | "none";
 /** By default, one run in this many is validated. Validation makes a run slower. */
 export const VALIDATED_ONE_IN: number = 10;
 
-/** A sample of fewer runs is too often empty, so all of them are validated against a project's own specification. */
+/**
+ * A campaign with fewer runs than this validates all of them against a project's own specification, because a sample
+ * would too often be empty.
+ */
 const SAMPLED_RUNS_MIN = 4 * VALIDATED_ONE_IN;
 
-/** The property that a mismatch violates. */
+/** The name of the property that fails when a step does not match the TLA+ specification. */
 export const SPECIFICATION_PROPERTY = "specification";
 
-/** What validation found in one run. */
+/** The result of validating one run against its TLA+ specification. */
 export type ValidationResult = {
-  /** The root module; those of several specifications are joined by " + ". */
+  /** The name of the root module. The names of several specifications are joined by " + ". */
   readonly module: string;
   readonly verdict: "valid" | "invalid" | "unknown";
-  /** Protocol steps that were matched. */
+  /** The number of protocol steps that matched the specification. */
   readonly steps: number;
   /** How often each action of the mapping was matched, including those with a count of zero. */
   readonly matched: { readonly [action: string]: number };
   readonly mismatch: ValidationMismatch | null;
-  /** A hash of the project's own modules; absent for an included specification. */
+  /** A hash of the project's own TLA+ modules; absent for a specification that ships with Seedbed. */
   readonly hash?: string;
   /** Caveats about the project's own modules, such as an outdated PlusCal translation; absent if there are none. */
   readonly warnings?: readonly string[];
 };
 
 export type ValidationMismatch = {
-  /** Position among the observations of the run, and in the simulation. */
+  /**
+   * The position of the mismatching step among the validated observations. `timeUs` and `event` locate it in the
+   * simulation.
+   */
   readonly index: number;
   readonly timeUs: number;
   readonly event: number;
   readonly step: string;
-  /** The action of the specification that the step should have been. */
+  /** The action of the specification that the step should have matched, or the invariant that it violated. */
   readonly action: string;
   /** The location of the first false conjunct, such as "line 97, column 6 of module Raft"; null if there is none. */
   readonly at: string | null;
   readonly message: string;
 };
 
-/** `runCount` is the number of runs that the sample is taken from. */
+/**
+ * True if a campaign validates this seed's run against the specification. `runCount` is the number of runs from which
+ * the sample is taken.
+ */
 export function isValidated(
   mode: ValidationMode,
   scenario: Scenario,

@@ -1,4 +1,7 @@
-/** Programs that crash again and again until the end of a run. Other nodes may hide that from the clients. */
+/**
+ * Detects programs that crash repeatedly until the end of a run. The other nodes may hide such a crash loop from the
+ * clients.
+ */
 import type { Control } from "../../sim/control.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Machine } from "../../sim/machine.ts";
@@ -8,7 +11,7 @@ import { faultBefore, type Stuck, stuckVerdict } from "./stuck.ts";
 
 export const CRASH_LOOP_PROPERTY = "no-crash-loop";
 
-/** A node gets this many further boots to come back. */
+/** The number of further boots that a node in a crash loop gets to recover. */
 const CHANCES = 3;
 const STEP_US = 250_000;
 const LINES_SHOWN = 5;
@@ -16,17 +19,20 @@ const FRAME = /^\s+at /;
 
 export type CrashLoopRules = {
   readonly nodes: readonly string[];
-  /** When a crash loop fails the run. Null if it never does: it is then unknown. */
+  /** The time from which a crash loop fails the run. If null, a crash loop only makes the run unknown. */
   readonly deadlineUs: number | null;
 };
 
-/** Runs on until each program in a crash loop has come back, or has used its chances and passed the deadline. */
+/**
+ * Advances the simulation until each program in a crash loop has recovered, or has passed the deadline and failed its
+ * further boots.
+ */
 export async function awaitCrashLoops(
   control: Control,
   { nodes, deadlineUs }: CrashLoopRules,
   runUntil: (timeUs: number) => Promise<boolean>,
 ): Promise<void> {
-  // One crash of a guest may be the first of a slow loop.
+  // For a guest service, even one crash may be the start of a slow loop.
   const isInDoubt = (machine: Machine): boolean =>
     machine.crashes.isLooping(control.nowUs, machine.crashes.guest === "service" ? 1 : undefined);
   while (deadlineUs !== null && control.nowUs < deadlineUs && candidates(control, nodes).some(isInDoubt))
@@ -39,7 +45,10 @@ export async function awaitCrashLoops(
     if (!(await runUntil(control.nowUs + STEP_US))) return;
 }
 
-/** `isOverdue`: the run has missed a deadline, so clients have noticed. */
+/**
+ * Returns the verdict and notes for the programs that are in a crash loop. `isOverdue` is true if the run has missed a
+ * deadline, so that clients were affected.
+ */
 export function judgeCrashLoops(control: Control, { nodes, deadlineUs }: CrashLoopRules, isOverdue: boolean): Stuck {
   const machines = looping(control, nodes);
   // A program may be right not to start while a host that it needs is down or damaged.
@@ -47,7 +56,7 @@ export function judgeCrashLoops(control: Control, { nodes, deadlineUs }: CrashLo
   const fails = ({ name, crashes }: Machine): boolean => {
     if (deadlineUs === null || isExcused || crashes.guest === "script") return false;
     if (isOverdue) return crashes.guest === "service";
-    // Otherwise it may end by design.
+    // Require an unclean exit that followed a fault, because otherwise the program may be exiting by design.
     return control.nowUs >= deadlineUs && !crashes.isClean && faultBefore(control, name, crashes.firstUs) !== null;
   };
   const failing = machines.find(fails);
@@ -68,13 +77,14 @@ function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["ver
   const fault = faultBefore(control, name, crashes.firstUs);
   const [status = ""] = crashes.cause.split("\n");
   const lines = crashes.lastOutput?.lines() ?? [];
-  // An error that was printed with its stack and fields ends with indented lines and a brace.
+  // Find the error's message, which is the last unindented line: its stack and fields follow as indented lines and a
+  // brace.
   const at = lines.findLastIndex((line) => /^[^\s}\])]/.test(line));
   const words = lines[at] ?? status;
   const start = Math.max(0, Math.min(at, lines.length - LINES_SHOWN));
   const shown = lines.length > 1 ? lines.slice(start, start + LINES_SHOWN) : [];
   const kind = `exits at every start: ${words.replace(/^[\d/:.TZ -]+/, "")}`;
-  // Stored signatures lack the error of a participant's function.
+  // Omit the error text after "f() threw" from the signature, to match the signatures that users have stored.
   const signature = words === status ? kind.replace(/(?<=^[^:]*: \w+\(\) threw) .*/, "") : kind;
   const verdict = stuckVerdict(CRASH_LOOP_PROPERTY, signature, [
     `${name} exits at every start${fault === null ? ", without any fault" : ` since ${fault}`}: ${words}`,
@@ -88,7 +98,10 @@ function looping(control: Control, nodes: readonly string[]): Machine[] {
   return candidates(control, nodes).filter(({ crashes }) => crashes.isLooping(control.nowUs));
 }
 
-/** A node whose disk was damaged for good may be right to refuse to start. */
+/**
+ * Returns the nodes and guest services that are expected to restart. Omits those kept down, and those with permanent
+ * disk damage, which may rightly refuse to start.
+ */
 function candidates(control: Control, nodes: readonly string[]): Machine[] {
   return control.hosts.filter(
     ({ name, crashes, isHeldDown, disk }) =>

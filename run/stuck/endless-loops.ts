@@ -1,7 +1,7 @@
 /**
- * Loops that never wait. One that blocks its process fails the run at once. A goroutine's loop leaves the rest of its
- * program running, so it fails the run only if it began after a fault, outlasts the deadline, and is not usual: part of
- * how the program runs without faults.
+ * Detects loops that never wait. A loop that blocks its process fails the run at once. A goroutine's loop leaves the
+ * rest of its program running, so it fails the run only if it began after a fault, outlasts the deadline, and does not
+ * also occur without faults.
  */
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { Control } from "../../sim/control.ts";
@@ -9,22 +9,31 @@ import type { Loop } from "../../sim/loops.ts";
 import { faultBefore, milliseconds, type Stuck, stuckVerdict } from "./stuck.ts";
 
 export const ENDLESS_LOOP_PROPERTY = "endless-loop";
-/** Three million channel sends, or as many awaits, stay below it. */
+/**
+ * The default number of steps without waiting after which a guest program counts as looping. Three million channel
+ * sends, or as many awaits, stay below it.
+ */
 export const LOOP_STEPS_MAX = 5_000_000;
 
-/** A running loop shows itself more often than this, even if it stalls at a lock. */
+/**
+ * A loop counts as still running if it was detected within this time. A running loop is detected more often than that,
+ * even if it stalls at a lock.
+ */
 const SEEN_WITHIN_US = 200_000;
 const STEP_US = 250_000;
-/** Once the clients are done, nothing depends on the speed of a loop. */
+/**
+ * The pause between two iterations of a goroutine's loop, once the clients are done and nothing depends on the loop's
+ * speed.
+ */
 const IDLE_PAUSE_US = 100_000;
 
 export class EndlessLoops {
-  /** The loops of goroutines that still ran at the last call of `judge`. */
+  /** The goroutine loops that were still running when the verdict was last computed. */
   judged: readonly Loop[] = [];
   readonly #control: Control;
   readonly #usualPlaces: readonly string[];
 
-  /** `usualPlaces` are those of the loops that the same input has without its faults. */
+  /** `usualPlaces` names the functions that also loop when the same input runs without its faults. */
   constructor(control: Control, usualPlaces: readonly string[]) {
     this.#control = control;
     this.#usualPlaces = usualPlaces;
@@ -39,7 +48,10 @@ export class EndlessLoops {
     return world.loops.filter(({ isBlocking, lastUs }) => !isBlocking && nowUs - lastUs <= SEEN_WITHIN_US);
   }
 
-  /** Runs on until each suspect loop has ended, or has had `withinUs` without faults. */
+  /**
+   * Advances the simulation until each loop that began after a fault has ended, or has run for `withinUs` since healing
+   * and since it began.
+   */
   async await(healedUs: number, withinUs: number, runUntil: (timeUs: number) => Promise<boolean>): Promise<void> {
     const endUs = Math.max(healedUs, ...this.#suspects().map(({ sinceUs }) => sinceUs)) + withinUs;
     for (const loop of this.#running()) loop.pauseUs = IDLE_PAUSE_US;
@@ -47,7 +59,10 @@ export class EndlessLoops {
       if (!(await runUntil(Math.min(endUs, this.#control.nowUs + STEP_US)))) return;
   }
 
-  /** A loop that runs now and began by `dueSinceUs` has outlasted the deadline. Null: no deadline has passed. */
+  /**
+   * Returns the verdict and notes on loops that never wait. A running loop that began by `dueSinceUs` has outlasted the
+   * deadline; null means that no deadline has passed.
+   */
   judge(dueSinceUs: number | null): Stuck {
     const { loops } = this.#control.world;
     this.judged = this.#running();

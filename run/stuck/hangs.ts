@@ -1,7 +1,7 @@
 /**
- * An event that never ends, in a `Host` program or in a guest that only computes. It has no steps to count, so processor
- * time and memory decide. The event is abandoned at an arbitrary point, so the run has no digest, and no check is asked.
- * An event includes its promise reactions, but not a slow call of a monitor.
+ * Detects an event that never ends, in a `Host` program or in a guest that only computes. Such code has no steps to
+ * count, so limits on processor time and memory apply. The event is abandoned at an arbitrary point, so the run has no
+ * digest, and no check runs. An event includes its promise reactions, but not a slow call of a monitor.
  */
 import { getHeapStatistics, promiseHooks } from "node:v8";
 import { collectGarbage } from "../../runtime/processes/garbage.ts";
@@ -14,20 +14,28 @@ import type { Run } from "../run.ts";
 import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
 import { faultBefore, milliseconds } from "./stuck.ts";
 
-/** Only Seedbed's own tests set the variable. */
+/** The processor time after which an event counts as hung. Only Seedbed's own tests set the environment variable. */
 const HANG_MS = Number(process.env["SEEDBED_TEST_HANG_MS"]) || 60_000;
-/** More than a worker has left, and less than the longest array that V8 allows. */
+/**
+ * The growth in memory after which an event counts as hung. It is more than a worker's heap has free, and less than the
+ * longest array that V8 allows.
+ */
 const HANG_BYTES = 700 * MIB;
 const HEAP_SHARE_MAX = 0.55;
-/** The limits within the function of `knownLoop`. */
+/**
+ * Lower limits of time and memory for an event inside the function `RunOptions.knownLoop`, where an earlier run hung.
+ */
 const KNOWN = { ms: 500, bytes: 100 * MIB };
 const STACKS_MAX = 20;
 const FRAMES = { taken: 100, shown: 5 };
-/** How much of the event stays in the trace. */
+/** Maximum number of trace records that are kept from a hung event. */
 const RECORDS_MAX = 20;
 const CALLS_SHOWN = 3;
 
-/** For further executions of a run that hung, and of its variants, so that not each of them takes a minute. */
+/**
+ * Returns the run option `knownLoop` for a run that hung, so that its reruns and variants do not each take a minute to
+ * detect the hang.
+ */
 export function knownLoopOf({ properties }: Pick<RunResult, "properties">): { readonly knownLoop?: string } {
   const hang = properties.find(({ name }) => name === ENDLESS_LOOP_PROPERTY);
   return hang?.place === undefined ? {} : { knownLoop: hang.place };
@@ -37,20 +45,23 @@ export function hasHung(result: Pick<RunResult, "properties">): boolean {
   return knownLoopOf(result).knownLoop !== undefined;
 }
 
-/** Call it with null when the run has ended. */
+/** Starts to watch a run for events that never end. Call it with null to stop watching. */
 export function watchForHangs(run: Run | null): void {
   onLongStep(run && lookForHangs(run));
   progress.openCalls = () => (run === null ? "" : describeOpenCalls(run));
   longEvents.areWatched = () => run !== null && isWatched(run);
 }
 
-/** Describes the open calls in one line, which is empty if there is none. */
+/** Describes the clients' open calls in one line, which is empty if there are none. */
 function describeOpenCalls({ extensions, workload }: Run): string {
   const [described] = extensions.flatMap((extension) => extension.describeOpenCalls?.() ?? []);
   return (described ?? workload.waiting(true).slice(0, CALLS_SHOWN).join(", ")).replace(/\s+/g, " ");
 }
 
-/** Seedbed's servers are not under test. */
+/**
+ * True if hang detection applies to the running host. Seedbed's own servers are exempt, because they are not under
+ * test.
+ */
 function isWatched({ control, context, testedNodes }: Run): boolean {
   const { runningHost: host, config } = control.world;
   if (config.loopStepsMax === null) return false;
@@ -66,7 +77,8 @@ function lookForHangs(run: Run): Look {
   let baseBytes = 0;
   let stacks = [] as Error[];
   let hasAskedPromise = false;
-  // A chain of promise reactions may always be interrupted between two of them, where it has no stack.
+  // Take a stack when the next promise is created, because a chain of promise reactions may be interrupted only between
+  // reactions, where there is no stack.
   const sampleNextPromise = (): "wait" => {
     hasAskedPromise = true;
     const stop = promiseHooks.onInit(() => {
@@ -84,12 +96,12 @@ function lookForHangs(run: Run): Look {
     const before = last;
     const { eventCount: event, observerCall } = world;
     last = { event, observerCall, cpuMs: (user + system) / 1000, wallMs: process.uptime() * 1000 };
-    // A monitor runs within the event that it observes.
+    // A monitor runs inside the event that it observes, so exclude the time that a single slow monitor call takes.
     const isMonitor = observerCall !== 0 && observerCall === before.observerCall;
     if (event !== before.event) [spentMs, stacks] = [0, []];
     baseBytes = event !== before.event || isMonitor ? usedBytes() : Math.min(baseBytes, usedBytes());
     if (event !== before.event || isMonitor) return "wait";
-    // The processor time includes that of other threads.
+    // Cap the processor time at the elapsed time, because it includes that of other threads.
     spentMs += Math.min(last.cpuMs - before.cpuMs, last.wallMs - before.wallMs);
     longEvents.longestMs = Math.max(longEvents.longestMs, spentMs);
     stacks = [takeStack(), ...stacks.slice(0, STACKS_MAX - 1)];
@@ -100,13 +112,13 @@ function lookForHangs(run: Run): Look {
     const msMax = isKnown ? KNOWN.ms : HANG_MS;
     const bytesMax = isKnown ? KNOWN.bytes : Math.min(HANG_BYTES, HEAP_SHARE_MAX * getHeapStatistics().heap_size_limit);
     const isFull = (): boolean => Math.min(usedBytes() - baseBytes, process.memoryUsage.rss()) > bytesMax;
-    // After a termination, Node's queues may still hold another loop.
+    // If an event was already abandoned, abandon this one too: Node's queues may still hold another loop.
     if (run.error !== null) return "abandon";
     if (spentMs < msMax && isFull()) collectGarbage();
     if (spentMs < msMax && !isFull()) return "wait";
     if (!hasAskedPromise && stacks.flatMap(callsOf).length === 0) return sampleNextPromise();
 
-    // The tracer may be in the midst of reading a stack.
+    // Restore Error's stack settings, because the event may have been interrupted while the tracer had changed them.
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
     longEvents.abandonedMs += longEvents.longestMs;
     longEvents.longestMs = 0;
@@ -131,7 +143,10 @@ function fail(run: Run, host: string, why: string, stacks: readonly Error[]): vo
   run.stopEarly();
 }
 
-/** A stack from the innermost function that is in the most samples: the loop, without what it happened to call. */
+/**
+ * Locates a loop from stack samples. Returns a stack that starts at the innermost function found in the most samples,
+ * which omits whatever the loop happened to call.
+ */
 function loopIn(stacks: readonly string[][]): string[] {
   const functions = stacks.map((calls) => new Set(calls.map(functionOf)));
   const countOf = ([call]: string[]): number => functions.filter((each) => each.has(functionOf(call!))).length;

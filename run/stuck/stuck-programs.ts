@@ -1,4 +1,4 @@
-/** Follows a run's programs that cannot restart (crash-loops.ts) or never wait (endless-loops.ts). */
+/** Tracks a run's programs that cannot restart (crash-loops.ts) or that loop without waiting (endless-loops.ts). */
 import { behavioursOn } from "../../sim/behaviours.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Run } from "../run.ts";
@@ -7,15 +7,21 @@ import { EndlessLoops } from "./endless-loops.ts";
 import type { Stuck } from "./stuck.ts";
 import type { LoopOptions } from "./usual-loops.ts";
 
-/** Between healing and the deadline a guest gets at least so many boots, so that the back-off cannot make it late. */
+/**
+ * Minimum number of boots that a crashing program gets between healing and the deadline, so that restart back-off
+ * cannot make it miss the deadline.
+ */
 const BOOTS_BY_DEADLINE = 10;
-/** While a guest is in a crash loop, a client retries only this often. Thousands of refused calls would take minutes. */
+/**
+ * Maximum number of a client's retries before the liveness deadline while a guest is in a crash loop. Thousands of
+ * refused calls would take minutes to simulate.
+ */
 const RETRIES_BY_DEADLINE = 100;
 
 export class StuckPrograms {
   readonly loops: EndlessLoops;
   readonly #run: Run;
-  /** The run has waited for stuck programs until its end. */
+  /** True if the run has completed its final wait for crash loops and endless loops. */
   #hasWaited = false;
 
   constructor(run: Run) {
@@ -28,32 +34,37 @@ export class StuckPrograms {
     return behavioursOn(this.#run.control.world).findsStuck;
   }
 
-  /** Not in a system that crashes by design, nor in episodes, which crash a program on purpose. */
+  /**
+   * True if programs are required to restart successfully. That excludes systems that crash by design, and runs of
+   * episodes, which crash a program on purpose.
+   */
   get #mustRestart(): boolean {
     const { scenario, watch } = this.#run;
     return this.#isOn && scenario.uncaughtIsFailure !== false && watch.episodes === undefined;
   }
 
-  /** Lets the restarts of the hosts back off, up to this delay. */
+  /** Enables back-off between the restarts of a crashing host, up to a delay of `usMax`. */
   limitBackOff(usMax: number = RESTART_US_MAX): void {
     if (this.#mustRestart) for (const { crashes } of this.#run.control.hosts) crashes.backOffUsMax = usMax;
   }
 
-  /** The back-off starts afresh. */
+  /** Called at healing. Resets the restart back-off, and caps it so that several boots fit before the deadline. */
   healed(): void {
     const { control, limits } = this.#run;
     for (const { crashes } of control.hosts) crashes.healed();
     this.limitBackOff(Math.min(RESTART_US_MAX, Math.ceil(limits.livenessUsMax / BOOTS_BY_DEADLINE)));
   }
 
-  /** The least pause before a client repeats an operation. */
+  /**
+   * Returns the minimum pause before a client retries an operation. It is 0 unless a guest service is in a crash loop.
+   */
   retryUsMin(): number {
     const { hosts, nowUs } = this.#run.control;
     const isLooping = hosts.some(({ crashes }) => crashes.guest === "service" && crashes.isLooping(nowUs));
     return isLooping && this.#mustRestart ? Math.ceil(this.#run.limits.livenessUsMax / RETRIES_BY_DEADLINE) : 0;
   }
 
-  /** Runs on until each program that may be stuck has recovered, or has passed its deadline. */
+  /** Advances the simulation until each program that may be stuck has recovered, or has passed its deadline. */
   async wait(): Promise<void> {
     const run = this.#run;
     await awaitCrashLoops(run.control, this.#crashLoopRules(), run.runUntil);
@@ -61,7 +72,7 @@ export class StuckPrograms {
     this.#hasWaited = run.goesOn;
   }
 
-  /** `isOverdue`: the run has missed a deadline. */
+  /** Returns the findings on endless loops and crash loops. `isOverdue` is true if the run has missed a deadline. */
   judge(isOverdue: boolean): Stuck[] {
     const { control, limits, isStopped } = this.#run;
     const waitedSinceUs = this.#hasWaited ? control.nowUs - limits.livenessUsMax : null;

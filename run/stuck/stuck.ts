@@ -1,27 +1,39 @@
-/** What the reports of stuck programs share: crash-loops.ts and endless-loops.ts. */
+/** Types and helpers that crash-loops.ts and endless-loops.ts share to report stuck programs. */
 import type { Verdict } from "../../checkers/verdict.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { Control } from "../../sim/control.ts";
 
 export type Stuck = {
-  /** An unknown one counts only if nothing else fails. */
+  /**
+   * The verdict on stuck programs, or undefined if there is nothing to report. An unknown verdict counts only if no
+   * other property fails.
+   */
   readonly verdict: Verdict | undefined;
-  /** About the programs that are stuck and do not fail the run. */
+  /** Notes on the programs that are stuck but do not fail the run. */
   readonly notes: readonly string[];
-  /** About the programs that rightly refuse a damaged disk. That is no failure, but it may explain one. */
+  /**
+   * Notes on the programs that rightly refuse to start on a damaged disk. That is not a failure, but it may explain
+   * one.
+   */
   readonly refusals?: readonly string[];
 };
 
-/** `kind` is what the failure has in common with others of the same cause. */
+/**
+ * Builds an invalid verdict for a stuck program. `kind` is the signature by which failures with the same cause are
+ * grouped.
+ */
 export function stuckVerdict(property: string, kind: string, lines: readonly string[]): Verdict {
   const evidence = { property, lines, proof: [], signatureLine: kind };
   return { kind: "invalid", checker: property, operations: 0, evidence };
 }
 
-/** A fault that has ended within this time is recent. */
+/** A fault that ended at most this long before a problem is preferred as its cause, if it hit the same host. */
 const RECENT_US = 1_000_000;
 
-/** Names the last fault that began by `timeUs`, but prefers a recent one on the host itself. Null if there was none. */
+/**
+ * Describes the last fault that began by `timeUs`, but prefers a recent fault on the host itself. Returns null if there
+ * was none.
+ */
 export function faultBefore(control: Control, host: string, timeUs: number): string | null {
   const before = injectedFaults(control).filter(({ startUs }) => startUs <= timeUs);
   const own = before.findLast(({ hosts, endUs }) => hosts.includes(host) && endUs >= timeUs - RECENT_US);

@@ -1,4 +1,7 @@
-/** A loop may begin after a fault by chance. Before it fails a run, the same input is executed without its faults. */
+/**
+ * An endless loop may begin after a fault by coincidence. Before it fails a run, the same input is executed without its
+ * faults, to see whether the loop occurs there too.
+ */
 import type { Extension } from "../extension.ts";
 import { type Confirm, UNCHECKED } from "../reruns.ts";
 import type { RunOptions } from "../run-options.ts";
@@ -6,7 +9,7 @@ import { withoutFaults } from "../without-faults.ts";
 import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
 
 export type LoopOptions = RunOptions & {
-  /** The places of the loops that also run without faults, and so do not fail the run. */
+  /** The names of the functions that also loop without faults. Their loops do not fail the run. */
   readonly usualLoops?: readonly string[];
 };
 

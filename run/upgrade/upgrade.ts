@@ -1,6 +1,6 @@
 /**
- * The end of an upgrade: healing moves the remaining hosts to the new version. It does so only if a fault has begun the
- * upgrade, so that shrinking and explaining can tell whether a failure needs it.
+ * The extension for upgrade tests. At healing, it moves the remaining hosts to the new version. It does so only if a
+ * fault has begun the upgrade, so that shrinking and explaining can tell whether a failure needs the upgrade.
  */
 import type { Versions } from "../../nemesis/draw/rollout.ts";
 import type { Control } from "../../sim/control.ts";
@@ -22,7 +22,8 @@ export function upgrade(scenario: Scenario): Extension | null {
     phases: {
       async heal(run, endFaults) {
         if (!wasUpgraded(run)) return endFaults();
-        // First, so that a host that is down does not boot the old version again.
+        // Install the new version before the faults end, so that a host that is down does not boot the old version
+        // again.
         for (const machine of run.control.hosts) if (machine.installedVersion === "old") machine.install("new");
         await endFaults();
         await finishUpgrade(run.control, run.runUntil);
@@ -41,7 +42,10 @@ function hasOldVersion(upgrade: Scenario["upgrade"], node: string): boolean {
   return upgrade !== undefined && (upgrade.nodes?.includes(node) ?? true);
 }
 
-/** The options of plans; none for a scenario with one version. */
+/**
+ * Returns the plan option that lists the nodes with an old version, and whether they may roll back. It is empty unless
+ * the scenario is an upgrade test.
+ */
 export function versionsOf({ upgrade }: Scenario, context: ScenarioContext): { readonly versions?: Versions } {
   if (upgrade === undefined) return {};
   const nodes = context.nodes.filter((node) => hasOldVersion(upgrade, node));

@@ -11,16 +11,19 @@ export type Checkable = {
   readonly watch: Watch;
   readonly insight?: unknown;
   readonly limits: Pick<Limits, "checkerStepsMax">;
-  /** The only property that is asked for; null for all properties. */
+  /** If set, only the check with this name runs. Null runs all checks. */
   readonly soughtProperty: string | null;
-  /** The run has final operations, and ended before all had completed. */
+  /** True if the run has final operations, but ended before all had completed. */
   readonly lacksFinal?: boolean;
-  /** See `RunOptions.isCheckedBriefly`. */
+  /** If true, each check gives up after a tenth of its steps (`RunOptions.isCheckedBriefly`). */
   readonly isBrief?: boolean;
   readonly isTraced?: boolean;
 };
 
-/** `skipped` are the checks that lacked the final operations. */
+/**
+ * The results of a scenario's checks. `skipped` names the checks that did not run because the final operations were
+ * incomplete.
+ */
 export type Checked = { readonly named: NamedVerdict[]; readonly skipped: string[]; readonly runErrors: RunError[] };
 
 const BRIEF_SHARE = 0.1;
@@ -38,11 +41,12 @@ export function checkHistory(checkable: Checkable): Checked {
       checked.skipped.push(name);
       continue;
     }
-    // Each check has a list of its own: one that sorts it in place must not disturb the next.
+    // Give each check its own copy of the history, so that a check which sorts it in place does not disturb the next.
     const within = (steps: number): ReturnType<typeof check> =>
       check({ ...context, history: [...history], stepsMax: steps, ...optional });
     const brief = isBrief ? catching([], () => within(Math.ceil(BRIEF_SHARE * stepsMax))) : null;
-    // The evidence of a violation can depend on the budget, and a replay must show the same.
+    // Repeat a failed brief check with the full budget, because the evidence can depend on the budget, and a replay
+    // must show the same.
     const verdict =
       brief !== null && brief.kind !== "invalid" ? brief : catching(checked.runErrors, () => within(stepsMax));
     if (verdict !== null) checked.named.push({ name, verdict, monitor: false });

@@ -1,4 +1,4 @@
-/** The verdicts on the system's own assertions (`always` and `agree`) and on its uncaught errors. */
+/** Builds the verdicts on the system's own assertions (`always` and `agree`) and on its uncaught errors. */
 import type { Mismatch } from "../../checkers/differences.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { bootKey, uncaughtOrigins } from "../../runtime/engine/event-hooks.ts";
@@ -8,7 +8,9 @@ import { invalidVerdict, validVerdict } from "../checks.ts";
 import type { Scenario } from "../scenario.ts";
 import { summarizeStack, withErrors } from "./errors.ts";
 
-/** As the `unless` of a scenario's `leftOut`, this name stands for the runs that call `always` or `agree`. */
+/**
+ * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run that calls `always` or `agree`.
+ */
 export const ASSERTIONS = "own-assertions";
 
 export type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
@@ -45,7 +47,10 @@ export function claims(properties: Properties, scenario: Scenario): NamedVerdict
   return named;
 }
 
-/** The details of a failed assertion may have `about`, `expected`, and either `actual` or `found`. */
+/**
+ * Extracts a mismatch from the details of a failed assertion, which may have `about`, `expected`, and either `actual`
+ * or `found`.
+ */
 function mismatchIn(details: unknown): Mismatch {
   const { about, expected, found, actual = found } = Object(details) as { readonly [name: string]: unknown };
   const names = [about].flat().filter((name) => typeof name === "string");

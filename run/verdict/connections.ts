@@ -1,19 +1,26 @@
-/** Notes on the connections of a run that did not hold: half-open connections, and ports that never replied. */
+/** Builds notes on the connections of a run that did not pass: half-open connections, and ports that never replied. */
 import type { Control } from "../../sim/control.ts";
 import type { Unanswered } from "../../sim/net/contacts.ts";
 
-/** As the `unless` of a scenario's `leftOut`, this name stands for the runs that have the note of `halfOpenNotes`. */
+/**
+ * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run that does not pass and ends with
+ * a half-open connection.
+ */
 export const HALF_OPEN = "half-open";
 
-/** The first words of each of the `unansweredNotes`. */
+/** The prefix of each note about a port that never replied. */
 export const UNANSWERED = "no operation succeeded, and ";
 
-/** A connection counts as half open after this time. Until then, a reset may still be on its way. */
+/**
+ * A connection counts as half open once one side has been gone for this long. Until then, a reset may still be in
+ * transit.
+ */
 export const HALF_OPEN_US_MIN = 1_000_000;
 const SHOWN_MAX = 2;
 
 export function halfOpenNotes({ network, nowUs }: Control): string[] {
-  // A client that waits for a reply matters more often than a server that keeps an idle connection.
+  // Prefer the client's end: a client that waits for a reply matters more often than a server that keeps an idle
+  // connection.
   const [first, ...rest] = network
     .halfOpenConnections()
     .filter(({ sinceUs }) => nowUs - sinceUs >= HALF_OPEN_US_MIN)
@@ -27,10 +34,10 @@ export function halfOpenNotes({ network, nowUs }: Control): string[] {
   ];
 }
 
-/** Names the ports that never replied, for a run in which no operation has succeeded. */
+/** Returns notes that name the ports which never replied, for a run in which no operation has succeeded. */
 export function unansweredNotes({ network }: Control): string[] {
   const all = network.unansweredPorts().sort((x, y) => Number(x.state === "asked") - Number(y.state === "asked"));
-  // Each participant has its own localhost, and makes the same mistake.
+  // Report each address once, because every participant may make the same mistake with its own localhost.
   const distinct = all.filter((each, i) => all.findIndex((other) => addressOf(other) === addressOf(each)) === i);
   return distinct.slice(0, SHOWN_MAX).map((each) => `${UNANSWERED}${sentenceOf(each)}.`);
 }

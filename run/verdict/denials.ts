@@ -1,4 +1,7 @@
-/** What Seedbed did not give to the programs of a run: add-ons, APIs and names. A failure may be its consequence. */
+/**
+ * Handles what the simulator denied to a run's programs: native add-ons, unsupported APIs and unresolved host names. A
+ * failure may be a consequence of such a denial.
+ */
 import { showValue } from "../../nemesis/issue.ts";
 import type { Undecided } from "../../runtime/engine/undecided.ts";
 import type { Exit } from "../../sim/control.ts";
@@ -8,19 +11,23 @@ import type { CallFate } from "../clients/call-fates.ts";
 import { CRASH_LOOP_PROPERTY } from "../stuck/crash-loops.ts";
 import { WORKLOAD_START_US } from "../timeline.ts";
 
-/** The property of a run in which a program ended because it cannot be simulated. */
+/** The name of the property that is unknown when a program needed an add-on or API that cannot be simulated. */
 export const UNSUPPORTED_PROPERTY = "unsupported";
 
-/** The prefix of each line that is added to the reason of a run that did not hold. */
+/** The prefix of each note that is added to the reason of a failed or unknown run. */
 export const NOTE = "note: ";
 
 /** The properties that fail if a system makes no progress. */
 const PROGRESS: readonly string[] = ["liveness", "final-reads", CRASH_LOOP_PROPERTY];
 const SHOWN_MAX = 3;
 
-/** Returns one sentence for each of the first refusals, and one for all names that did not resolve. */
+/**
+ * Returns notes for the user: one for each of the first few add-ons or APIs that were refused, and one for all host
+ * names that did not resolve.
+ */
 export function denialNotes({ denials }: Properties, calls: readonly CallFate[] = []): string[] {
-  // Many packages try an add-on while they load, and then work without it.
+  // Omit refused add-ons that a working program did not need: many packages try one while they load, and then do
+  // without it.
   const isWorking = calls.some(({ isOk }) => isOk);
   const isTried = (denial: Denial): boolean =>
     isWorking && denial.refusal?.isOfAddOn === true && isDispensable(denial, calls);
@@ -43,15 +50,16 @@ export function denialNotes({ denials }: Properties, calls: readonly CallFate[] 
 }
 
 /**
- * A guest that does not catch a refusal, or exits in the event in which it caught one, has violated no property. An
- * error of another kind stays a failure: many packages catch the refusal of an add-on, and work without it.
+ * Returns why the run is unknown, if a guest ended because the simulator refused an add-on or API: it did not catch
+ * that error, or exited in the same event. A crash with another error stays a failure, because many packages catch the
+ * refusal of an add-on, and work without it.
  */
 export function endedByRefusal({ denials, uncaught, violations }: Properties): Undecided | undefined {
   const [crash] = uncaught;
   const [violation] = violations;
   for (const { refusal, what, host, eventIndex } of [...denials.values()].toReversed()) {
     if (refusal === undefined) continue;
-    // A package may copy the message into an error of its own, without a cause.
+    // Also match by text, because a package may copy the refusal's message into its own error, without a `cause`.
     const hasCrashed = crash?.host === host && (refusal.isUncaught === true || crash.error.includes(what));
     const hasExited =
       violation?.property === "guest-runs" && violation.host === host && violation.eventIndex === eventIndex;
@@ -61,19 +69,22 @@ export function endedByRefusal({ denials, uncaught, violations }: Properties): U
   return undefined;
 }
 
-/** What the clients and programs of a simulated run did. */
+/** The calls and exits of a simulated run, from which to decide whether a refused add-on or API caused a failure. */
 export type Course = {
   readonly calls: readonly CallFate[];
   readonly exits: readonly Exit[];
-  /** The properties that had to come true before a deadline. */
+  /** The names of the liveness conditions that had to become true before a deadline. */
   readonly conditions: readonly string[];
-  /** For a property that blames certain calls: what was refused during each of them. */
+  /**
+   * For each property that blames certain calls: one list per call, with the add-ons and APIs that were refused during
+   * it.
+   */
   readonly refusalsInBlamed: { readonly [property: string]: readonly (readonly string[])[] };
 };
 
 /**
- * Frameworks turn a refusal into a status 500, or an exit. `failed` are the properties that the run has violated, and a
- * refusal must account for each of them.
+ * Returns why the run is unknown, if refused add-ons or APIs explain every property in `failed`. Frameworks often turn
+ * such a refusal into a status 500 or an exit, instead of an uncaught error.
  */
 export function stalledByRefusal(
   { denials }: Properties,
@@ -106,22 +117,26 @@ function callsOpenAt(calls: readonly CallFate[], atUs: number): CallFate[] {
   return calls.filter(({ startUs, endUs, isOk }) => startUs <= atUs && (isOk === undefined || atUs <= endUs));
 }
 
-/** Whether the program has shown that it can do without what was refused. */
+/** True if the program has shown that it can work without the add-on or API that was refused. */
 function isDispensable({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
-  // What a package tries at its start, it tries again at each restart, whichever calls are open then.
+  // Ignore a refusal that occurs only during start-up. A package repeats such a probe at each restart, whichever calls
+  // are open then.
   const startLengthUs = Math.max(WORKLOAD_START_US, calls[0]?.startUs ?? 0);
   if (firstUs < startLengthUs && lastUs - bootUs < startLengthUs) return true;
   const earliest = callsOpenAt(calls, firstUs);
   return earliest.length > 0 && earliest.every(({ isOk }) => isOk);
 }
 
-/** Whether the refusal came during a call that failed, and a client has been unable to go on since. */
+/**
+ * True if an add-on or API was refused during a call that did not succeed, and some client has made no progress since.
+ */
 function blocksCalls({ firstUs = 0, lastUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
   const affected = callsOpenAt(calls, lastUs).flatMap(({ isOk, operation }) => (isOk ? [] : operation.f));
   if (affected.length === 0) return false;
   const lastCalls = new Map(calls.map((call) => [call.operation.process, call]));
   return [...lastCalls.values()].some(({ isOk, operation: { process, f } }) => {
-    // A program that keeps a rejected promise also fails other operations, from then on.
+    // For another function, look back to the first refusal: a program that caches the rejected promise fails other
+    // operations from then on.
     const sinceUs = affected.includes(f) ? lastUs : firstUs;
     const later = calls.filter(({ startUs, operation }) => startUs > sinceUs && operation.process === process);
     return !isOk && !later.some((call) => call.isOk && call.operation.f === f);

@@ -1,11 +1,16 @@
-/** Sorts the errors of a run's operations for its account: those that a fault may have caused, and the others. */
+/**
+ * Classifies the errors of a run's operations for its account of what was tested: those that a fault may have caused,
+ * and the others.
+ */
 import { actionFates } from "../actions/actions.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import type { Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import { ERROR_LENGTH_MAX, errorKind, isOutage } from "./text-kinds.ts";
 
-/** The rows are bounded, because a workload may put an id into each error. */
+/**
+ * Maximum number of rows in each list of errors. The limit is needed because a workload may put an id into each error.
+ */
 export const ERRORS_MAX = 10;
 
 type ThrownErrors = {
@@ -15,7 +20,10 @@ type ThrownErrors = {
   readonly provoked: readonly CallFate[];
 };
 
-/** `isDisturbed` says that the run counts as one with faults, even if its plan injected none. */
+/**
+ * Splits the operations that threw by whether a fault may explain the error. With `isDisturbed`, the run counts as
+ * having faults even if its plan injected none.
+ */
 export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
   const { context, workload, nemesis, input } = run;
   const hasFaults = isDisturbed || nemesis.windows().length + input.choices.length > 0;
@@ -30,7 +38,10 @@ export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
   };
 }
 
-/** Keeps the most frequent errors without faults, and the rarest with faults. Takes the results of `countErrors`. */
+/**
+ * Returns the account's lists of errors: the most frequent ones without faults, and the rarest ones with faults. Both
+ * arguments are results of `countErrors`.
+ */
 export function errorRows(
   calm: Tested["errors"],
   provoked: Tested["errors"],
@@ -41,7 +52,7 @@ export function errorRows(
   };
 }
 
-/** The key under which errors are counted: the operation and the kind of the error. */
+/** Returns the key under which errors are counted: the operation's name and the kind of the error. */
 export function errorKey({ f, error }: Tested["errors"][number]): string {
   return `${f} ${errorKind(error, [])}`;
 }

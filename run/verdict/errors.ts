@@ -1,4 +1,7 @@
-/** Errors of the system as evidence. campaign/failures/signature.ts turns them into kinds of failure. */
+/**
+ * Attaches the system's errors to the evidence of a verdict. campaign/failures/signature.ts turns them into kinds of
+ * failure.
+ */
 import type { Verdict } from "../../checkers/verdict.ts";
 
 export function withErrors(verdict: Verdict, errors: readonly string[]): Verdict {
@@ -6,8 +9,8 @@ export function withErrors(verdict: Verdict, errors: readonly string[]): Verdict
 }
 
 /**
- * Returns the message and the program's innermost frame. A built-in function that rejects its input words the error by
- * that input and by Node's version, so only the name of such an error is kept.
+ * Reduces a stack trace to its message and the program's innermost frame. If a built-in function threw the error, only
+ * its name is kept, because the message varies with the input and with Node's version.
  */
 export function summarizeStack(stack: string): string {
   const [message = "", ...lines] = stack.split("\n");

@@ -1,4 +1,4 @@
-/** Where in a history a check begins to fail. */
+/** Finds the entry of a history at which a check begins to fail. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Evidence, Verdict } from "../../checkers/verdict.ts";
 import { installGuards } from "../../runtime/guards/guards.ts";
@@ -15,15 +15,15 @@ import { underGuards } from "../definition/under-guards.ts";
 const STEPS_MAX = 5_000_000;
 
 export type FirstWrong = {
-  /** The index of the entry with which the history became wrong: up to the one before, it lacks this violation. */
+  /** The index of the history entry that completes the violation. The prefix before that entry does not have it. */
   readonly entry: number;
   /** The check's evidence for the prefix that ends with that entry. */
   readonly evidence: Evidence;
 };
 
 /**
- * Runs the check that failed first on prefixes of the history. Returns null if no check of the history failed, or if
- * the check threw for a prefix.
+ * Finds the shortest prefix of the history that has the run's first violation, by bisection. Returns null if no check
+ * of the history failed, or if the check threw for a prefix.
  */
 export function firstWrong(
   scenario: Scenario,
@@ -46,9 +46,11 @@ export function firstWrong(
       ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),
     );
     const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
-    // Such a check takes the last reads of a prefix for the final ones, and may blame a read that was allowed.
+    // A check with `needsFinal` treats the last reads of a prefix as the final reads, and may blame a valid read. Use
+    // the end of its proof instead.
     if (needsFinal && isEarly) return endOfProof(history, whole.evidence);
-    // The steps must end at an operation that the description of the failure names.
+    // If the prefix fails differently, at an operation that the reported proof does not name, use the end of that proof
+    // instead.
     const isNamed = history.some((event) => event.index === found.entry && endsAnyOf(whole.evidence, event));
     const isOther = String(found.evidence.kinds) !== String(whole.evidence.kinds);
     return (isOther && !isNamed && endOfProof(history, whole.evidence)) || found;
@@ -83,7 +85,10 @@ function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (lengt
   return { entry: history[wrong - 1]!.index, evidence };
 }
 
-/** A prefix may have another violation than the reported one, or fail only because the rest is missing. */
+/**
+ * True if a prefix's evidence shows the same violation as the whole history's. A prefix may have another violation, or
+ * fail only because the rest is missing.
+ */
 function isSameViolation(part: Evidence, whole: Evidence): boolean {
   if (whole.proof.length === 0) return part.lines[0] === whole.lines[0];
   return part.proof.some(({ call }) => whole.proof.some((each) => each.call === call));

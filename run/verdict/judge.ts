@@ -23,7 +23,7 @@ import type { Stuck } from "../stuck/stuck.ts";
 import { catching, type RunError } from "./run-error.ts";
 import { type RunValidation, SPECIFICATION_PROPERTY } from "../specification/validation.ts";
 
-/** The property that is unknown if no fault of a given plan was injected. */
+/** The name of the property that is unknown if no fault of a given plan was injected. */
 export const PLAN_PROPERTY = "plan-struck";
 
 export type Judgement = {
@@ -34,7 +34,7 @@ export type Judgement = {
   readonly sometimes: { readonly [name: string]: boolean };
 };
 
-/** Everything that the verdict depends on. A simulated run and a run of real processes both provide it. */
+/** Everything that a run's verdict depends on. Both simulated and live runs provide it. */
 type Evidence = Checkable & {
   /** The results of the checks, if they have already run. */
   readonly checked?: Checked | undefined;
@@ -44,32 +44,32 @@ type Evidence = Checkable & {
   readonly liveness: Verdict | null;
   /** The verdict of each condition that had a deadline. */
   readonly eventually: readonly Verdict[];
-  /** What a live run found after its faults had ended. */
+  /** The verdicts on a live run's recovery after healing: the nodes' health, liveness and the final reads. */
   readonly recovery?: readonly Verdict[];
-  /** The limits that the run has exceeded. Each fails it. */
+  /** The limits, such as `eventsMax`, that the run has exceeded. Each makes it fail. */
   readonly bounds: readonly { readonly name: string; readonly reason: string }[];
   readonly windows: readonly FaultWindow[];
   readonly validation: RunValidation | null;
   readonly isSpecificationAlone: boolean;
-  /** The error that ended the run. The history is then incomplete, and no check runs. */
+  /** The error that ended the run, or null. After such an error the history is incomplete, so no check runs. */
   readonly runError: RunError | null;
   /** Why the given plan injected no fault, or null. */
   readonly idlePlan: string | null;
-  /** The unknown verdicts of the run's extensions. */
+  /** Unknown verdicts from extensions whose feature the run did not test. They count only if no property has failed. */
   readonly untested?: readonly Verdict[];
-  /** Whether this run needs a successful write to hold. A campaign instead requires one in any of its runs. */
+  /** If true, this run needs a successful write to pass. A campaign instead requires one in any of its runs. */
   readonly mustWrite?: boolean;
   /** If nothing fails, only this property is reported. Null reports all properties. */
   readonly soleProperty: string | null;
   /** The errors that clients threw. They may explain why too few operations completed. */
   readonly thrown: readonly Thrown[];
-  /** Further notes that may explain a run that does not hold. */
+  /** Further notes that may explain a failed or unknown run. */
   readonly notes?: readonly string[];
   /** The findings about programs that cannot restart, and about loops that never wait. */
   readonly stuck?: readonly Stuck[];
-  /** What the clients and programs did. Absent in a live run. */
+  /** The calls and exits of the run, for deciding whether a refused API caused a failure. Absent in a live run. */
   readonly course?: Course;
-  /** Why the run cannot be judged. It is then unknown, and no other property is reported. */
+  /** The reason why the run can get no verdict, if any. The run is then unknown, and no other property is reported. */
   readonly undecided?: Undecided | undefined;
 };
 
@@ -86,11 +86,11 @@ export function judge(evidence: Evidence): Judgement {
   const counts = { ...measured, ...own };
   const reached = evidence.runError === null ? catching(runErrors, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
-  // Errors and stuck programs come first, because they cause the other failures.
+  // List errors and stuck programs first, because they usually cause the other failures.
   named.unshift(...runErrors.map(verdictOfError), ...stuckVerdicts(evidence, "invalid"));
   named.sort((x, y) => departureUs(x) - departureUs(y));
 
-  // A failure proves nothing if the simulator was unable to run the system as it is.
+  // Report unknown instead of a failure if the simulator was unable to run the system faithfully.
   const { soleProperty } = evidence;
   const failed = named.flatMap(({ name, verdict }) => (verdict.kind === "invalid" ? name : []));
   const hasFailed = failed.length > 0;
@@ -102,12 +102,13 @@ export function judge(evidence: Evidence): Judgement {
     return { ...combineVerdicts([{ name, verdict, monitor: false }]), counts, sometimes };
   }
 
-  // A run without a failure holds only if it has tested enough.
+  // A run without a failure passes only if it has tested enough, unless only one property was requested.
   if (soleProperty !== null && !hasFailed)
     return { ...combineVerdicts([soleVerdict(named, soleProperty)]), counts, sometimes };
   const little = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
   if (!hasFailed) {
-    // These verdicts come first, because they explain why the checks are unknown.
+    // List the verdicts on stuck programs and too little testing first, because they explain why the checks are
+    // unknown.
     named.unshift(
       ...stuckVerdicts(evidence, "unknown"),
       ...(little === null ? [] : [little]),
@@ -170,7 +171,10 @@ function combineVerdicts(named: readonly NamedVerdict[]): Omit<Judgement, "count
   };
 }
 
-/** An assertion or an uncaught error is listed only if it fails, so a property that is absent has held. */
+/**
+ * Returns the verdict of the property `name`, or a valid verdict if it is absent: assertions and uncaught errors are
+ * listed only if they fail.
+ */
 function soleVerdict(named: readonly NamedVerdict[], name: string): NamedVerdict {
   return named.find((each) => each.name === name) ?? { name, verdict: validVerdict(name, 0), monitor: true };
 }
@@ -255,7 +259,10 @@ function collectVerdicts(evidence: Evidence, runErrors: RunError[]): NamedVerdic
   return named;
 }
 
-/** Names a verdict from the end of a run. A violation that points to no moment is classified as one of liveness. */
+/**
+ * Attaches a property name to a verdict from the end of a run. A violation with no time or operation in its evidence is
+ * classified as a liveness failure.
+ */
 function endVerdict(verdict: Verdict, monitor: boolean, name: string = verdict.checker): NamedVerdict {
   const evidence = verdict.kind === "invalid" ? verdict.evidence : undefined;
   const moment = evidence?.timeUs ?? evidence?.entry ?? evidence?.proof[0];

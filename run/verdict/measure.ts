@@ -2,7 +2,10 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { FaultWindow } from "../result.ts";
 
-/** The numbers that floors are stated in. */
+/**
+ * Returns the statistics of a history: operations invoked, completed and invoked during faults, and the highest
+ * concurrency on one key.
+ */
 export function measure(
   history: readonly HistoryEvent[],
   windows: readonly FaultWindow[],
@@ -22,19 +25,19 @@ export function measure(
 }
 
 /**
- * The largest number of operations outstanding at once on one key. What stays pending forever, as when its client host
- * crashed, counts until the next invocation of the same client: its process has a number that is larger by the number
- * of processes.
+ * Returns the largest number of operations outstanding at once on one key. An operation that stays pending forever, as
+ * after a crash of its client, counts until that client's next invocation. A client is identified by its process number
+ * modulo `processes`.
  */
 export function hottestConcurrency(history: readonly HistoryEvent[], processes: number): number {
   const outstanding = new Map<string, number>();
-  /** The key of what each client has outstanding. */
+  /** The key of each client's outstanding operation, or undefined if it has none. */
   const open = new Array<string | undefined>(processes);
   let most = 0;
   for (const { process, type, key = "" } of history) {
     const client = process % processes;
     const before = open[client];
-    if (before !== undefined) outstanding.set(before, outstanding.get(before)! - 1); // it was counted when it was opened
+    if (before !== undefined) outstanding.set(before, outstanding.get(before)! - 1); // counted when invoked
     open[client] = undefined;
     if (type !== "invoke") continue;
     open[client] = key;

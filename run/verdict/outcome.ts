@@ -23,7 +23,7 @@ import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
 import { accountOf } from "./tested.ts";
 
-/** The state of a run at its end. It is read only once, because reading the history may copy it. */
+/** A snapshot of a run at its end. It is taken once, because reading the history may copy it. */
 type Ending = {
   /** The findings about programs that cannot restart, and about loops that never wait. */
   readonly stuck: readonly Stuck[];
@@ -33,7 +33,7 @@ type Ending = {
   readonly windows: ReturnType<Run["nemesis"]["windows"]>;
 };
 
-/** Judges the run in its present state, and returns its outcome. */
+/** Decides the verdict of the run in its present state, and returns its outcome. */
 export function takeOutcome(run: Run): RunOutcome {
   return around(run, (extension) => extension.outcome, outcomeOf.bind(null, run));
 }
@@ -58,11 +58,11 @@ function outcomeOf(run: Run): RunOutcome {
   };
 }
 
-/** Returns what the scenario's checks need to check this history. */
+/** Returns the inputs that the scenario's checks need for this history. */
 export function checkableOf(run: Run, history: Ending["history"]): Checkable {
   const { scenario, context, options, limits } = run;
   const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
-  // A choice of the input can lose or delay a message at any time, so it counts as a fault from the start.
+  // An entry of `input.choices` can lose or delay a message at any time, so it counts as a fault from the start.
   const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
   return {
     scenario,
@@ -157,7 +157,10 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows, findin
   };
 }
 
-/** Returns why the given plan injected no fault, or null if it did or does not have to. */
+/**
+ * With the option `mustStrike`, returns why no fault of the given plan was injected. Returns null if one was, or
+ * without that option.
+ */
 function idlePlan({ nemesis, input, options }: Run): string | null {
   const unstruck = nemesis.notInjected();
   const { length } = input.plan.faults;
@@ -168,7 +171,10 @@ function idlePlan({ nemesis, input, options }: Run): string | null {
   return `${none}: ${why.join("; ")}`;
 }
 
-/** Lists the parts of the input that the run never applied. They indicate that the input is from other code. */
+/**
+ * Lists the choices, reseeds and tape entries of the input that the run never applied. They suggest that the input was
+ * recorded with different code.
+ */
 function unusedIn({ control }: Run): Pick<RunResult, "unused"> {
   const { choices, reseeds } = control.world.unused();
   const unused = [

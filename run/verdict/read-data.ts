@@ -1,9 +1,15 @@
-/** Whether a run's reads showed any write. Reads of a store that looks empty satisfy every model. */
+/**
+ * Determines whether a run's reads showed any write. Reads of a store that looks empty satisfy every model, and so test
+ * nothing.
+ */
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { isSameValue } from "../../checkers/values.ts";
 import type { Tested } from "../result.ts";
 
-/** Any doubt counts as data: a final count or a bank's total is the same in every run, and still shows the writes. */
+/**
+ * Returns whether any response showed written data, and otherwise the number of empty reads. Any non-empty read counts
+ * as data, even a constant such as a bank's total, which still reflects the writes.
+ */
 export function readData(
   history: readonly HistoryEvent[],
   { isWrite, isRead }: { readonly isWrite: (call: HistoryEvent) => boolean; readonly isRead: (f: string) => boolean },
@@ -22,10 +28,11 @@ export function readData(
     if (type !== "ok") continue;
     const answer = result ?? (isRead(f) || !isSameValue(value, given.get(process) ?? null) ? value : null);
     if (!firstAnswers.has(f)) firstAnswers.set(f, answer);
-    // A write's constant answer, such as "OK", shows nothing.
+    // A write's constant response, such as "OK", shows no data, so a write counts only if its response varies.
     if (!isSameValue(answer, firstAnswers.get(f)!) || (!isWrite(event) && isData(answer)))
       return { runsWithData: 1, emptyReads: 0 };
-    // In the end, a queue may be drained, a lock free and a counter back at 0.
+    // Count only reads during the workload. Afterwards a queue may rightly be drained, a lock free and a counter back
+    // at 0.
     if (isRead(f) && timeUs <= workloadEndUs) emptyReads++;
   }
   return { runsWithData: 0, emptyReads };

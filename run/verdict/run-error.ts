@@ -10,24 +10,29 @@ import { DefinitionError } from "../../runtime/command/errors.ts";
 import { PackageError } from "../../runtime/packages/packages.ts";
 import type { ENDLESS_LOOP_PROPERTY } from "../stuck/endless-loops.ts";
 
-/** A function of the scenario threw, or returned an invalid value. */
+/** The name of the property that fails if a function of the scenario throws, or returns an invalid value. */
 export const SCENARIO_PROPERTY = "scenario-error";
-/** The code of a host left the simulation: real time or I/O came back into it, or the engine's stack was exhausted. */
+/**
+ * The name of the property that fails if a host's code escapes the simulation, through real time or I/O, or exhausts
+ * the engine's stack.
+ */
 export const SYSTEM_PROPERTY = "system-error";
 
 export type RunError = {
   readonly property: typeof SCENARIO_PROPERTY | typeof SYSTEM_PROPERTY | typeof ENDLESS_LOOP_PROPERTY;
   readonly lines: readonly string[];
-  /** The function of a loop that never ends. */
+  /** For an endless loop, the name of the function that loops. */
   readonly place?: string;
-  /** Whether the seed alone decided the error. If it did not, the run has no digest. */
+  /** True if the error is determined by the seed alone. If it is not, the run has no digest. */
   readonly isOfSeed: boolean;
 };
 
-/** Returns null for an error that is neither the scenario's nor its system's. */
+/**
+ * Converts an exception into the failure of one run. Returns null if it comes from neither the scenario nor its system.
+ */
 export function runErrorOf(error: unknown): RunError | null {
   if (error instanceof SpecificationError) return null;
-  // A missing package is wrong with the project, not with this seed.
+  // Rethrow a missing package or an invalid definition, which is a problem of the project and not of this seed.
   if (error instanceof ScenarioError && error.cause instanceof PackageError) throw error.cause;
   if (error instanceof ScenarioError && error.cause instanceof DefinitionError) throw error.cause;
   if (error instanceof ScenarioError) return { property: SCENARIO_PROPERTY, lines: describe(error), isOfSeed: true };
@@ -51,13 +56,16 @@ export function runErrorOf(error: unknown): RunError | null {
 function describe({ part, what, cause }: ScenarioError): string[] {
   if (what !== null) return `${part}: ${what}`.split("\n");
   const line = `${part} threw ${describeThrown(cause)}`;
-  // A program in the place of what makes it is called with a name for a host.
+  // A likely mistake is `node: program`, which calls the program with a name instead of a host.
   return part === "node()" && cause instanceof TypeError
     ? [line, "node must return the program: write node: () => program, not node: program."]
     : [line];
 }
 
-/** Calls a function of the scenario. If it throws, the error is noted and the other properties are still checked. */
+/**
+ * Calls a function of the scenario. If it throws, records the error in `runErrors` and returns null, so that other
+ * properties are still checked.
+ */
 export function catching<T>(runErrors: RunError[], ask: () => T): T | null {
   try {
     return ask();

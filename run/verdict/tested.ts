@@ -1,4 +1,7 @@
-/** Collects a run's part of its scenario's account. campaign/summary/ has the sum of these parts, and the rules. */
+/**
+ * Collects one run's contribution to the account: the record of what a campaign has tested. campaign/summary/ sums
+ * these contributions, and decides what is enough.
+ */
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
@@ -33,20 +36,29 @@ type Facts = Judgement & {
 };
 type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts" | "failedWrites">;
 
-/** The reason of an exit that is neither a restart nor part of a loop. */
+/**
+ * The exit reason of a program that ends after a setup step. Such an exit counts neither as a restart nor towards a
+ * crash loop.
+ */
 export const SETUP_DONE = "a setup step has finished";
-/** The reason of the exit of a program that an episode ends between two synchronous statements. */
+/** The exit reason of a program that an episode kills on purpose between two synchronous statements. */
 export const EPISODE_KILL = "an episode kills it";
 
-/** The channels on which a ready workload reports to itself. A user can do nothing about a silent one. */
+/**
+ * The channels of observations that a ready workload uses internally. No warning is given if they stay silent, because
+ * a user cannot change that.
+ */
 export const workloadTopics: WeakSet<Run["topics"][number]> = new WeakSet();
 
 const NO_EFFECT = "no fault had an effect";
 const DAMAGED = "kept restarting after lasting damage to its disk";
 const LOOP_EXITS = 3;
-/** An exit this soon after a fault may still be its consequence. */
+/** An exit within this time after a fault is attributed to the fault, and does not count towards a crash loop. */
 const AFTERMATH_US = 2_000_000;
-/** The rows are bounded, because a workload may put an id into each name. */
+/**
+ * Maximum number of operation names with their own row in the account. The limit is needed because a workload may put
+ * an id into each name.
+ */
 const NAMES_MAX = 100;
 const OTHER_NAMES = "(other operations)";
 
@@ -116,7 +128,9 @@ function countsIn(run: Run, facts: Facts): Tested {
   };
 }
 
-/** Whether an operation throws in place of succeeding. Faults may make some of its calls time out instead. */
+/**
+ * True if an operation never succeeded and most of its calls threw. Faults may make the other calls time out instead.
+ */
 export function alwaysThrows({ invoked, succeeded, threw }: OperationRow): boolean {
   return succeeded === 0 && threw * 2 > invoked;
 }
@@ -143,7 +157,10 @@ function operationRows(
   return Object.fromEntries(rows);
 }
 
-/** A fault of the network reaches both ends of a link, whichever of them it names. */
+/**
+ * Counts the faults, by kind, that affected any host in `role`. A network fault always counts, because it affects both
+ * ends of a link.
+ */
 function kindsOn(role: readonly string[], windows: readonly FaultWindow[]): Counts {
   const reaches = ({ kind, hosts = [] }: FaultWindow): boolean =>
     familyOf(kind as FaultKind) === "network" || hosts.some((host) => role.includes(host));
@@ -154,14 +171,21 @@ function overlap(fault: FaultWindow, { startUs, endUs }: Pick<CallFate, "startUs
   return fault.startUs <= endUs && startUs < fault.endUs;
 }
 
-/** Some seeds draw no fault on purpose, and others damage a disk so that its node is right not to start. */
+/**
+ * True if this reason for having tested little is normal in some runs: some seeds draw no fault, and others damage a
+ * disk so that its node rightly does not start.
+ */
 export function isExpectedInSomeRuns(reason: string): boolean {
   return reason === NO_EFFECT || reason.includes(DAMAGED);
 }
 
-/** Returns a reason for each host that exited repeatedly while no fault was active, with its last error. */
+/**
+ * Finds the hosts that exited repeatedly while no fault was active. Maps a description of each such crash loop to its
+ * last error.
+ */
 function crashLoops({ control, watch }: Run, { windows }: Facts, exits: readonly Exit[]): Map<string, string> {
-  // The faults of episodes have no windows. An episode reports a program that ends without one, or does not restart.
+  // Skip runs of episodes. Their faults have no windows, and an episode itself reports an unprovoked exit or a failed
+  // restart.
   if (watch.episodes !== undefined) return new Map();
   const unprovoked = exits.filter(
     ({ timeUs }) => !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US),
@@ -170,7 +194,7 @@ function crashLoops({ control, watch }: Run, { windows }: Facts, exits: readonly
   for (const [host, count] of countsOf(unprovoked.map(({ host }) => host))) {
     if (count < LOOP_EXITS) continue;
     const own = unprovoked.filter((exit) => exit.host === host);
-    // Damage does not explain a loop that had begun before it.
+    // Disk damage explains a crash loop only if it occurred before the loop was established.
     const damage = control.host(host).disk.lastingHarm.findLast(({ atUs }) => atUs <= own[LOOP_EXITS - 1]!.timeUs);
     const { error, reason = "exit" } = own.at(-1)!;
     const what = damage === undefined ? "crashed in a loop" : `${DAMAGED} by ${damage.kind}`;
@@ -226,10 +250,10 @@ function leftOutParts(run: Run, { verdicts, counts, findings }: Facts): Happened
 }
 
 function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
-  // A run of episodes reports its own gaps.
+  // Skip a run of episodes, which reports for itself what it left untested.
   if (acceptsGap(scenario, "monitors") || watch.episodes !== undefined) return {};
   const required = (watch.monitors ?? []).flatMap(({ name }) => (acceptsGap(scenario, "monitors", name) ? [] : name));
-  // A monitor that is unknown has said so itself.
+  // Omit monitors with an unknown verdict, which already reports that they checked too little.
   const judged = verdicts
     .filter(({ name, verdict }) => required.includes(name) && verdict.kind !== "unknown")
     .map(({ name, verdict }) => [name, verdict.kind === "invalid" || verdict.operations > 0] as const);
@@ -248,7 +272,7 @@ function faultReach({ scenario, control, context: { clients } }: Run): Happened 
   const injected = injectedFaults(control);
   const { connectionsOpened, connectionsBroken } = control.network;
   const hasConnections = injected.length > 0 ? connectionsOpened > 0 : connectionsBroken > 0;
-  // The clients of an application are Seedbed's own.
+  // Skip the clients of a service scenario, which are Seedbed's own and not under test.
   const areSpared = acceptsGap(scenario, "clients") || scenario.service !== undefined;
   const hasClients = clients.length > 0 && !areSpared && injected.length > 0;
   const isHit = injected.some(({ hosts }) => hosts.some((host) => clients.includes(host)));

@@ -1,9 +1,12 @@
-/** Removes from a text what is peculiar to one run. Corpora and baselines store the results, which must not change. */
+/**
+ * Normalizes messages by removing what is specific to one run, so that failures can be grouped, and classifies errors
+ * by their text. Corpora and baselines store the normalized texts, which must not change.
+ */
 import type { HistoryEvent } from "../../checkers/history.ts";
 
 /**
- * "at Node.step (file:///project/systems/raft/node.ts:12:9)" is "at Node.step (node.ts)": lines move, and so do
- * folders.
+ * Removes the folder, line and column from a stack frame, because they change. For example, "at Node.step
+ * (file:///project/systems/raft/node.ts:12:9)" becomes "at Node.step (node.ts)".
  */
 export function placeKind(frame: string): string {
   return frame
@@ -12,20 +15,29 @@ export function placeKind(frame: string): string {
     .replace(/(:\d+){1,2}(?=\)?$)/, "");
 }
 
-/** The history and the account keep this much of an error's first line. The account matches the two by their text. */
+/**
+ * Maximum length of an error's first line, as the history and the account store it. Both must use the same limit,
+ * because they are matched by their text.
+ */
 export const ERROR_LENGTH_MAX = 160;
 
 const ANY = "…";
-/** A long message may have been cut, at a place that depends on the length of its data. */
+/**
+ * Maximum number of words in a normalized error. A longer message may have been truncated, at a place that depends on
+ * the length of its data.
+ */
 const ERROR_WORDS_MAX = 18;
-/** V8 has about twenty sentences for invalid JSON, and programs quote them in errors of their own. */
+/** Matches V8's roughly twenty messages for invalid JSON, also where a program quotes one in its own error. */
 const INVALID_JSON =
   /(?:Unexpected token '|\b(?:Unexpected|Expected|Unterminated|Bad|No number|Exponent) (?:(?!: ).)*JSON (?:at position|input)|".*is not valid JSON).*/;
 
-/** A message of the system may have more than Seedbed's sentences: paths, ids, other quotes, and damaged data. */
+/**
+ * Normalizes an error of the system under test, so that errors with the same cause are equal. Besides what
+ * `sentenceKind` removes, it removes paths, ids, other quotes, and damaged data.
+ */
 export function errorKind(error: string, history: readonly HistoryEvent[]): string {
   const [message = "", frame = ""] = error.split("\n");
-  // A short value may also be an ordinary word.
+  // Mask the history's string values, except short ones, which may also be ordinary words.
   const values = history.flatMap(({ value }) => (typeof value === "string" && value.length > 3 ? value : []));
   const bare = message
     .replace(INVALID_JSON, "invalid JSON")
@@ -41,12 +53,12 @@ export function errorKind(error: string, history: readonly HistoryEvent[]): stri
 }
 
 /**
- * A sentence without what is peculiar to one run: quoted texts, numbers, hosts, keys, and remarks in parentheses about
- * them. A list counts as one of its members.
+ * Normalizes a sentence by replacing what is specific to one run with "…": quoted texts, numbers, hosts, keys, and
+ * remarks in parentheses about them. A list of such values collapses to one.
  */
 export function sentenceKind(sentence: string, keys: ReadonlySet<string>): string {
   const bare = sentence
-    // A value that was cut short has no closing bracket or quote.
+    // Match truncated values first, because they have no closing bracket or quote.
     .replace(/(?<=^|\s)(?=[[{"])(?:"(?:[^"\\]|\\.)*"|[^\s"])*?(?:"[^"]*?)?\.\.\./g, ANY)
     .replace(/"(?:[^"\\]|\\.)*"/g, ANY)
     .replace(/\b(?:null|true|false)\b/g, ANY)
@@ -65,10 +77,14 @@ function withoutBrackets(text: string): string {
   return flatter === text ? text : withoutBrackets(flatter);
 }
 
-/** Programs and their libraries have no common code for these errors, so their words decide. */
+/**
+ * Patterns for the messages of timeouts and broken connections. Programs and their libraries share no error code for
+ * these.
+ */
 const OUTAGES = [
   /\bE(CONN[A-Z]+|TIMEDOUT|PIPE|(HOST|NET)UNREACH|NOTFOUND|AI_AGAIN)\b|^(Net|Abort|MaxRetriesPerRequest)Error\b/,
-  // Not every mention of a timeout is one, as in "invalid timeout" or "timeout must be positive".
+  // Require context around "timeout", because messages such as "invalid timeout" or "timeout must be positive" do not
+  // report one.
   /(:|i\/o|read|write|connect(ion)?|request|socket|query|command|operation) timeout\W*$|\btimeout\b.* (exceeded|expired|after|while)\b/i,
   /timed out|timeoutError|deadline.exceeded|\b(no|not) .*\b(in time|within \d)/i,
   /\b(connection|socket)\b.*\b(closed|lost|reset|refused|terminated|ended|hang up)|not connected|broken pipe|: EOF$/i,
@@ -77,19 +93,25 @@ const OUTAGES = [
 
 const LANGUAGE_ERROR = /^(Type|Reference|Range|Syntax|Assertion)Error\b/;
 
-/** Whether an error is a timeout or a broken connection, which faults cause in any system. */
+/** True if an error's text describes a timeout or a broken connection, which faults cause in any system. */
 export function isOutage(error: string): boolean {
   const message = error.replace(/ \(\S+:\d+:\d+\)$/, "");
   if (LANGUAGE_ERROR.test(message)) return /: (fetch failed|terminated)$/.test(message);
   return !isMistake(message) && OUTAGES.some((words) => words.test(message));
 }
 
-/** Whether an error is a mistake, a failed assertion, or one that the language throws for a wrong value. */
+/**
+ * True if an error's text indicates a bug in the code: a use of something undefined, a failed assertion, or a built-in
+ * error such as TypeError.
+ */
 export function isProgrammingError(error: string): boolean {
   return isMistake(error) || (LANGUAGE_ERROR.test(error) && !isOutage(error));
 }
 
-/** Whether an error says that the code uses something that does not exist, also if another error quotes it. */
+/**
+ * True if an error's text says that the code used something that does not exist, as in "x is not a function", even if
+ * another error quotes it.
+ */
 export function isMistake(error: string): boolean {
   return /is not (a function|a constructor|defined|iterable)|Cannot (read|set|destructure) propert|has no method/.test(
     error,

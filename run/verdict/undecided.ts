@@ -1,4 +1,7 @@
-/** Makes a run unknown if one of Seedbed's servers reports that it cannot serve it. */
+/**
+ * Makes a run unknown if one of Seedbed's own servers cannot support it, or if a disk fault hits a server whose data is
+ * not on the simulated disk.
+ */
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
@@ -8,7 +11,10 @@ export function needsDisk(kind: FaultKind): boolean {
   return familyOf(kind) === "disk" || kind === "wipe";
 }
 
-/** Calls `stop` when a server cannot go on. The result returns why the run is unknown, if it is. */
+/**
+ * Calls `stop` when one of Seedbed's own servers reports that it cannot continue. Returns a function that gives the
+ * reason why the run is unknown, or undefined.
+ */
 export function watchUndecided(control: Control, stop: () => void): () => Undecided | undefined {
   let first: Undecided | undefined;
   const properties = new Map<string, string>();

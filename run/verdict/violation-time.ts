@@ -1,13 +1,18 @@
-/** When a run went wrong, if it went on afterwards because its monitor checks only at the end. */
+/**
+ * Finds the time of a run's first violation, which may be long before the end of the run if a monitor checks only then.
+ */
 import type { RunOutcome } from "../result.ts";
 
-/** The time in the evidence of the first property that failed; null if it has none. */
+/** Returns the time in the evidence of the first property that failed, or null if it has none. */
 export function violationUs({ verdicts }: Pick<RunOutcome, "verdicts">): number | null {
   for (const { verdict } of verdicts) if (verdict.kind === "invalid") return verdict.evidence.timeUs ?? null;
   return null;
 }
 
-/** When the first violation was proven: by the last of its completed operations, or else at its own time, if it has one. */
+/**
+ * Returns the time at which the first violation was proven: when the last completed operation of its proof returned, or
+ * else its own time. Infinity if it has neither.
+ */
 export function provenAtUs({ verdicts }: Pick<RunOutcome, "verdicts">): number {
   const [evidence] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence] : []));
   const completed = evidence?.proof.filter(({ isPending }) => !isPending) ?? [];
