@@ -19,20 +19,22 @@ export function applyChecker(
   request: Partial<CheckOptions>,
 ): Verdict {
   const options = request.options ?? {};
-  demandKnown(checker, options);
-  demandInit(checker, history);
-  demandOneAtATime(history.events);
+  requireCheckerOptions(checker, options);
+  requireInitOption(checker, history);
+  requireOneOpenOperation(history.events);
   if (!hasCompletion(history, checker)) return emptyVerdict(history, checker.name, "no operation completed with ok");
   const budget = request.budget ?? DEFAULT_BUDGET;
   try {
-    return forPeople(checker.check(history, { ...request, options, budget, isShrinking: request.isShrinking ?? true }));
+    return withReadableMessages(
+      checker.check(history, { ...request, options, budget, isShrinking: request.isShrinking ?? true }),
+    );
   } catch (error) {
     if (error instanceof OptionError) throw new CheckUsageError(error.message);
     throw error;
   }
 }
 
-export function demandKnown(checker: HistoryChecker, options: Readonly<Record<string, PlainJson>>): void {
+export function requireCheckerOptions(checker: HistoryChecker, options: Readonly<Record<string, PlainJson>>): void {
   for (const name of Object.keys(options)) {
     if (Object.hasOwn(checker.options, name)) continue;
     const known = Object.keys(checker.options).join(", ");
@@ -42,7 +44,7 @@ export function demandKnown(checker: HistoryChecker, options: Readonly<Record<st
   }
 }
 
-function demandInit(checker: HistoryChecker, history: RecordedHistory): void {
+function requireInitOption(checker: HistoryChecker, history: RecordedHistory): void {
   if (history.init === undefined || Object.hasOwn(checker.options, "init")) return;
   throw new CheckUsageError(
     `the file gives an initial state, init ${show(history.init)}, but model ${checker.name} does not accept one`,
@@ -52,7 +54,7 @@ function demandInit(checker: HistoryChecker, history: RecordedHistory): void {
 /**
  * Throws HistoryError unless each process has at most one open operation, and each completion matches its invocation.
  */
-function demandOneAtATime(events: readonly HistoryEvent[]): void {
+function requireOneOpenOperation(events: readonly HistoryEvent[]): void {
   const open = new Map<number, HistoryEvent | undefined>();
   for (const event of events) {
     const { process, type, f, index } = event;
@@ -69,7 +71,7 @@ function demandOneAtATime(events: readonly HistoryEvent[]): void {
 }
 
 /** Returns the verdict with the internal encoding of values (marked-values.ts) removed from its messages. */
-function forPeople(verdict: Verdict): Verdict {
+function withReadableMessages(verdict: Verdict): Verdict {
   if (verdict.kind === "unknown") return { ...verdict, reason: plainSentence(verdict.reason) };
   if (verdict.kind === "valid") return verdict;
   return { ...verdict, evidence: { ...verdict.evidence, lines: verdict.evidence.lines.map(plainSentence) } };

@@ -1,5 +1,5 @@
 /** Implements `checkHistory`, which checks a recorded history against a named model and returns a verdict. */
-import { applyChecker, demandKnown, emptyVerdict } from "./apply.ts";
+import { applyChecker, requireCheckerOptions, emptyVerdict } from "./apply.ts";
 import type { Budget } from "./budget.ts";
 import { CheckUsageError, type HistoryChecker } from "./checker.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
@@ -53,7 +53,7 @@ export function optionsFromText(
   checker: HistoryChecker,
   texts: Readonly<Record<string, string>>,
 ): Readonly<Record<string, PlainJson>> {
-  demandKnown(checker, texts);
+  requireCheckerOptions(checker, texts);
   return Object.fromEntries(
     Object.entries(texts).map(([name, text]) => {
       if (checker.jsonOptions?.includes(name) !== true) return [name, text];

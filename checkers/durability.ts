@@ -50,7 +50,7 @@ export function checkDurability(operations: readonly Operation[], contents: Fina
   const keys = new Set([...byKey.keys(), ...contents.values.keys()]);
   for (const key of [...keys].sort(compareText)) {
     const final = contents.values.get(key) ?? null;
-    const evidence = judgeKey(key, byKey.get(key) ?? [], final, contents.init ?? null);
+    const evidence = checkKey(key, byKey.get(key) ?? [], final, contents.init ?? null);
     if (evidence !== undefined) {
       return { kind: "invalid", checker: "durability", operations: operations.length, evidence };
     }
@@ -65,7 +65,7 @@ function valueLeft(operation: Operation): PlainJson | undefined {
   return casArgument(operation)[1];
 }
 
-function judgeKey(key: string, writes: readonly Write[], final: PlainJson, init: PlainJson): Evidence | undefined {
+function checkKey(key: string, writes: readonly Write[], final: PlainJson, init: PlainJson): Evidence | undefined {
   // The latest invocation of an acknowledged write. Any write that returned before it has been overwritten.
   let latestAckedCall = Number.NEGATIVE_INFINITY;
   for (const { operation } of writes) {
@@ -85,10 +85,10 @@ function explainLoss(key: string, writes: readonly Write[], possible: readonly W
     `key ${show(key)} holds ${show(final)} at the end, so ${acked.length === 1 ? "an acknowledged write was" : "acknowledged writes were"} lost`,
     ...acked
       .slice(0, LOST_SHOWN_MAX)
-      .map((write) => `${tell(write)} was acknowledged at entry ${write.operation.return}`),
+      .map((write) => `${describeWrite(write)} was acknowledged at entry ${write.operation.return}`),
     source.length === 0
       ? `no operation ever wrote ${show(final)}`
-      : `${show(final)} was written only by earlier operations: ${source.slice(-3).map(tell).join(", ")}`,
+      : `${show(final)} was written only by earlier operations: ${source.slice(-3).map(describeWrite).join(", ")}`,
   ];
   const proof = [...acked, ...source].map(({ operation }) => operation);
   proof.sort((left, right) => left.call - right.call);
@@ -97,7 +97,7 @@ function explainLoss(key: string, writes: readonly Write[], possible: readonly W
   return { property: "durability", lines, proof, ...named, details: { key, final } };
 }
 
-function tell(write: Write): string {
+function describeWrite(write: Write): string {
   const { operation, value } = write;
   return `${operation.f} of ${show(value)} (operation ${operation.id}, process ${operation.process})`;
 }

@@ -4,7 +4,7 @@ import { checkHistory } from "./check.ts";
 import { readHistory } from "./formats/read-history.ts";
 import { AWDIT_ROWS, GENERATED_ROWS, JEPSEN_ROWS, KNOSSOS_ROWS, PORCUPINE_ROWS } from "./histories-table.fixture.ts";
 import { operationsOf } from "./checker.ts";
-import { findFault } from "./linearizability/witness.ts";
+import { findOrderError } from "./linearizability/witness.ts";
 import { Meter } from "./budget.ts";
 import { casRegisterModel } from "./linearizability/models/register.ts";
 import { checkRow, publicText } from "./public-histories.fixture.ts";
@@ -28,7 +28,7 @@ describe("recorded histories", () => {
         const verdict = checkHistory(history);
         const order = (verdict.kind === "valid" ? (verdict.linearization ?? []) : []).map((id) => operations[id]!);
         const meter = new Meter({ stepsMax: 1e6, bytesMax: 1e6 });
-        expect(findFault(order, operations, casRegisterModel(), meter)).toBeUndefined();
+        expect(findOrderError(order, operations, casRegisterModel(), meter)).toBeUndefined();
       }
     },
   );

@@ -125,7 +125,7 @@ export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
       throw new HistoryError(0, "an invoke before the completion", `${event.type} ${where(event)}`);
     }
     requireSameOperation(events[invocation]!, event);
-    demandEcho(events[invocation]!, event);
+    requireEchoedWrite(events[invocation]!, event);
     completions[invocation] = position;
     open.set(event.process, undefined);
     if (event.type === "info") retired.add(event.process);
@@ -180,7 +180,7 @@ function microKeys(transaction: PlainJson): PlainJson[] {
  * Throws HistoryError if the `ok` completion of a write has a non-null `value` other than the invoked one. Any other
  * return value belongs in `result`.
  */
-function demandEcho(invocation: HistoryEvent, completion: HistoryEvent): void {
+function requireEchoedWrite(invocation: HistoryEvent, completion: HistoryEvent): void {
   if (completion.type !== "ok" || completion.result !== undefined || completion.value === null) return;
   if (invocation.f !== "write" && invocation.f !== "put") return;
   if (!isSameValue(invocation.value, completion.value)) {

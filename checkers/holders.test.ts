@@ -64,21 +64,21 @@ test("an overlap is found exactly if more than the permits hold throughout a lon
       const startUs = random.below(30);
       return { startUs, endUs: startUs + random.between(1, lengthMax) };
     };
-    const tenures = ["a", "b", "c", "d"].map((holder) => ({
+    const periods = ["a", "b", "c", "d"].map((holder) => ({
       holder,
       ...interval(20),
       blind: [interval(6), interval(6)],
     }));
     const [overlapUs, permits] = [random.below(5), random.between(1, 2)];
     const holdersFrom = (us: number) =>
-      tenures.filter(
+      periods.filter(
         ({ startUs, endUs, blind }) =>
           startUs <= us &&
           endUs > us + overlapUs &&
           blind.every((hole) => hole.endUs <= us || hole.startUs > us + overlapUs),
       );
     const isTooMany = Array.from({ length: 50 }, (_, us) => holdersFrom(us).length).some((count) => count > permits);
-    const blindTimesOf = (name: string) => tenures.find(({ holder }) => holder === name)!.blind;
-    expect(firstOverlap(tenures, { overlapUs, permits, blindTimesOf }) !== null, `seed ${seed}`).toBe(isTooMany);
+    const unresponsiveTimesOf = (name: string) => periods.find(({ holder }) => holder === name)!.blind;
+    expect(firstOverlap(periods, { overlapUs, permits, unresponsiveTimesOf }) !== null, `seed ${seed}`).toBe(isTooMany);
   }
 });

@@ -38,7 +38,7 @@ export class OptionError extends Error {
 }
 
 /** Throws OptionError if `options` has a name that is not in `declared`. */
-export function demandKnownOptions(options: CheckerOptions, declared: Readonly<Record<string, string>>): void {
+export function requireKnownOptions(options: CheckerOptions, declared: Readonly<Record<string, string>>): void {
   for (const name of Object.keys(options)) {
     if (Object.hasOwn(declared, name)) continue;
     const known = Object.keys(declared).sort();

@@ -6,7 +6,7 @@ import {
   firstOverlap,
   type HolderViolation,
   type Interval,
-  type Tenure,
+  type HoldPeriod,
 } from "../checkers/holders.ts";
 import type { Moment } from "../checkers/monitor.ts";
 import { thin, type Verdict, withMismatch } from "../checkers/verdict.ts";
@@ -82,7 +82,7 @@ export function watchHolders(
   context: ScenarioContext,
   rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
-  const tenures: (Tenure & OfLock)[] = [];
+  const tenures: (HoldPeriod & OfLock)[] = [];
   /** The tenures, and the grants that were lost before `acquire` returned. */
   const grants: typeof tenures = [];
   const open = new Map<string, { endUs: number }>();
@@ -122,9 +122,9 @@ export function watchHolders(
       return found === null ? validVerdict(name, judged) : violated(name, judged, found);
     },
   });
-  const blindTimesOf = (holder: string): Interval[] => blindTimes(control, context, hostOf(holder), rules);
+  const unresponsiveTimesOf = (holder: string): Interval[] => blindTimes(control, context, hostOf(holder), rules);
   const all = [
-    monitor(rules.name, () => inEachLock(tenures, (own) => firstOverlap(own, { ...rules, blindTimesOf }))),
+    monitor(rules.name, () => inEachLock(tenures, (own) => firstOverlap(own, { ...rules, unresponsiveTimesOf }))),
     monitor("fencing-tokens", () => inEachLock(grants, (own) => firstBadToken(own, rules.name === "one-leader"))),
   ];
   const holders = (): string[] => [...new Set([...open.keys()].map(hostOf))].sort();
@@ -147,9 +147,9 @@ export function inEachLock<T extends OfLock>(
 export function violated(
   property: string,
   operations: number,
-  { sentence, timeUs, tenures, kinds }: HolderViolation,
+  { sentence, timeUs, periods, kinds }: HolderViolation,
 ): Verdict {
-  const about = tenures.map(({ holder }) => hostOf(holder));
+  const about = periods.map(({ holder }) => hostOf(holder));
   const evidence = withMismatch({ property, sentence, lines: [sentence], proof: [], timeUs }, { about, kinds });
   return { kind: "invalid", checker: property, operations, evidence };
 }

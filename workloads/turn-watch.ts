@@ -1,6 +1,6 @@
-/** Follows the calls for a lock, and checks them with the rules of checkers/turns.ts. */
+/** Follows the calls for a lock, and checks them with the rules of checkers/lock-liveness.ts. */
 import type { Moment } from "../checkers/monitor.ts";
-import { earlyLoss, type Finding, lateGrant, type Turn } from "../checkers/turns.ts";
+import { earlyLoss, type Finding, lateGrant, type LockAttempt } from "../checkers/lock-liveness.ts";
 import { validVerdict } from "../run/checks.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext, Watch } from "../run/scenario.ts";
@@ -44,8 +44,8 @@ export function watchTurns(
   { clients, nodes }: ScenarioContext,
   { keptUs, grantedWithinUs, permits }: TurnBounds & { readonly permits: number },
 ): NonNullable<Watch["monitors"]> {
-  const turns: (Turn & OfLock)[] = [];
-  const open = new Map<string, Turn>();
+  const turns: (LockAttempt & OfLock)[] = [];
+  const open = new Map<string, LockAttempt>();
   const note = (step: TurnStep | Change["state"], { timeUs }: Moment, host: string, lock?: string): void => {
     if (step === "asks") {
       const times = { askedUs: timeUs, answeredUs: NEVER, endUs: NEVER, freedUs: NEVER };
@@ -71,7 +71,11 @@ export function watchTurns(
     },
   };
   listenTo(control, listeners, clients);
-  const monitor = (name: string, boundUs: number | undefined, find: (own: readonly Turn[], us: number) => Finding) => {
+  const monitor = (
+    name: string,
+    boundUs: number | undefined,
+    find: (own: readonly LockAttempt[], us: number) => Finding,
+  ) => {
     const verdict = () => {
       let judged = 0;
       const violation = inEachLock(turns, (own) => {

@@ -32,7 +32,7 @@ const OPERATION = new RegExp(
 /**
  * Matches any log line that mentions an operation. If such a line cannot be parsed, it is an error and is not skipped.
  */
-const SPEAKS = /\bjepsen\.util:?\s.*\s:(invoke|ok|fail|info)\b/;
+const MENTIONS_OPERATION = /\bjepsen\.util:?\s.*\s:(invoke|ok|fail|info)\b/;
 
 /**
  * Recognizes a damaged operation among the unparsable lines of history.txt: a process number followed by a keyword or
@@ -42,7 +42,7 @@ const DAMAGED = /^\s*\d+\s+(:\S|(invoke|ok|fail|info)\b)|^\s*\S*\s*:?(invoke|ok|
 
 /** True if `head`, the beginning of a file, looks like a Jepsen log or history.txt. */
 export function isJepsenLog(head: string): boolean {
-  if (/^INFO\s+jepsen\.util - /m.test(head) || SPEAKS.test(head)) return true;
+  if (/^INFO\s+jepsen\.util - /m.test(head) || MENTIONS_OPERATION.test(head)) return true;
   if (/^\s*(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+:/.test(head)) return true;
   return /^(INFO|WARN|ERROR|DEBUG)\s+\[\d{4}-\d\d-\d\d /.test(head) || /^\d{4}-\d\d-\d\d [\d:,.]+\{\w+\}\s/.test(head);
 }
@@ -84,7 +84,7 @@ type Read = HistoryEvent | "nemesis" | "other";
 function readLine(text: string, index: number, line: number, processes: ProcessNames): Read {
   const fields = OPERATION.exec(text.trim());
   if (fields === null) {
-    if (!SPEAKS.test(text) && !DAMAGED.test(text)) return "other";
+    if (!MENTIONS_OPERATION.test(text) && !DAMAGED.test(text)) return "other";
     throw new HistoryError(line, "process, type, function and argument", show(text));
   }
   const [, who, type, f, rest = "nil"] = fields as unknown as [string, string, string, string, string?];

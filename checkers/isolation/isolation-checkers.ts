@@ -1,6 +1,6 @@
 /** Provides the weak isolation levels as named checkers: read-committed, read-atomic and causal-consistency. */
 import type { PlainJson } from "../history.ts";
-import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { checkIsolation, type IsolationLevel, type IsolationResult } from "./isolation.ts";
 import type { Hop } from "./path-search.ts";
@@ -21,16 +21,16 @@ export const isolationCheckers: readonly NamedChecker[] = Object.entries(SUMMARI
   summary,
   options: {},
   check(history, options, budget) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return guarded(level, history.length, () => {
       const records = buildRecords("rw-register", history);
       if (records.okCount === 0) return unknownVerdict(level, "no transaction completed", 0, records.count);
-      return judge(records, checkIsolation(records, level as IsolationLevel, budget));
+      return verdictOf(records, checkIsolation(records, level as IsolationLevel, budget));
     });
   },
 }));
 
-function judge(records: TransactionRecords, result: IsolationResult): Verdict {
+function verdictOf(records: TransactionRecords, result: IsolationResult): Verdict {
   const checker = result.level;
   const operations = records.count;
   if (result.holds) return { kind: "valid", checker, operations };
@@ -44,7 +44,7 @@ function judge(records: TransactionRecords, result: IsolationResult): Verdict {
     for (const row of [hop.from, hop.to]) if (row < records.count) rows.add(row);
     const read = result.demandOf(hop)?.read;
     if (read !== undefined) rows.add(records.opRow[read]!);
-    if (lines.length < 9) lines.push(tell(records, result, hop));
+    if (lines.length < 9) lines.push(describeHop(records, result, hop));
   }
   if (result.cycle.length > 0) lines.push("The commit order would therefore have a cycle.");
   const proof = [...rows].sort((left, right) => left - right).slice(0, 32);
@@ -57,7 +57,7 @@ function judge(records: TransactionRecords, result: IsolationResult): Verdict {
   return { kind: "invalid", checker, operations, evidence };
 }
 
-function tell(records: TransactionRecords, result: IsolationResult, hop: Hop): string {
+function describeHop(records: TransactionRecords, result: IsolationResult, hop: Hop): string {
   const name = (row: number): string => (row < records.count ? title(records, row) : "the initial state");
   const order = `${name(hop.from)} precedes ${name(hop.to)}`;
   const demand = result.demandOf(hop);

@@ -13,7 +13,7 @@ import { eventIndex, type TransactionRecords, title } from "./records.ts";
 import type { RegisterIndex } from "./register-index.ts";
 import { projectKeys } from "./serial-projection.ts";
 import type { SerialProblem } from "./serial-problem.ts";
-import { findFault } from "./serial-fault.ts";
+import { findOrderError } from "./serial-verification.ts";
 import type { ForcedPair, OrderKind, SerialQuestion } from "./serial-question.ts";
 import type { SerialRelation } from "./serial-relation.ts";
 import { saturate } from "./serial-saturation.ts";
@@ -44,23 +44,23 @@ export type Decision = {
   readonly findings: Findings;
 };
 
-type Answer = "holds" | "refuted" | "open";
+type Outcome = "holds" | "refuted" | "open";
 
-type Anchor = {
+type DecidableModel = {
   readonly model: string;
   /** The anomaly type that is reported if the model is refuted. */
   readonly anomaly: string;
   readonly question: SerialQuestion | IsolationLevel;
 };
 
-const serial = (model: string, isSnapshot: boolean, order: OrderKind): Anchor => ({
+const serial = (model: string, isSnapshot: boolean, order: OrderKind): DecidableModel => ({
   model,
   anomaly: `no-${isSnapshot ? "snapshot" : "serial"}-order${order === "none" ? "" : `-${order}`}`,
   question: { isSnapshot, order },
 });
 
 /** The consistency models that have a decision procedure, the strongest first. */
-const ANCHORS: readonly Anchor[] = [
+const DECIDABLE_MODELS: readonly DecidableModel[] = [
   serial("strict-serializable", false, "realtime"),
   serial("strong-session-serializable", false, "process"),
   serial("serializable", false, "none"),
@@ -103,25 +103,25 @@ export function decideRegisters(models: readonly string[], input: DecisionInput)
 class Decider {
   readonly #input: DecisionInput;
   readonly #relations: { problem: SerialProblem; question: SerialQuestion; relation?: SerialRelation }[] = [];
-  readonly #answers = new Map<Anchor, Answer>();
+  readonly #outcomes = new Map<DecidableModel, Outcome>();
   readonly findings: Findings = new Map();
 
   constructor(input: DecisionInput) {
     this.#input = input;
   }
 
-  decide(model: string): Answer {
+  decide(model: string): Outcome {
     const follows = impliedModels(model);
-    const stronger = ANCHORS.filter((anchor) => impliedModels(anchor.model).has(model));
+    const stronger = DECIDABLE_MODELS.filter((decidable) => impliedModels(decidable.model).has(model));
     // The implied models are checked weakest first, because those are the cheapest and give the simplest evidence.
-    const weaker = ANCHORS.filter((anchor) => follows.has(anchor.model)).toReversed();
-    for (const anchor of stronger) if (this.#try(anchor) === "holds") return "holds";
+    const weaker = DECIDABLE_MODELS.filter((decidable) => follows.has(decidable.model)).toReversed();
+    for (const decidable of stronger) if (this.#try(decidable) === "holds") return "holds";
     // Forced orderings alone refute most invalid histories, so try them before searching for a full order.
-    for (const anchor of weaker) if (this.#within(() => this.#contradict(anchor)) === "refuted") return "refuted";
-    for (const anchor of weaker) {
-      const answer = this.#answer(anchor);
-      if (answer === "refuted") return "refuted";
-      if (answer === "holds" && anchor.model === model) return "holds";
+    for (const decidable of weaker) if (this.#within(() => this.#contradict(decidable)) === "refuted") return "refuted";
+    for (const decidable of weaker) {
+      const outcome = this.#outcome(decidable);
+      if (outcome === "refuted") return "refuted";
+      if (outcome === "holds" && decidable.model === model) return "holds";
     }
     return DECIDED_BY_CYCLES.has(model) ? "holds" : "open";
   }
@@ -130,43 +130,43 @@ class Decider {
    * Tries to prove a model with a small budget. It does not report a refutation, which is left to the later checks that
    * give the simplest evidence.
    */
-  #try(anchor: Anchor): Answer {
-    const known = this.#answers.get(anchor);
-    if (known !== undefined || typeof anchor.question === "string") return known ?? "open";
-    const { question } = anchor;
-    if (this.#problemOf(anchor).impossible !== undefined) return "open";
-    const answer = this.#within(() => {
-      const relation = this.#relationOf(anchor, question);
-      const moments = relation.circle === undefined ? searchSerialOrder(relation, this.#share(TRY_SHARES)) : undefined;
+  #try(decidable: DecidableModel): Outcome {
+    const known = this.#outcomes.get(decidable);
+    if (known !== undefined || typeof decidable.question === "string") return known ?? "open";
+    const { question } = decidable;
+    if (this.#problemOf(decidable).impossible !== undefined) return "open";
+    const outcome = this.#within(() => {
+      const relation = this.#relationOf(decidable, question);
+      const moments = relation.cycle === undefined ? searchSerialOrder(relation, this.#share(TRY_SHARES)) : undefined;
       if (moments === undefined) return "open";
-      demandOrder(relation.problem, question, moments);
+      requireValidOrder(relation.problem, question, moments);
       return "holds";
     });
-    if (answer === "holds") this.#answers.set(anchor, answer);
-    return answer;
+    if (outcome === "holds") this.#outcomes.set(decidable, outcome);
+    return outcome;
   }
 
   /**
    * Tries to refute a model by a cycle of forced orderings, without searching. A weak isolation level is checked in
    * full instead.
    */
-  #contradict(anchor: Anchor): Answer {
-    const { question } = anchor;
-    if (typeof question === "string") return this.#answer(anchor);
-    const known = this.#answers.get(anchor);
+  #contradict(decidable: DecidableModel): Outcome {
+    const { question } = decidable;
+    if (typeof question === "string") return this.#outcome(decidable);
+    const known = this.#outcomes.get(decidable);
     if (known !== undefined) return known;
-    const { impossible } = this.#problemOf(anchor);
-    if (impossible !== undefined) return this.#refute(anchor, [impossible], []);
-    const relation = this.#relationOf(anchor, question);
-    return relation.circle === undefined ? "open" : this.#refuteCircle(anchor, relation);
+    const { impossible } = this.#problemOf(decidable);
+    if (impossible !== undefined) return this.#refute(decidable, [impossible], []);
+    const relation = this.#relationOf(decidable, question);
+    return relation.cycle === undefined ? "open" : this.#refuteByCycle(decidable, relation);
   }
 
   /**
    * Returns the orderings that every solution must have, cached for each problem and question. If computing them
    * exceeds the budget, this call and all later ones throw BudgetSpent.
    */
-  #relationOf(anchor: Anchor, question: SerialQuestion): SerialRelation {
-    const problem = this.#problemOf(anchor);
+  #relationOf(decidable: DecidableModel, question: SerialQuestion): SerialRelation {
+    const problem = this.#problemOf(decidable);
     const known = this.#relations.find(
       ({ problem: other, question: { isSnapshot, order } }) =>
         other === problem && isSnapshot === question.isSnapshot && order === question.order,
@@ -191,80 +191,80 @@ class Decider {
     return new Meter({ ...budget, stepsMax });
   }
 
-  #answer(anchor: Anchor): Answer {
-    let answer = this.#answers.get(anchor);
-    if (answer === undefined) {
-      answer = this.#within(() => this.#ask(anchor));
-      this.#answers.set(anchor, answer);
+  #outcome(decidable: DecidableModel): Outcome {
+    let outcome = this.#outcomes.get(decidable);
+    if (outcome === undefined) {
+      outcome = this.#within(() => this.#solve(decidable));
+      this.#outcomes.set(decidable, outcome);
     }
-    return answer;
+    return outcome;
   }
 
-  #problemOf({ model }: Anchor): SerialProblem {
+  #problemOf({ model }: DecidableModel): SerialProblem {
     return model === "repeatable-read" ? this.#input.itemProblem : this.#input.problem;
   }
 
-  #within(ask: () => Answer): Answer {
+  #within(solve: () => Outcome): Outcome {
     try {
-      return ask();
+      return solve();
     } catch (error) {
       if (error instanceof BudgetSpent) return "open";
       throw error;
     }
   }
 
-  #ask(anchor: Anchor): Answer {
-    if (typeof anchor.question === "string") return this.#askLevel(anchor, anchor.question);
+  #solve(decidable: DecidableModel): Outcome {
+    if (typeof decidable.question === "string") return this.#checkWeakLevel(decidable, decidable.question);
     // Without predicate reads, serializable equals repeatable-read. Report the latter, since it is the weaker model.
-    if (anchor.model === "serializable" && this.#input.itemProblem === this.#input.problem) {
-      return this.#answer(ANCHORS.find(({ model }) => model === "repeatable-read")!);
+    if (decidable.model === "serializable" && this.#input.itemProblem === this.#input.problem) {
+      return this.#outcome(DECIDABLE_MODELS.find(({ model }) => model === "repeatable-read")!);
     }
-    const { question } = anchor;
-    const problem = this.#problemOf(anchor);
-    if (problem.impossible !== undefined) return this.#refute(anchor, [problem.impossible], []);
+    const { question } = decidable;
+    const problem = this.#problemOf(decidable);
+    if (problem.impossible !== undefined) return this.#refute(decidable, [problem.impossible], []);
     const whole = this.#within(() => {
-      const relation = this.#relationOf(anchor, question);
-      return this.#order(anchor, relation, this.#share(SHARES));
+      const relation = this.#relationOf(decidable, question);
+      return this.#order(decidable, relation, this.#share(SHARES));
     });
     if (whole !== "open") return whole;
-    return this.#within(() => this.#askKeys(anchor, problem, question));
+    return this.#within(() => this.#solveByKey(decidable, problem, question));
   }
 
   /**
    * Tries to refute a model on each key separately. If one key's accesses have no valid order, neither does the whole
    * history.
    */
-  #askKeys(anchor: Anchor, problem: SerialProblem, question: SerialQuestion): Answer {
+  #solveByKey(decidable: DecidableModel, problem: SerialProblem, question: SerialQuestion): Outcome {
     const meter = this.#share(SHARES);
     for (const part of projectKeys(problem)) {
       meter.spend(1 + (part.versions >> 3)); // the cost of building the projection
-      if (this.#order(anchor, saturate(part, question, meter), meter) === "refuted") return "refuted";
+      if (this.#order(decidable, saturate(part, question, meter), meter) === "refuted") return "refuted";
     }
     return "open";
   }
 
-  #refuteCircle(anchor: Anchor, { problem, circle }: SerialRelation): Answer {
-    const { lines, rows } = tellCircle(this.#input.index.records, problem, circle!);
-    return this.#refute(anchor, lines, rows);
+  #refuteByCycle(decidable: DecidableModel, { problem, cycle }: SerialRelation): Outcome {
+    const { lines, rows } = describeForcedCycle(this.#input.index.records, problem, cycle!);
+    return this.#refute(decidable, lines, rows);
   }
 
-  #order(anchor: Anchor, relation: SerialRelation, meter: Meter): Answer {
-    if (relation.circle !== undefined) return this.#refuteCircle(anchor, relation);
+  #order(decidable: DecidableModel, relation: SerialRelation, meter: Meter): Outcome {
+    if (relation.cycle !== undefined) return this.#refuteByCycle(decidable, relation);
     const { problem, question } = relation;
     const moments = searchSerialOrder(relation, meter);
     if (moments === undefined) {
       const rows = problem.transactions.map(({ row }) => row).filter((row) => row >= 0);
       return this.#refute(
-        anchor,
+        decidable,
         [`no order of the ${rows.length} transactions explains every read; all were tried`],
         rows,
       );
     }
-    demandOrder(problem, question, moments);
+    requireValidOrder(problem, question, moments);
     return "holds";
   }
 
-  #askLevel(anchor: Anchor, level: IsolationLevel): Answer {
+  #checkWeakLevel(decidable: DecidableModel, level: IsolationLevel): Outcome {
     const { index, isPlain, hasInitialValues, budget } = this.#input;
     if (!hasInitialValues) return "open";
     const { records } = index;
@@ -287,10 +287,10 @@ class Decider {
     }
     if (order.length > 0)
       lines.push(`each of these would have to commit before the next, in a cycle: ${order.slice(0, 6).join(", ")}`);
-    return this.#refute(anchor, lines, [...rows]);
+    return this.#refute(decidable, lines, [...rows]);
   }
 
-  #refute({ model, anomaly }: Anchor, lines: readonly string[], rows: readonly number[]): Answer {
+  #refute({ model, anomaly }: DecidableModel, lines: readonly string[], rows: readonly number[]): Outcome {
     const { records } = this.#input.index;
     const shown = [...new Set(rows)].slice(0, 32);
     addFinding(
@@ -306,15 +306,15 @@ class Decider {
   }
 }
 
-function demandOrder(problem: SerialProblem, question: SerialQuestion, moments: readonly number[]): void {
-  const fault = findFault(problem, question, moments);
+function requireValidOrder(problem: SerialProblem, question: SerialQuestion, moments: readonly number[]): void {
+  const fault = findOrderError(problem, question, moments);
   if (fault !== undefined)
     throw new Error(`the search returned an order that is not one: ${fault}; a bug of this checker`);
 }
 
 const LINES_MAX = 6;
 
-function tellCircle(
+function describeForcedCycle(
   records: TransactionRecords,
   { transactions }: SerialProblem,
   pairs: readonly ForcedPair[],

@@ -21,7 +21,7 @@ export function findRegisterAnomalies(index: RegisterIndex, initialValues: Initi
   for (let op = 0; op < records.opCount; op += 1) {
     if (records.opKind[op] !== READ) continue;
     const write = seen[op]!;
-    if (write < records.opCount) judgeRead(index, op, write, findings);
+    if (write < records.opCount) checkRead(index, op, write, findings);
   }
   findGarbage(index, initialValues, findings);
   for (let row = 0; row < records.count; row += 1) {
@@ -46,7 +46,7 @@ function finding(records: TransactionRecords, read: number, sentence: string, mo
   };
 }
 
-function judgeRead({ records, writes }: RegisterIndex, read: number, write: number, findings: Findings): void {
+function checkRead({ records, writes }: RegisterIndex, read: number, write: number, findings: Findings): void {
   const row = records.opRow[read]!;
   const writer = records.opRow[write]!;
   const what = `${title(records, row)} read ${show(scalarOf(records, read))} in ${describeKey(records, read)}`;

@@ -4,7 +4,7 @@ import { HistoryError, type PlainJson } from "../history.ts";
 import { thin, type Verdict } from "../verdict.ts";
 import type { Analysis } from "./analysis.ts";
 import { lostAppendIn } from "./lost-append.ts";
-import { type CycleWords, tellCycle, tellCycleBriefly } from "./sentences.ts";
+import { type CycleWords, describeCycle, describeCycleBriefly } from "./sentences.ts";
 import { eventIndex, operationOf, type TransactionRecords } from "./records.ts";
 import type { Cycle, Step } from "./types.ts";
 
@@ -21,14 +21,14 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
   }
   const types = analysis.anomalyTypes.filter((type) => !analysis.statuses.includes(type));
   const property = `${types.slice(0, 4).join(", ")}${types.length > 4 ? ", ..." : ""}`;
-  const lines = tell(analysis, types, words);
+  const lines = describeAnomalies(analysis, types, words);
   const rows = proofRows(analysis, types);
   const proof = rows.map((row) => operationOf(analysis.records, row));
   const lost = lostAppendIn(analysis.records, rows);
   const heading = `${lost?.sentence ?? headingOf(analysis, types, words)} ${lines[0]}`;
   const rest = lines.slice(1).filter((line) => !heading.startsWith(line));
-  const told = { lines: [heading, ...rest], signatureLine: lines[0]!, ...(lost && { named: lost.named }) };
-  return { kind: "invalid", checker, operations, evidence: { property, ...told, kinds: types, proof, details } };
+  const described = { lines: [heading, ...rest], signatureLine: lines[0]!, ...(lost && { named: lost.named }) };
+  return { kind: "invalid", checker, operations, evidence: { property, ...described, kinds: types, proof, details } };
 }
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -63,15 +63,15 @@ function headingOf(analysis: Analysis, types: readonly string[], words: CycleWor
   const finding = analysis.findings.get(types[0]!)?.cases[0];
   const first = finding
     ? `${types[0]}: ${finding.sentence}`
-    : cycle && tellCycleBriefly(analysis.records, cycle, words);
+    : cycle && describeCycleBriefly(analysis.records, cycle, words);
   return first ?? `${types[0]}: a cycle exists in a component of the graph.`;
 }
 
-function tell(analysis: Analysis, types: readonly string[], words: CycleWords): readonly string[] {
+function describeAnomalies(analysis: Analysis, types: readonly string[], words: CycleWords): readonly string[] {
   const first =
     analysis.not.length > 0 ? `Ruled out: ${analysis.not.join(", ")}, and what is stronger.` : "No model is ruled out.";
   const lines = [first];
-  const story = types.map((type) => analysis.cycles.get(type)?.cases[0]).find((cycle) => cycle !== undefined);
+  const mainCycle = types.map((type) => analysis.cycles.get(type)?.cases[0]).find((cycle) => cycle !== undefined);
   for (const type of types) {
     const finding = analysis.findings.get(type)?.cases[0];
     if (finding !== undefined) lines.push(`${type}: ${finding.sentence}`);
@@ -79,12 +79,13 @@ function tell(analysis: Analysis, types: readonly string[], words: CycleWords): 
   }
   for (const type of types) {
     const cycle = analysis.cycles.get(type)?.cases[0];
-    if (cycle !== undefined && cycle !== story) lines.push(tellCycleBriefly(analysis.records, cycle, words));
+    if (cycle !== undefined && cycle !== mainCycle) lines.push(describeCycleBriefly(analysis.records, cycle, words));
   }
-  if (story === undefined) return lines.slice(0, LINES_MAX);
-  const told = tellCycle(analysis.records, story, words);
-  if (lines.length + 1 + told.length > LINES_MAX) lines.push(tellCycleBriefly(analysis.records, story, words));
-  else lines.push(`${story.type}: a cycle of ${story.steps.length} transactions.`, ...told);
+  if (mainCycle === undefined) return lines.slice(0, LINES_MAX);
+  const described = describeCycle(analysis.records, mainCycle, words);
+  if (lines.length + 1 + described.length > LINES_MAX)
+    lines.push(describeCycleBriefly(analysis.records, mainCycle, words));
+  else lines.push(`${mainCycle.type}: a cycle of ${mainCycle.steps.length} transactions.`, ...described);
   return lines.slice(0, LINES_MAX);
 }
 

@@ -104,7 +104,7 @@ function analyseIndexed(
   return { analysis: analyse({ records, options, findings, edges, explain, budget }), versions };
 }
 
-export type RegisterJudgement = {
+export type RegisterResult = {
   readonly analysis: Analysis;
   /** The requested consistency models that could be neither proven nor refuted. */
   readonly open: readonly string[];
@@ -114,11 +114,11 @@ export type RegisterJudgement = {
  * Analyses a register history for anomalies and, if none is forbidden, decides each requested model by searching for an
  * order. Throws HistoryError if the history is malformed, and BudgetSpent if its graph exceeds the budget.
  */
-export function judgeRwRegister(
+export function decideRwRegister(
   history: readonly HistoryEvent[],
   options: AnalysisOptions & RegisterOptions,
   budget: Budget,
-): RegisterJudgement {
+): RegisterResult {
   const index = indexRegisters(buildRecords("rw-register", history));
   const { analysis: byCycles, versions } = analyseIndexed(index, options, budget);
   const initial: Findings = new Map();

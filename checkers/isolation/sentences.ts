@@ -23,23 +23,25 @@ export type CycleWords = {
 };
 
 /** Describes a cycle in full, with one line for each transaction and one for each dependency. */
-export function tellCycle(records: TransactionRecords, cycle: Cycle, words: CycleWords): readonly string[] {
+export function describeCycle(records: TransactionRecords, cycle: Cycle, words: CycleWords): readonly string[] {
   const names = cycle.steps.map((_, i) => `T${i + 1}`);
-  const told = Math.min(cycle.steps.length, STEPS_MAX);
-  const lines = names.slice(0, told).map((name, i) => `${name} is ${introduce(records, cycle.transactions[i]!)}.`);
-  for (let i = 0; i < told; i += 1) {
+  const shownCount = Math.min(cycle.steps.length, STEPS_MAX);
+  const lines = names
+    .slice(0, shownCount)
+    .map((name, i) => `${name} is ${introduce(records, cycle.transactions[i]!)}.`);
+  for (let i = 0; i < shownCount; i += 1) {
     const isLast = i === cycle.steps.length - 1;
     const pair = [names[i]!, names[(i + 1) % names.length]!] as const;
     const order = `${pair[0]} < ${pair[1]}, because ${reason(cycle.steps[i]!, pair, words)}`;
     lines.push(isLast ? `However, ${order}: a contradiction.` : `${order}.`);
   }
-  if (told < cycle.steps.length)
-    lines.push(`... and ${cycle.steps.length - told} more steps lead back to T1: a contradiction.`);
+  if (shownCount < cycle.steps.length)
+    lines.push(`... and ${cycle.steps.length - shownCount} more steps lead back to T1: a contradiction.`);
   return lines;
 }
 
 /** Describes a cycle in a single line, for verdicts that show several anomalies. */
-export function tellCycleBriefly(records: TransactionRecords, cycle: Cycle, words: CycleWords): string {
+export function describeCycleBriefly(records: TransactionRecords, cycle: Cycle, words: CycleWords): string {
   const names = cycle.transactions.map((row) => `entry ${eventIndex(records, row)}`);
   const steps = cycle.steps
     .slice(0, STEPS_MAX)
@@ -50,12 +52,12 @@ export function tellCycleBriefly(records: TransactionRecords, cycle: Cycle, word
 
 function introduce(records: TransactionRecords, row: number): string {
   const all = operationsOf(records, row);
-  const operations = all.slice(0, 6).map(tellOperation);
+  const operations = all.slice(0, 6).map(describeOperation);
   const more = all.length > 6 ? ", ..." : "";
   return `entry ${eventIndex(records, row)} of process ${records.process[row]}: ${operations.join(", ")}${more}`;
 }
 
-function tellOperation(operation: PlainJson): string {
+function describeOperation(operation: PlainJson): string {
   const [f, key, value] = operation as readonly [string, PlainJson, PlainJson];
   const verb = f === "r" ? "read" : f === "w" ? "wrote" : f;
   return `${verb} ${show(key)} ${value === null ? "as nothing" : show(value)}`;

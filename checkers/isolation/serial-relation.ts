@@ -37,7 +37,7 @@ export class SerialRelation {
   readonly #froms: number[] = [];
   readonly #tos: number[] = [];
   /** A cycle of forced orderings, which proves that no order exists. Undefined until one is found. */
-  circle: readonly ForcedPair[] | undefined;
+  cycle: readonly ForcedPair[] | undefined;
   readonly #meter: Meter;
   #rows: Uint32Array | undefined;
   readonly #rowStart: Float64Array;
@@ -107,10 +107,10 @@ export class SerialRelation {
    * ordering, stores the resulting cycle and returns false.
    */
   add(from: number, to: number, reason: Reason): boolean {
-    if (this.circle !== undefined || (from !== to && this.isBefore(from, to))) return false;
+    if (this.cycle !== undefined || (from !== to && this.isBefore(from, to))) return false;
     const pair = this.#pair(from, to, reason);
     if (from === to || this.isBefore(to, from)) {
-      this.circle = [pair, ...(from === to ? [] : this.#path(to, from))];
+      this.cycle = [pair, ...(from === to ? [] : this.#path(to, from))];
       return false;
     }
     this.#push(pair, from, to);
@@ -252,14 +252,14 @@ export class SerialRelation {
       }
     }
     if (count === this.nodes) return order;
-    this.circle = this.#findCircle(waiting);
+    this.cycle = this.#findCycle(waiting);
     return undefined;
   }
 
   /**
    * Returns a cycle among the nodes that the topological sort could not place, which are those with `waiting` above 0.
    */
-  #findCircle(waiting: Int32Array): readonly ForcedPair[] {
+  #findCycle(waiting: Int32Array): readonly ForcedPair[] {
     const into = new Map<number, number>(); // node -> one incoming pair
     for (const [i, to] of this.#tos.entries()) {
       if (waiting[this.#froms[i]!]! > 0 && waiting[to]! > 0 && !into.has(to)) into.set(to, i);

@@ -27,10 +27,10 @@ export function saturate(problem: SerialProblem, question: SerialQuestion, meter
   }
   const writers = writersByKey(relation);
   relation.close();
-  for (let isAny = true; isAny && relation.circle === undefined; ) {
+  for (let isAny = true; isAny && relation.cycle === undefined; ) {
     isAny = orderWriters(relation, writers, meter);
     isAny = placeReads(relation, writers, reads, meter) || isAny;
-    if (isAny && relation.circle === undefined) relation.close();
+    if (isAny && relation.cycle === undefined) relation.close();
   }
   relation.release();
   return relation;
@@ -130,7 +130,7 @@ function placeReads(
 ): boolean {
   let isAny = false;
   for (const read of reads) {
-    if (relation.circle !== undefined) return false;
+    if (relation.cycle !== undefined) return false;
     isAny = placeRead(relation, writers[read.key]!, read, meter) || isAny;
   }
   return isAny;
@@ -167,7 +167,7 @@ function placeRead(
       if (!relation.isBefore(from, to))
         isAny = relation.add(from, to, { kind: "overwritten", key, reader, other: writer }) || isAny;
     }
-    if (relation.circle !== undefined) return false;
+    if (relation.cycle !== undefined) return false;
   }
   meter.spend(1 + i - first);
   return isAny;

@@ -3,7 +3,7 @@
  * two tables has a row for it, and then each inserts one. Under serializability, at most one of the two can commit.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
-import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, nameCall, onCalls, textOf, type Violation } from "./support.ts";
 
@@ -12,7 +12,7 @@ export const adyaG2: NamedChecker = {
   summary: "inserts guarded by a predicate: at most one of each key commits",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("adya-g2", history, checkInserts);
   },
 };

@@ -7,7 +7,7 @@
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import {
   type CheckerOptions,
-  demandKnownOptions,
+  requireKnownOptions,
   integerOption,
   type NamedChecker,
   OptionError,
@@ -28,7 +28,7 @@ export const availability: NamedChecker = {
   summary: "success rate per fault window, longest outage, and recovery time after a fault",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     const limits: Limits = {
       windows: readWindows(options),
       stretchUsMax: integerOption(options, "stretch-us-max", Number.MAX_SAFE_INTEGER, 0),

@@ -10,7 +10,7 @@ import { HistoryError, type PlainJson, show } from "../history.ts";
 import {
   booleanOption,
   type CheckerOptions,
-  demandKnownOptions,
+  requireKnownOptions,
   integerOption,
   listOption,
   type NamedChecker,
@@ -30,7 +30,7 @@ export const bank: NamedChecker = {
   summary: "transfers between accounts: every read shows the same total, with no unknown account or negative balance",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     return onCalls("bank", history, (calls) => checkBank(calls, options));
   },
 };

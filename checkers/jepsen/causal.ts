@@ -5,7 +5,7 @@
  * - `sequential`: writes that one client made in order are not seen out of order.
  */
 import { HistoryError, type HistoryEvent, type PlainJson, show } from "../history.ts";
-import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
@@ -19,7 +19,7 @@ export const causal: NamedChecker = {
   summary: "a register incremented by causally ordered operations: each read returns the preceding write",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("causal", history, checkCausal);
   },
 };
@@ -85,7 +85,7 @@ export const comments: NamedChecker = {
   summary: "inserts and full reads: a read that sees a write also sees all that completed before that write began",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("comments", history, (calls) => checkComments(history, calls));
   },
 };
@@ -133,7 +133,7 @@ export const sequential: NamedChecker = {
   summary: "a client writes several keys in order: no read sees a later one without the earlier ones",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("sequential", history, checkSequential);
   },
 };

@@ -5,7 +5,7 @@
  * key has fewer than `reads-min` of them, the verdict is `unknown`.
  */
 import type { PlainJson } from "../history.ts";
-import { booleanOption, demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
+import { booleanOption, requireKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
@@ -21,7 +21,7 @@ export const convergence: NamedChecker = {
   summary: "after the faults end and the last write completes, all reads of a key are equal",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     const healUs = integerOption(options, "heal-us", 0, 0) + integerOption(options, "settle-us", 0, 0);
     const readsMin = integerOption(options, "reads-min", 2, 2);
     const isUnordered = booleanOption(options, "unordered", false);

@@ -3,7 +3,7 @@
  * that may have been added before it ended. The check is linear and sound, but weaker than linearizability, because it
  * does not compare reads with each other.
  */
-import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, exactSum, nameCall, numberIn, onCalls, type Violation, valueOfCall } from "./support.ts";
 
@@ -14,7 +14,7 @@ export const counterBounds: NamedChecker = {
   summary: "a counter: each read lies between the sum of the completed adds and that of the attempted adds",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     const init = integerOption(options, "init", 0, Number.MIN_SAFE_INTEGER);
     return onCalls("counter-bounds", history, (calls) => checkBounds(calls, init));
   },

@@ -6,7 +6,7 @@
  * tests.
  */
 import { type HistoryEvent, type PlainJson, requireSameOperation } from "../history.ts";
-import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { booleanOption, requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import { eventsLookIndependent, INDEPENDENT } from "../linearizability/independent.ts";
 import { keyText } from "../formats/jepsen.ts";
 import { worstVerdict } from "../verdict.ts";
@@ -18,7 +18,7 @@ export function perKey(checker: NamedChecker): NamedChecker {
     ...checker,
     options: declared,
     check(history, options, budget) {
-      demandKnownOptions(options, declared);
+      requireKnownOptions(options, declared);
       const { independent, ...rest } = options;
       const looksSo = eventsLookIndependent(history);
       const isTuple = booleanOption(independent === undefined ? {} : { independent }, "independent", looksSo);

@@ -18,7 +18,7 @@
  * does not search for dependency cycles.
  */
 import type { PlainJson } from "../history.ts";
-import { booleanOption, demandKnownOptions, listOption, type NamedChecker, OptionError } from "../named-checker.ts";
+import { booleanOption, requireKnownOptions, listOption, type NamedChecker, OptionError } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { indexKafka, type KafkaIndex, type Poll, type Send } from "./kafka-index.ts";
 import { type Call, conclude, nameCall, onCalls, type Violation } from "./support.ts";
@@ -50,7 +50,7 @@ export const kafka: NamedChecker = {
   summary: "a partitioned log: no message is lost, duplicated, reordered, skipped or seen before it is committed",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     const allowed = listOption(options, "allow") ?? [];
     for (const type of allowed) {
       if (!TYPES.includes(type))

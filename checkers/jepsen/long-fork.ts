@@ -6,7 +6,7 @@
  * keys that were read together.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
-import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, unknownOf, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
@@ -17,7 +17,7 @@ export const longFork: NamedChecker = {
   summary: "keys written once and read in groups: no two reads see the writes in contradictory orders",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     const groupSize = integerOption(options, "group-size", 0, 0);
     return onCalls("long-fork", history, (calls) => checkForks(calls, groupSize));
   },

@@ -3,8 +3,8 @@
  * tolerated overlap.
  */
 import { type HistoryEvent, HistoryError, show } from "../history.ts";
-import { firstBadToken, firstOverlap, type Interval, type Tenure } from "../holders.ts";
-import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
+import { firstBadToken, firstOverlap, type Interval, type HoldPeriod } from "../holders.ts";
+import { requireKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import { type Call, conclude, onCalls, valueOfCall } from "./support.ts";
 
 const OPTIONS = {
@@ -21,50 +21,50 @@ export const lossyLock: NamedChecker = {
     "a lock, lease or leadership that can be lost: one holder, within a tolerated overlap; rising fencing tokens",
   options: OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, OPTIONS);
+    requireKnownOptions(options, OPTIONS);
     const overlapUs = integerOption(options, "overlap-us", 0, 0);
     const permits = integerOption(options, "permits", 1, 1);
     return onCalls("lossy-lock", history, (calls) => {
-      const { tenures, pauses } = tenuresOf(calls, history);
-      const sorted = [...tenures.keys()].sort((x, y) => x.startUs - y.startUs);
-      const rules = { overlapUs, permits, blindTimesOf: (holder: string) => pauses.get(holder) ?? [] };
+      const { periods, pauses } = holdPeriodsOf(calls, history);
+      const sorted = [...periods.keys()].sort((x, y) => x.startUs - y.startUs);
+      const rules = { overlapUs, permits, unresponsiveTimesOf: (holder: string) => pauses.get(holder) ?? [] };
       const violations = [firstOverlap(sorted, rules), firstBadToken(sorted)].flatMap((found) =>
-        found === null ? [] : { sentence: found.sentence, calls: found.tenures.map((each) => tenures.get(each)!) },
+        found === null ? [] : { sentence: found.sentence, calls: found.periods.map((each) => periods.get(each)!) },
       );
-      const unknown = tenures.size === 0 ? "no process held the lock" : undefined;
-      const details = { grants: tenures.size };
+      const unknown = periods.size === 0 ? "no process held the lock" : undefined;
+      const details = { grants: periods.size };
       return conclude({ checker: "lossy-lock", property: "one holder", calls, violations, unknown, details });
     });
   },
 };
 
-type Tenures = { readonly tenures: Map<Tenure, Call>; readonly pauses: Map<string, Interval[]> };
+type HoldPeriods = { readonly periods: Map<HoldPeriod, Call>; readonly pauses: Map<string, Interval[]> };
 
 /**
  * Returns the periods in which each process held the lock, and the intervals in which it was paused. A holder that
  * never releases may have crashed, so its period ends at its last operation.
  */
-function tenuresOf(calls: readonly Call[], history: readonly HistoryEvent[]): Tenures {
+function holdPeriodsOf(calls: readonly Call[], history: readonly HistoryEvent[]): HoldPeriods {
   if (history.some(({ timeUs }) => timeUs < 0)) throw new HistoryError(0, "a time in every entry", "one without");
-  const tenures = new Map<Tenure, Call>();
+  const periods = new Map<HoldPeriod, Call>();
   const pauses = new Map<string, Interval[]>();
-  const open = new Map<string, { -readonly [Field in keyof Tenure]: Tenure[Field] }>();
+  const open = new Map<string, { -readonly [Field in keyof HoldPeriod]: HoldPeriod[Field] }>();
   for (const call of calls) {
     const { f, process, timeUs } = call.invoke;
     const holder = `process ${process}`;
     const endUs = call.completion?.timeUs ?? timeUs;
-    const tenure = open.get(holder);
-    if (tenure !== undefined) tenure.endUs = timeUs;
+    const period = open.get(holder);
+    if (period !== undefined) period.endUs = timeUs;
     if (ENDS.includes(f)) open.delete(holder);
     else if (f === "paused") pauses.set(holder, [...(pauses.get(holder) ?? []), { startUs: timeUs, endUs }]);
     else if (!GRANTS.includes(f)) throw new HistoryError(0, [...GRANTS, ...ENDS, "paused"].join(", "), show(f));
-    else if (call.outcome === "ok" && tenure === undefined) {
+    else if (call.outcome === "ok" && period === undefined) {
       const value = call.completion!.result ?? valueOfCall(call);
       const token = Number.isInteger(value) ? BigInt(value as number) : undefined;
       const granted = { holder, startUs: endUs, endUs, askedUs: f === "acquire" ? timeUs : undefined, token };
       open.set(holder, granted);
-      tenures.set(granted, call);
+      periods.set(granted, call);
     }
   }
-  return { tenures, pauses };
+  return { periods, pauses };
 }

@@ -5,7 +5,7 @@
  * element is eventually dequeued or drained, and that each dequeued element was enqueued. It counts duplicate
  * deliveries, which are violations only with `exactly-once`.
  */
-import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { booleanOption, requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { PlainJson } from "../history.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
@@ -18,7 +18,7 @@ export const unorderedQueue: NamedChecker = {
   summary: "an unordered queue: every dequeue returns an element that was enqueued and not yet dequeued",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("unordered-queue", history, (calls) => checkUnordered(calls));
   },
 };
@@ -61,7 +61,7 @@ export const totalQueue: NamedChecker = {
   summary: "a queue drained at the end: every acknowledged element is dequeued, and none that was never enqueued",
   options: TOTAL_OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, TOTAL_OPTIONS);
+    requireKnownOptions(options, TOTAL_OPTIONS);
     const isExactlyOnce = booleanOption(options, "exactly-once", false);
     return onCalls("total-queue", history, (calls) => checkTotal(calls, isExactlyOnce));
   },

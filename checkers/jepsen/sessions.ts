@@ -14,7 +14,7 @@
  *
  * A read of a list has seen the write of every element. A read of a number has seen only the write of that number.
  */
-import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Access, type AccessHistory, collectAccesses } from "./accesses.ts";
 import { type Call, conclude, nameCall, onCalls, type Violation } from "./support.ts";
@@ -45,7 +45,7 @@ function sessionChecker(name: string, summary: string, guarantees: readonly Guar
     summary,
     options: {},
     check(history, options) {
-      demandKnownOptions(options, {});
+      requireKnownOptions(options, {});
       return onCalls(name, history, (calls) => checkSessions(name, calls, guarantees));
     },
   };
@@ -73,7 +73,7 @@ function findViolations(history: AccessHistory, guarantee: Guarantee): readonly 
       continue;
     }
     const floor = floors.get(access.key);
-    if (floor !== undefined && access.version < floor.version) violations.push(tell(guarantee, access, floor));
+    if (floor !== undefined && access.version < floor.version) violations.push(violationOf(guarantee, access, floor));
     if (guarantee === "monotonic-reads") raise(floors, access);
     for (const write of history.seenBy(access)) {
       for (const [key, required] of carried.get(write) ?? []) {
@@ -108,7 +108,7 @@ function carriedByWrites(history: AccessHistory, guarantee: Guarantee): Readonly
   return carried;
 }
 
-function tell(guarantee: Guarantee, read: Access, { version, because }: Floor): Violation {
+function violationOf(guarantee: Guarantee, read: Access, { version, because }: Floor): Violation {
   const did = because.isWrite ? "wrote" : "read";
   const sentence = `${guarantee}: ${nameCall(read.call)} saw version ${read.version} of key ${read.key}, but had to see version ${version}, which ${nameCall(because.call)} ${did}.`;
   return { sentence, calls: [because.call, read.call] };
@@ -119,7 +119,7 @@ export const monotonic: NamedChecker = {
   summary: "a value that only increases: no read returns less than an operation that completed before it began",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("monotonic", history, checkMonotonic);
   },
 };

@@ -8,7 +8,7 @@
  * only for linearizable sets.
  */
 import type { PlainJson } from "../history.ts";
-import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { booleanOption, requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violation } from "./support.ts";
 
@@ -17,7 +17,7 @@ export const finalSet: NamedChecker = {
   summary: "a grow-only set: the final read contains every acknowledged element, and none that was never added",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("final-set", history, checkFinalSet);
   },
 };
@@ -64,7 +64,7 @@ export const setFull: NamedChecker = {
   summary: "a grow-only set, read at any time: no element is lost once it is acknowledged or read",
   options: SET_FULL_OPTIONS,
   check(history, options) {
-    demandKnownOptions(options, SET_FULL_OPTIONS);
+    requireKnownOptions(options, SET_FULL_OPTIONS);
     const isLinearizable = booleanOption(options, "linearizable", false);
     return onCalls("set-full", history, (calls) => checkSetFull(calls, isLinearizable));
   },

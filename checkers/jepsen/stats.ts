@@ -2,7 +2,7 @@
  * Counts the outcomes (ok, fail, info) of each function. A function that never succeeded is a violation, because the
  * test then did not exercise it.
  */
-import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, onCalls, type Outcome, type Violation } from "./support.ts";
 
@@ -12,7 +12,7 @@ export const stats: NamedChecker = {
   summary: "counts of ok, fail and info by function: every function succeeded at least once",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("stats", history, checkStats);
   },
 };

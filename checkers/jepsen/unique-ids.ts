@@ -1,5 +1,5 @@
 /** Checks that no two acknowledged calls return the same id. */
-import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
+import { requireKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
@@ -8,7 +8,7 @@ export const uniqueIds: NamedChecker = {
   summary: "an id generator: no id is issued twice",
   options: {},
   check(history, options) {
-    demandKnownOptions(options, {});
+    requireKnownOptions(options, {});
     return onCalls("unique-ids", history, checkIds);
   },
 };

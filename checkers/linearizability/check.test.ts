@@ -4,7 +4,7 @@ import { isLinearizable } from "./brute-force.ts";
 import { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import { checkLinearizability } from "./check.ts";
-import { findFault } from "./witness.ts";
+import { findOrderError } from "./witness.ts";
 import { CASES, type Case } from "./random-cases.fixture.ts";
 import { randomHistory } from "./random-history.fixture.ts";
 import { sweep } from "../../tests/sweep.ts";
@@ -25,7 +25,7 @@ function tally(): { valid: number; invalid: number } {
 
 function expectOrder(operations: readonly Operation[], ids: readonly number[] | undefined, one: Case): void {
   const order = (ids ?? []).map((id) => operations.find((operation) => operation.id === id)!);
-  expect(findFault(order, operations, one.model, new Meter({ stepsMax: 1e6, bytesMax: 1e6 }))).toBeUndefined();
+  expect(findOrderError(order, operations, one.model, new Meter({ stepsMax: 1e6, bytesMax: 1e6 }))).toBeUndefined();
 }
 
 describe("the generic search", () => {

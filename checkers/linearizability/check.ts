@@ -38,7 +38,9 @@ export function checkLinearizability<S>(
     const decide = (some: readonly Operation[]): Verdict =>
       checkPartition(some, model, meter, options.isShrinking ?? true);
     const verdict = checkSpecially(part, options.special, decide) ?? decide(part);
-    return verdict.kind === "invalid" ? { ...verdict, evidence: inPlainWords(verdict.evidence, part, model) } : verdict;
+    return verdict.kind === "invalid"
+      ? { ...verdict, evidence: withNamedAnomaly(verdict.evidence, part, model) }
+      : verdict;
   });
 }
 
@@ -71,7 +73,7 @@ export function checkByKey(
  * Rewrites the evidence to describe a named anomaly, such as a stale read, if the model recognizes one. The failure's
  * signature does not change.
  */
-function inPlainWords<S>(evidence: Evidence, operations: readonly Operation[], model: Model<S>): Evidence {
+function withNamedAnomaly<S>(evidence: Evidence, operations: readonly Operation[], model: Model<S>): Evidence {
   const anomaly = model.anomalyIn?.(operations, evidence.proof);
   const { key } = operations[0]!; // an invalid history is never empty
   const about = key === undefined || model.keyOf === undefined ? [] : [`key ${JSON.stringify(key)}`];

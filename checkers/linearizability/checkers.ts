@@ -4,8 +4,8 @@ import { type HistoryChecker, operationsOf } from "../checker.ts";
 import type { RecordedHistory } from "../formats/read-history.ts";
 import { type Operation, type PlainJson, show } from "../history.ts";
 import { partition } from "./check.ts";
-import { demandShape, INIT, linearizable, objectsOf } from "./model-checker.ts";
-import { dequeModel, isLook, priorityQueueModel, queueModel, stackModel } from "./models/containers.ts";
+import { requireShape, INIT, linearizable, objectsOf } from "./model-checker.ts";
+import { dequeModel, isPeek, priorityQueueModel, queueModel, stackModel } from "./models/containers.ts";
 import { counterModel } from "./models/counter.ts";
 import { monotonicIdsModel } from "./models/ids.ts";
 import { kvAppendModelFor } from "./models/kv-append.ts";
@@ -39,7 +39,7 @@ const LEASE: HistoryChecker = {
   options: INDEPENDENT,
   check: (history, { options }) => {
     const operations = objectsOf(operationsOf(history), options);
-    demandShape(operations, { name: "lease", functions: ["acquire", "release"], problemWith: leaseProblem });
+    requireShape(operations, { name: "lease", functions: ["acquire", "release"], problemWith: leaseProblem });
     const parts = partition(operations, { keyOf: (operation) => operation.key ?? "" });
     let unknown: Verdict | undefined;
     for (const part of parts) {
@@ -133,7 +133,7 @@ function unknownLease(operations: number, reason: string): Verdict {
 
 /** Returns the specialized algorithm unless the history has a peek, which only the general search supports. */
 function byValues(special: Special, operations: readonly Operation[]): { readonly special?: Special } {
-  return operations.some(isLook) ? {} : { special };
+  return operations.some(isPeek) ? {} : { special };
 }
 
 function objectOf(options: CheckerOptions, name: string): Readonly<Record<string, PlainJson>> {

@@ -40,7 +40,7 @@ export function explainImpossible<S>(
   const failing = problem.operations[problem.returning[at]!]!;
   const window = openAt(problem, result, at);
   const states = statesAt(result, at);
-  const candidates = judgeCandidates(problem, result, window, states, model);
+  const candidates = describeCandidates(problem, result, window, states, model);
   const isImpossible = candidates.some(({ id, legalIn }) => id === failing.id && legalIn === 0);
   const lines = [
     `no valid order of the operations allows ${model.describe(failing)} (${name(failing)}), which returned at entry ${failing.return}`,
@@ -121,7 +121,7 @@ type Candidate = { readonly id: number; readonly line: string; readonly legalIn:
  * Describes each operation that was open at the failing return: in how many of the possible states it is legal, and why
  * that does not explain the failure.
  */
-function judgeCandidates<S>(
+function describeCandidates<S>(
   problem: Problem,
   result: SearchResult<S>,
   window: readonly Operation[],

@@ -147,7 +147,11 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
         else if (typeof value === "number") (queues[cost + value] ??= []).push(queue.pop()!);
         else if (seen.size < seen.add(`${value.state} ${value.placed}`).size) {
           attempts++;
-          if (value.at > best.at) [best, attempts, queue.length] = [value, 0, 0];
+          if (value.at > best.at) {
+            best = value;
+            attempts = 0;
+            queue.length = 0;
+          }
           queue.push(movesFrom(value, value.skipped));
         }
       }
@@ -172,7 +176,8 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
       const limit = f === undefined ? distance - 1 : distance;
       const closer = states.after(end.state, classOf[operation]!).find((state) => distanceOf(state) <= limit);
       if (closer === undefined) continue;
-      [end, distance] = [after(end, operation, closer, []), distanceOf(closer)];
+      end = after(end, operation, closer, []);
+      distance = distanceOf(closer);
       const [state] = states.after(closer, classOf[failing]!);
       if (state !== undefined) return after(end, failing, state, []);
     }

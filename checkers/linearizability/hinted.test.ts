@@ -10,7 +10,7 @@ import { prepareProblem } from "./problem.ts";
 import { CASES } from "./random-cases.fixture.ts";
 import { randomHistory } from "./random-history.fixture.ts";
 import { StateTable } from "./states.ts";
-import { findFault } from "./witness.ts";
+import { findOrderError } from "./witness.ts";
 
 const meter = () => new Meter(DEFAULT_BUDGET);
 const rank = fc.oneof(fc.nat(9), fc.double(), fc.constantFrom(Infinity, -Infinity, Number.NaN));
@@ -36,7 +36,7 @@ test.each(CASES)("right, wrong and random hints give the verdict of brute force:
       const decision = decideWithHints(operations, withDistances(model, far), [hint], meter());
       expect(decision.kind).toBe(expected);
       const order = decision.linearization?.map((id) => operations.find((each) => each.id === id));
-      if (order) expect(findFault(order, operations, model, meter())).toBeUndefined();
+      if (order) expect(findOrderError(order, operations, model, meter())).toBeUndefined();
     }
   });
   fc.assert(property, { numRuns: sweep(150, 2000) });
@@ -53,7 +53,7 @@ test.each(CASES)("any hint, distance and patience give a legal order: $name", ({
     const end = followHint({ problem, model, states, meter: meter() }, ({ id }) => drawn[id % drawn.length], patience);
     const order = [];
     for (let each = end; each.parent !== null; each = each.parent) order.unshift(problem.operations[each.operation]);
-    expect(findFault(order, end.at === problem.returns ? operations : [], given, meter())).toBeUndefined();
+    expect(findOrderError(order, end.at === problem.returns ? operations : [], given, meter())).toBeUndefined();
   });
   fc.assert(property, { numRuns: sweep(60, 2000) });
 });

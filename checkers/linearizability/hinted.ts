@@ -15,15 +15,15 @@ import { readPath } from "./witness.ts";
  * Where a search got stuck: the longest legal order found, with the state after each step, and the operation that
  * cannot follow it.
  */
-export type Impasse<S> = {
+export type DeadEnd<S> = {
   readonly path: readonly { readonly operation: Operation; readonly state: S }[];
   readonly failing: Operation;
 };
 
 export type Decision<S> =
   | { readonly kind: "valid"; readonly linearization: readonly number[] }
-  | { readonly kind: "invalid"; readonly impasse: Impasse<S> }
-  | { readonly kind: "unknown"; readonly reason: string; readonly impasse?: Impasse<S> };
+  | { readonly kind: "invalid"; readonly deadEnd: DeadEnd<S> }
+  | { readonly kind: "unknown"; readonly reason: string; readonly deadEnd?: DeadEnd<S> };
 
 type Step = Pick<Prefix, "operation" | "state">;
 
@@ -65,7 +65,7 @@ export function decideWithHints<S>(
     const meter = meterFor(GUIDED_SHARE);
     const problem = prepareProblem(operations, model, meter);
     const states = new StateTable(model, problem.classes, meter);
-    const impasseOf = (at: number, steps: readonly Step[], table = states) => ({
+    const deadEndOf = (at: number, steps: readonly Step[], table = states) => ({
       path: steps.map((step) => ({ operation: problem.operations[step.operation]!, state: table.stateOf(step.state) })),
       failing: problem.operations[problem.returning[at]!]!,
     });
@@ -75,7 +75,7 @@ export function decideWithHints<S>(
         const found = withinBudget(() => followHint({ problem, model, states, meter }, hint, patience));
         if (found === undefined || found.at <= (best?.at ?? -1)) continue;
         const isWhole = found.at === problem.returns;
-        if (faultIn(problem, states, stepsTo(found), isWhole) !== undefined) continue;
+        if (findOrderError(problem, states, stepsTo(found), isWhole) !== undefined) continue;
         if (isWhole) return validBy(problem, stepsTo(found));
         best = found;
       }
@@ -85,12 +85,12 @@ export function decideWithHints<S>(
       if (kind === "found") return verified(problem, result.states, readPath(result));
       reason = result.reason;
       if (kind === "spent") continue;
-      if (best?.at === furthest) return { kind: "invalid", impasse: impasseOf(furthest, stepsTo(best)) };
+      if (best?.at === furthest) return { kind: "invalid", deadEnd: deadEndOf(furthest, stepsTo(best)) };
       let goal = 0;
       while (nodes.frontierOf(goal) < furthest) goal++;
-      return { kind: "invalid", impasse: impasseOf(furthest, readPath({ ...result, goal }), result.states) };
+      return { kind: "invalid", deadEnd: deadEndOf(furthest, readPath({ ...result, goal }), result.states) };
     }
-    return { kind: "unknown", reason, ...(best && { impasse: impasseOf(best.at, stepsTo(best)) }) };
+    return { kind: "unknown", reason, ...(best && { deadEnd: deadEndOf(best.at, stepsTo(best)) }) };
   });
   for (const { steps, budget } of meters) whole.spend(Math.min(steps, budget.stepsMax));
   return decision ?? { kind: "unknown", reason };
@@ -101,7 +101,7 @@ export function decideWithHints<S>(
  * because that search's refutations could then not be trusted either.
  */
 function verified<S>(problem: Problem, states: StateTable<S>, steps: readonly Step[]): Decision<S> {
-  const fault = faultIn(problem, states, steps, true);
+  const fault = findOrderError(problem, states, steps, true);
   if (fault !== undefined) throw new Error(`the search returned an order that is not a linearization: ${fault}`);
   return validBy(problem, steps);
 }
@@ -110,7 +110,7 @@ function verified<S>(problem: Problem, states: StateTable<S>, steps: readonly St
  * Returns why an order violates real time or the model, or undefined if it is legal. With `isWhole`, it must also
  * include every completed operation.
  */
-function faultIn<S>(
+function findOrderError<S>(
   problem: Problem,
   states: StateTable<S>,
   steps: readonly Step[],

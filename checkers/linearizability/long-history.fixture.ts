@@ -87,7 +87,8 @@ export function swapAnswers(
   distance: number,
 ): Operation[] {
   const given = operations.filter((operation) => operation.id >= from && !operation.isPending && isGiven(operation));
-  const [one, other] = [given[0]!, given[distance]!];
+  const one = given[0]!;
+  const other = given[distance]!;
   return operations.map((operation) => {
     if (operation === one) return { ...operation, output: other.output };
     return operation === other ? { ...operation, output: one.output } : operation;

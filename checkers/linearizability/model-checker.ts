@@ -39,7 +39,7 @@ export function linearizable<S>(
       const fromFile = history.init !== undefined && "init" in options && !("init" in given.options);
       const effective = fromFile ? { ...given.options, init: history.init } : given.options;
       const { model: ofOne, special, weaker } = prepare(effective, operations);
-      demandShape(operations, ofOne);
+      requireShape(operations, ofOne);
       // A model without keys describes one object, so each key of the history is checked separately.
       const model = ofOne.keyOf === undefined ? { ...ofOne, keyOf: keyOfOperation } : ofOne;
       const check = (budget: Budget): Verdict =>
@@ -79,7 +79,7 @@ export function objectsOf(operations: readonly Operation[], options: CheckerOpti
 }
 
 /** Throws HistoryError if the model does not support an operation, or if its argument or result has the wrong shape. */
-export function demandShape(
+export function requireShape(
   operations: readonly Operation[],
   model: Pick<Model<never>, "name" | "functions" | "problemWith">,
 ): void {

@@ -170,11 +170,11 @@ export class NodeTable {
     let isBelow = oldWrote >= (flags & JUST_WROTE);
     for (let word = 0; word < words; word += 1) {
       const available = nodes[start + HEAD + word]!;
-      const owed = nodes[start + HEAD + words + word]!;
+      const required = nodes[start + HEAD + words + word]!;
       const newAvailable = bits[word]!;
-      const newOwed = bits[words + word]!;
-      if ((newAvailable & ~available) !== 0 || (owed & ~newOwed) !== 0) isAbove = false;
-      if ((available & ~newAvailable) !== 0 || (newOwed & ~owed) !== 0) isBelow = false;
+      const newRequired = bits[words + word]!;
+      if ((newAvailable & ~available) !== 0 || (required & ~newRequired) !== 0) isAbove = false;
+      if ((available & ~newAvailable) !== 0 || (newRequired & ~required) !== 0) isBelow = false;
       if (!isAbove && !isBelow) return 0;
     }
     return isAbove ? 1 : -1;

@@ -197,11 +197,11 @@ class Search<S> {
     if (isBlind) {
       const { blindMask } = this.#frontiers.at(at);
       const returningSlot = slotOf[returning[at]!]!;
-      const returningOwed = bits[words + (returningSlot >>> 5)]! & (1 << (returningSlot & 31));
+      const returningRequired = bits[words + (returningSlot >>> 5)]! & (1 << (returningSlot & 31));
       for (let word = 0; word < words; word += 1) bits[words + word]! &= ~blindMask[word]!;
       // Restore the returning operation's required bit: it must end this burst of steps, so another write of the burst
       // cannot absorb it.
-      if (returning[at] !== operation) bits[words + (returningSlot >>> 5)]! |= returningOwed;
+      if (returning[at] !== operation) bits[words + (returningSlot >>> 5)]! |= returningRequired;
     }
     const wasSeen = this.#readEagerly(at, state);
     this.#settle(at, state, isBlind && !wasSeen ? JUST_WROTE : 0, node, operation);

@@ -12,7 +12,7 @@ import type { Model } from "./model.ts";
 
 /** The result of a step if the operation is illegal in the state. Results of 0 and above are state numbers. */
 export const ILLEGAL = -1;
-const UNASKED = -2;
+const NOT_COMPUTED = -2;
 /** Step results at or below this value denote several possible next states, as the list number FIRST_LIST - code. */
 export const FIRST_LIST = -3;
 
@@ -71,14 +71,14 @@ export class StateTable<S> {
     if (this.#isDense) {
       const row = this.#rows[state] ?? this.#newRow(state);
       const known = row[operationClass]!; // defined, as the row covers every class
-      if (known !== UNASKED) return known;
-      return (row[operationClass] = this.#ask(state, operationClass));
+      if (known !== NOT_COMPUTED) return known;
+      return (row[operationClass] = this.#compute(state, operationClass));
     }
     const key = state * this.#classes.length + operationClass;
     const known = this.#sparse.get(key);
     if (known !== undefined) return known;
     this.#meter.hold(40);
-    const code = this.#ask(state, operationClass);
+    const code = this.#compute(state, operationClass);
     this.#sparse.set(key, code);
     return code;
   }
@@ -95,12 +95,12 @@ export class StateTable<S> {
 
   #newRow(state: number): Int32Array {
     this.#meter.hold(this.#classes.length * 4);
-    const row = new Int32Array(this.#classes.length).fill(UNASKED);
+    const row = new Int32Array(this.#classes.length).fill(NOT_COMPUTED);
     this.#rows[state] = row;
     return row;
   }
 
-  #ask(state: number, operationClass: number): number {
+  #compute(state: number, operationClass: number): number {
     this.#meter.spend(1);
     const next = this.#model.step(this.#states[state]!, this.#classes[operationClass]!, this.#meter);
     if (next.length === 0) return ILLEGAL;

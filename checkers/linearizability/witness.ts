@@ -40,7 +40,7 @@ export function buildLinearization<S>(
     reads.retry(state);
   }
   reads.openUpTo(problem.returns, state);
-  const fault = findFault(
+  const fault = findOrderError(
     order.map((operation) => problem.operations[operation]!),
     problem.operations,
     model,
@@ -137,7 +137,7 @@ class EagerReads<S> {
 }
 
 /** Returns the reason why an order is not a linearization of the operations, or undefined if it is one. */
-export function findFault<S>(
+export function findOrderError<S>(
   order: readonly Operation[],
   operations: readonly Operation[],
   model: Model<S>,

@@ -2,7 +2,7 @@
  * Checks mutual exclusion among committed transactions. A lock may be lost at any time, so two sessions may believe
  * that they hold conflicting locks; at most one of them may then commit.
  */
-import { type Demand, quoted } from "./transaction-state.ts";
+import { type RuleCheck, quoted } from "./transaction-state.ts";
 import type { LockRecords, ModeRecord, WriteRecord } from "./record.ts";
 
 type Grant = Extract<LockRecords["txn.locker"], { kind: "granted" }>;
@@ -16,7 +16,7 @@ export type Lock = Grant & {
   hasOutlastedTenure: boolean;
 };
 
-type Asked = {
+type CommitRequest = {
   readonly order: number;
   readonly writes: readonly WriteRecord[];
   readonly locks: readonly Lock[];
@@ -44,15 +44,15 @@ export function conflict(a: ModeRecord, b: ModeRecord): boolean {
 }
 
 export class ExclusionRules {
-  readonly #demand: Demand;
-  readonly #asked = new Map<string, Asked>();
+  readonly #check: RuleCheck;
+  readonly #requests = new Map<string, CommitRequest>();
   readonly #uses = new Map<string, Use[]>();
   /** The newest committed value of each key. */
   readonly #values = new Map<string, string | null>();
   #order = 0;
 
-  constructor(demand: Demand) {
-    this.#demand = demand;
+  constructor(check: RuleCheck) {
+    this.#check = check;
   }
 
   grant(grant: Grant, grantedUs: number): Lock {
@@ -62,12 +62,12 @@ export class ExclusionRules {
   /**
    * Records a commit request and the locks that it relies on: the transaction's own and, if it writes, its session's.
    */
-  ask(txn: string, writes: readonly WriteRecord[], held: readonly Lock[]): void {
+  requestCommit(txn: string, writes: readonly WriteRecord[], held: readonly Lock[]): void {
     const locks = held.filter((lock) => lock.txn === txn || (lock.txn === "" && writes.length > 0));
     const stale = locks.find(({ txn: owner, key, mode, value }) => {
       return owner === txn && mode !== "key-share" && value !== (this.#values.get(key) ?? null);
     });
-    this.#asked.set(txn, { order: this.#order++, writes, locks, stale });
+    this.#requests.set(txn, { order: this.#order++, writes, locks, stale });
   }
 
   /**
@@ -75,11 +75,11 @@ export class ExclusionRules {
    * commit was already processed.
    */
   commit(txn: string, timestamp: number): readonly Lock[] {
-    const asked = this.#asked.get(txn);
-    if (asked === undefined) return [];
-    const { order, writes, locks, stale } = asked;
-    this.#asked.delete(txn);
-    this.#demand(stale === undefined, "locked-value-is-newest", () => {
+    const request = this.#requests.get(txn);
+    if (request === undefined) return [];
+    const { order, writes, locks, stale } = request;
+    this.#requests.delete(txn);
+    this.#check(stale === undefined, "locked-value-is-newest", () => {
       return `${txn} committed with a lock on ${quoted(stale!.key)} and its value ${JSON.stringify(stale!.value)}, which was not the newest.`;
     });
     for (const { key, value } of writes) this.#values.set(key, value);
@@ -98,11 +98,11 @@ export class ExclusionRules {
 
   #compare(earlier: Use, { txn, lock }: Use): void {
     const key = quoted(lock.key);
-    this.#demand(earlier.order < lock.order, "locks-exclude", () => {
+    this.#check(earlier.order < lock.order, "locks-exclude", () => {
       return `${earlier.txn} (${earlier.lock.mode}) and ${txn} (${lock.mode}) held ${key} at the same time, and both committed.`;
     });
     if (earlier.order > lock.order) return;
-    this.#demand((lock.nextSnapshot ?? Infinity) >= earlier.timestamp, "next-holder-sees-commit", () => {
+    this.#check((lock.nextSnapshot ?? Infinity) >= earlier.timestamp, "next-holder-sees-commit", () => {
       return `${txn} locked ${key} and took a snapshot at ${lock.nextSnapshot}, below the commit of the earlier holder ${earlier.txn} at ${earlier.timestamp}.`;
     });
   }

@@ -4,7 +4,7 @@
  */
 import type { Moment } from "../monitor.ts";
 import type { RangeStepRecord, RangeTenureRecord } from "../ranges/record.ts";
-import { type Demand, holds, quoted } from "./transaction-state.ts";
+import { type RuleCheck, holds, quoted } from "./transaction-state.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockTableRecord, SpanRecord, WriteRecord } from "./record.ts";
 
@@ -21,7 +21,7 @@ const RULE = "lost-lock-has-cause";
 const CLOCK_RATE_MAX = 2;
 
 export class LossRules {
-  readonly #demand: Demand;
+  readonly #check: RuleCheck;
   readonly #prefix: string;
   readonly #events: LeaseEvent[] = [];
   readonly #steps = new Set<string>();
@@ -33,8 +33,8 @@ export class LossRules {
   /** For each transaction, the keys that it writes without holding a sufficient lock. */
   readonly #unlocked = new Map<string, string[]>();
 
-  constructor(demand: Demand, prefix: string) {
-    this.#demand = demand;
+  constructor(check: RuleCheck, prefix: string) {
+    this.#check = check;
     this.#prefix = prefix;
   }
 
@@ -50,7 +50,7 @@ export class LossRules {
     this.#events.push({ start, end, node, isAcquired: kind === "acquire" });
   }
 
-  ask(txn: string, writes: readonly WriteRecord[], held: readonly Lock[]): void {
+  requestCommit(txn: string, writes: readonly WriteRecord[], held: readonly Lock[]): void {
     const isLocked = ({ key, value }: WriteRecord): boolean => {
       const modes = value === null ? ["update"] : ["no-key-update", "update"];
       return held.some((lock) => lock.txn === txn && lock.key === key && modes.includes(lock.mode));
@@ -83,7 +83,7 @@ export class LossRules {
         : record.cause === "expired"
           ? timeUs >= this.#expiries.get(`${host} ${session}`)!
           : this.#wasAway(key, host);
-    this.#demand(isJustified, RULE, () => {
+    this.#check(isJustified, RULE, () => {
       return `${host} dropped the lock of ${session} on ${quoted(key)} (${record.cause}) without that cause.`;
     });
   }
@@ -100,7 +100,7 @@ export class LossRules {
         boot !== undefined && (node !== origin.node || boot !== origin.boot);
       return origin.isDropped || this.#eventsOn(lock.key, origin.events).some(isElsewhere);
     };
-    this.#demand(held.some(isLost), RULE, () => {
+    this.#check(held.some(isLost), RULE, () => {
       return `${session} reported a lost lock, but no node has dropped one, and its keys have stayed on their nodes.`;
     });
   }
@@ -110,7 +110,7 @@ export class LossRules {
    * for it to have expired.
    */
   unconfirmed(session: string, key: string, heldUs: number): void {
-    this.#demand(heldUs >= (this.#livesUs.get(session) ?? 0) / CLOCK_RATE_MAX, RULE, () => {
+    this.#check(heldUs >= (this.#livesUs.get(session) ?? 0) / CLOCK_RATE_MAX, RULE, () => {
       return `${session} gave up its lock on ${quoted(key)} after ${heldUs} µs, before any node could have dropped it.`;
     });
   }

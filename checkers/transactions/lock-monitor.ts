@@ -6,7 +6,7 @@
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
 import type { RangeRecords } from "../ranges/records.ts";
-import { type Demand, holds, quoted } from "./transaction-state.ts";
+import { type RuleCheck, holds, quoted } from "./transaction-state.ts";
 import { conflict, ExclusionRules, type Lock } from "./lock-exclusion.ts";
 import { LossRules } from "./lock-losses.ts";
 import { checkWanted } from "./lock-releases.ts";
@@ -29,11 +29,11 @@ export class LockMonitor implements Monitor<Records> {
     "txn.lock-table": (record, moment) => {
       if (record.kind === "table") this.#tables.set(moment.host, record.inspect);
       else this.#losses.table(record, moment);
-      if (record.kind === "lost") this.#take(record.cause);
+      if (record.kind === "lost") this.#countPath(record.cause);
       if (record.kind !== "released") return;
       const session = this.#sessions.get(record.session);
       const lock = session?.locks.get(record.number);
-      this.#demand(lock === undefined || lock.txn === session!.commit?.txn, "release-has-cause", () => {
+      this.#check(lock === undefined || lock.txn === session!.commit?.txn, "release-has-cause", () => {
         return `${moment.host} released the lock of ${record.session} on ${quoted(lock!.key)}, which that session still holds.`;
       });
     },
@@ -46,7 +46,7 @@ export class LockMonitor implements Monitor<Records> {
   };
   /** Counts how often each case of the protocol occurred, such as a wait, an upgrade or a deadlock. */
   readonly paths: Map<string, number> = new Map();
-  readonly #demand: Demand = (condition, property, message) => {
+  readonly #check: RuleCheck = (condition, property, message) => {
     if (!condition) this.violations.push({ property, message: message() });
   };
   readonly #prefix: string;
@@ -59,14 +59,14 @@ export class LockMonitor implements Monitor<Records> {
   /** The session-level locks whose loss was reported to the application, as "session key". */
   readonly #lost = new Set<string>();
   readonly #commands = new AppliedCommands();
-  readonly #exclusion = new ExclusionRules(this.#demand);
+  readonly #exclusion = new ExclusionRules(this.#check);
   readonly #losses: LossRules;
   #grants = 0;
 
   /** `prefix` is prepended to the service's keys to form the keys of the range store. */
   constructor(prefix: string) {
     this.#prefix = prefix;
-    this.#losses = new LossRules(this.#demand, prefix);
+    this.#losses = new LossRules(this.#check, prefix);
   }
 
   judged(): number {
@@ -86,7 +86,7 @@ export class LockMonitor implements Monitor<Records> {
     const held = [...session.locks.values()];
     this.#sessions.set(id, session);
     if (record.kind === "granted") {
-      if (held.some(({ key }) => key === record.key)) this.#take("upgrade");
+      if (held.some(({ key }) => key === record.key)) this.#countPath("upgrade");
       session.locks.set(record.number, this.#exclusion.grant(record, timeUs));
       this.#grants += 1;
     }
@@ -94,18 +94,18 @@ export class LockMonitor implements Monitor<Records> {
     if (record.kind === "resumed") session.wait = null;
     if (record.kind === "waiting") {
       session.wait = { key: record.key, mode: record.mode, wasInCycle: false };
-      this.#take("wait");
+      this.#countPath("wait");
       for (const each of this.#sessions.values())
         if (each.wait !== null) each.wait.wasInCycle ||= this.#isInCycle(each);
     }
     if (record.kind === "deadlock") {
-      this.#take("deadlock");
-      this.#demand(session.wait?.wasInCycle === true, "real-deadlock", () => {
+      this.#countPath("deadlock");
+      this.#check(session.wait?.wasInCycle === true, "real-deadlock", () => {
         return `${id} was told of a deadlock, but no holder of its key has waited for it, directly or not.`;
       });
     }
     if (record.kind !== "lost") return;
-    this.#take(record.key === null ? "lost" : "session-lost");
+    this.#countPath(record.key === null ? "lost" : "session-lost");
     const { commit } = session;
     // Skip this report if the commit is failing for a loss that a heartbeat already reported, because that loss was
     // checked then.
@@ -144,11 +144,11 @@ export class LockMonitor implements Monitor<Records> {
     const held = [...(session?.locks.values() ?? [])];
     if (record.kind === "snapshot") for (const lock of held) lock.nextSnapshot ??= record.timestamp;
     if (record.kind === "commit") {
-      this.#exclusion.ask(txn, record.writes, held);
-      this.#losses.ask(txn, record.writes, held);
+      this.#exclusion.requestCommit(txn, record.writes, held);
+      this.#losses.requestCommit(txn, record.writes, held);
       const wanted = this.#wanted.get(host);
       this.#wanted.delete(host);
-      if (wanted !== undefined) checkWanted(this.#demand, wanted, { id, held, lost: this.#lost });
+      if (wanted !== undefined) checkWanted(this.#check, wanted, { id, held, lost: this.#lost });
       const keys = held.filter((lock) => lock.txn === "" && record.writes.length > 0).map(({ key }) => key);
       if (session !== undefined) session.commit = { txn, keys, hasLostLock: false };
     }
@@ -164,7 +164,7 @@ export class LockMonitor implements Monitor<Records> {
   }
 
   #commit(txn: string, timestamp: number): void {
-    if (this.#exclusion.commit(txn, timestamp).some((lock) => lock.hasOutlastedTenure)) this.#take("inherited");
+    if (this.#exclusion.commit(txn, timestamp).some((lock) => lock.hasOutlastedTenure)) this.#countPath("inherited");
   }
 
   #tenure(record: RangeRecords["ranges.tenure"], incarnation: number): void {
@@ -174,7 +174,7 @@ export class LockMonitor implements Monitor<Records> {
       for (const lock of locks.values()) lock.hasOutlastedTenure ||= holds(record, this.#prefix + lock.key);
   }
 
-  #take(path: string): void {
+  #countPath(path: string): void {
     this.paths.set(path, (this.paths.get(path) ?? 0) + 1);
   }
 }

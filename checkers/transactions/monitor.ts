@@ -4,7 +4,7 @@
  */
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
-import { type Demand, type TransactionState, newTransaction, quoted } from "./transaction-state.ts";
+import { type RuleCheck, type TransactionState, newTransaction, quoted } from "./transaction-state.ts";
 import { checkMissing, checkRecord, checkRemoval } from "./record-rules.ts";
 import type { AppliedRecord, CoordinatorRecord, ServedRecord, TxnRecords, TxnStep } from "./record.ts";
 import { RowRules } from "./row-rules.ts";
@@ -23,12 +23,12 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
   };
   /** Counts how often each case of the protocol occurred, such as a refresh or a one-phase commit. */
   readonly paths: Map<string, number> = new Map();
-  readonly #demand: Demand = (condition, property, message) => {
+  readonly #check: RuleCheck = (condition, property, message) => {
     if (!condition) this.violations.push({ property, message: message() });
   };
   readonly #transactions = new Map<string, TransactionState>();
   readonly #commands = new AppliedCommands();
-  readonly #versions = new VersionRules(this.#demand);
+  readonly #versions = new VersionRules(this.#check);
   readonly #rows: RowRules;
   readonly #offsetUsMax: number;
   #newestSnapshot = 0;
@@ -38,7 +38,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
    */
   constructor({ retentionUs, offsetUsMax }: { readonly retentionUs: number; readonly offsetUsMax: number }) {
     this.#offsetUsMax = offsetUsMax;
-    this.#rows = new RowRules(this.#demand, retentionUs);
+    this.#rows = new RowRules(this.#check, retentionUs);
   }
 
   judged(): number {
@@ -71,7 +71,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     if (record.kind === "prepare") known.deadline = record.expires;
     if (record.kind === "prepare" || record.kind === "heartbeat")
       known.askedExpiry = Math.max(known.askedExpiry, record.expires);
-    if (record.kind === "advance") this.#take(known.writes === null ? "uncertainty" : "refresh");
+    if (record.kind === "advance") this.#countPath(known.writes === null ? "uncertainty" : "refresh");
     if (record.kind === "outcome") this.#outcome(known, record.outcome, record.timestamp);
   }
 
@@ -80,12 +80,12 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     const isReadOnly = known.writes?.length === 0;
     const truth = isReadOnly && (outcome === "committed" || !known.isLocking) ? timestamp : known.committedAt;
     const isTrue = outcome === "ambiguous" || truth === (outcome === "committed" ? timestamp : null);
-    this.#demand(isTrue, "true-outcome", () => {
+    this.#check(isTrue, "true-outcome", () => {
       const what = known.committedAt === null ? "has not committed" : `committed at ${known.committedAt}`;
       return `${known.id} was reported as ${outcome}, but it ${what}.`;
     });
     if (outcome === "committed" && known.isolation !== "read-committed") this.#versions.advance(known, known.timestamp);
-    if (outcome === "ambiguous") this.#take("ambiguous");
+    if (outcome === "ambiguous") this.#countPath("ambiguous");
   }
 
   #served(record: ServedRecord): void {
@@ -93,8 +93,8 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     if (record.kind === "read") this.#versions.read(record);
     if (record.kind === "refresh") this.#versions.refresh(record.txn, record.span, record.from, record.timestamp);
     if (record.kind === "blocked") known.blockers.add(record.by);
-    if (record.kind === "missing") checkMissing(this.#demand, known, record.at);
-    if (record.kind === "missing" && known.committedAt === null) this.#take("missing");
+    if (record.kind === "missing") checkMissing(this.#check, known, record.at);
+    if (record.kind === "missing" && known.committedAt === null) this.#countPath("missing");
   }
 
   #applied({ range, index, at, steps }: AppliedRecord): void {
@@ -102,39 +102,39 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     for (const step of steps) {
       if (step.kind === "collected") this.#rows.collect(step, at);
       else this.#step(this.#known(step.txn), step, at);
-      this.#take(step.kind === "record" ? step.cause : step.kind);
+      this.#countPath(step.kind === "record" ? step.cause : step.kind);
     }
   }
 
   #step(known: TransactionState, step: Exclude<TxnStep, { kind: "collected" }>, at: number): void {
     if (step.kind === "intents") this.#rows.writeIntents(known.id, step.timestamp, step.writes);
-    if (step.kind === "intents" && known.committedAt !== null) this.#take("late-intent");
+    if (step.kind === "intents" && known.committedAt !== null) this.#countPath("late-intent");
     if (step.kind === "resolved") this.#rows.resolve(known, step.key, step.timestamp);
-    if (step.kind === "removed") checkRemoval(this.#demand, known, at);
+    if (step.kind === "removed") checkRemoval(this.#check, known, at);
     if (step.kind === "one-phase") {
       this.#commit(known, step.timestamp);
       this.#rows.commitInOnePhase(known, step.timestamp, step.writes);
     }
     if (step.kind !== "record") return;
-    checkRecord(this.#demand, known, step, this.#transactions.get(step.by), at);
+    checkRecord(this.#check, known, step, this.#transactions.get(step.by), at);
     if (step.status !== "committed") return;
     this.#commit(known, step.timestamp);
     this.#rows.commitRecord(known, step.timestamp);
-    if (at >= known.deadline) this.#take("kept-alive");
+    if (at >= known.deadline) this.#countPath("kept-alive");
   }
 
   #commit(known: TransactionState, timestamp: number): void {
     const { id, committedAt, outcome } = known;
-    this.#demand(
+    this.#check(
       committedAt === null,
       "atomicity",
       () => `${id} committed at ${committedAt} and again at ${timestamp}.`,
     );
-    this.#demand(known.writes !== null && outcome !== "aborted", "true-outcome", () => {
+    this.#check(known.writes !== null && outcome !== "aborted", "true-outcome", () => {
       return `${id} committed, though it was reported as aborted or was not asked to commit.`;
     });
     const behindUs = known.snapshotBefore - timestamp;
-    this.#demand(!known.isLocking || behindUs <= this.#offsetUsMax + COUNTED_US_MAX, "no-commit-in-the-past", () => {
+    this.#check(!known.isLocking || behindUs <= this.#offsetUsMax + COUNTED_US_MAX, "no-commit-in-the-past", () => {
       return `${id} committed at ${timestamp}, ${behindUs} µs below a snapshot that was taken before its commit began.`;
     });
     known.committedAt = timestamp;
@@ -143,11 +143,11 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
 
   #known(txn: string): TransactionState {
     const known = this.#transactions.get(txn);
-    this.#demand(known !== undefined, "atomicity", () => `${txn} took a step, but no coordinator has begun it.`);
+    this.#check(known !== undefined, "atomicity", () => `${txn} took a step, but no coordinator has begun it.`);
     return known ?? newTransaction(txn, "read-committed", 0);
   }
 
-  #take(path: string): void {
+  #countPath(path: string): void {
     this.paths.set(path, (this.paths.get(path) ?? 0) + 1);
   }
 }

@@ -2,7 +2,7 @@
  * Checks the stored rows: a key has at most one intent, intents are resolved according to their transaction's record,
  * and only obsolete versions are collected.
  */
-import { type Demand, type TransactionState, quoted } from "./transaction-state.ts";
+import { type RuleCheck, type TransactionState, quoted } from "./transaction-state.ts";
 import type { TxnStep, WriteRecord } from "./record.ts";
 
 type Intent = { readonly txn: string; readonly timestamp: number; readonly value: string | null };
@@ -10,13 +10,13 @@ type Stored = { readonly timestamp: number; readonly isDeletion: boolean };
 
 export class RowRules {
   readonly intents: Map<string, Intent> = new Map();
-  readonly #demand: Demand;
+  readonly #check: RuleCheck;
   readonly #retentionUs: number;
   /** For each key, the versions that have not been garbage-collected, newest first. */
   readonly #stored = new Map<string, Stored[]>();
 
-  constructor(demand: Demand, retentionUs: number) {
-    this.#demand = demand;
+  constructor(check: RuleCheck, retentionUs: number) {
+    this.#check = check;
     this.#retentionUs = retentionUs;
   }
 
@@ -27,18 +27,18 @@ export class RowRules {
 
   writeIntents(txn: string, timestamp: number, writes: readonly WriteRecord[]): void {
     for (const { key, value } of writes) {
-      this.#demandFree(txn, key);
+      this.#checkNoIntent(txn, key);
       this.intents.set(key, { txn, timestamp, value });
     }
   }
 
   commitInOnePhase(known: TransactionState, timestamp: number, writes: readonly WriteRecord[]): void {
     const textOf = (list: readonly WriteRecord[]): string => JSON.stringify(list.map(({ key, value }) => [key, value]));
-    this.#demand(textOf(writes) === textOf(known.writes ?? []), "atomicity", () => {
+    this.#check(textOf(writes) === textOf(known.writes ?? []), "atomicity", () => {
       return `${known.id} committed other writes than the application made.`;
     });
     for (const { key, value } of writes) {
-      this.#demandFree(known.id, key);
+      this.#checkNoIntent(known.id, key);
       this.#store(key, timestamp, value);
     }
   }
@@ -47,7 +47,7 @@ export class RowRules {
   commitRecord({ id, writes }: TransactionState, timestamp: number): void {
     for (const { key, value } of writes ?? []) {
       const intent = this.intents.get(key);
-      this.#demand(intent?.txn === id && intent.value === value && intent.timestamp <= timestamp, "atomicity", () => {
+      this.#check(intent?.txn === id && intent.value === value && intent.timestamp <= timestamp, "atomicity", () => {
         return `${id} committed at ${timestamp} without its intent on ${quoted(key)} at or below that timestamp.`;
       });
     }
@@ -58,7 +58,7 @@ export class RowRules {
     const intent = this.intents.get(key);
     const hasEnded = committedAt !== null || known.isClosed || known.record?.status === "aborted";
     const wanted = known.resolved.has(key) ? null : committedAt;
-    this.#demand(intent?.txn === id && hasEnded && timestamp === wanted, "atomicity", () => {
+    this.#check(intent?.txn === id && hasEnded && timestamp === wanted, "atomicity", () => {
       const done = timestamp === null ? "discarded" : `made a version at ${timestamp}`;
       const status = committedAt === null ? (hasEnded ? "is aborted" : "is pending") : `committed at ${committedAt}`;
       return `the intent of ${id} on ${quoted(key)} was ${done}, but ${id} ${status}.`;
@@ -73,14 +73,14 @@ export class RowRules {
    * Checks a garbage collection: it may drop only versions that were replaced or deleted at least `retentionUs` ago.
    */
   collect({ key, threshold, kept }: Extract<TxnStep, { kind: "collected" }>, at: number): void {
-    this.#demand(threshold <= at - this.#retentionUs, "justified-collection", () => {
+    this.#check(threshold <= at - this.#retentionUs, "justified-collection", () => {
       return `versions of ${quoted(key)} up to ${threshold} were collected at ${at}, before the retention time was over.`;
     });
     const versions = this.#stored.get(key) ?? [];
     const visible = versions.find(({ timestamp }) => timestamp <= threshold);
     const needed = versions.filter((each) => each.timestamp > threshold || (each === visible && !each.isDeletion));
     const lost = needed.find(({ timestamp }) => !kept.includes(timestamp));
-    this.#demand(lost === undefined, "justified-collection", () => {
+    this.#check(lost === undefined, "justified-collection", () => {
       return `the version of ${quoted(key)} at ${lost!.timestamp} was collected, but reads from ${threshold} on need it.`;
     });
     this.#stored.set(
@@ -89,13 +89,9 @@ export class RowRules {
     );
   }
 
-  #demandFree(txn: string, key: string): void {
+  #checkNoIntent(txn: string, key: string): void {
     const other = this.intents.get(key);
-    this.#demand(
-      other === undefined,
-      "atomicity",
-      () => `${txn} wrote ${quoted(key)} over an intent of ${other!.txn}.`,
-    );
+    this.#check(other === undefined, "atomicity", () => `${txn} wrote ${quoted(key)} over an intent of ${other!.txn}.`);
   }
 
   #store(key: string, timestamp: number, value: string | null): void {

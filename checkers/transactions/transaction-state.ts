@@ -33,7 +33,7 @@ export type TransactionState = {
 };
 
 /** Records a violation of `rule` unless `condition` is true. */
-export type Demand = (condition: boolean, rule: string, message: () => string) => void;
+export type RuleCheck = (condition: boolean, rule: string, message: () => string) => void;
 
 export function newTransaction(
   id: string,

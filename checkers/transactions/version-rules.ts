@@ -2,7 +2,7 @@
  * Checks the timestamps of reads and commits against a model of all committed versions. In the model, a transaction's
  * writes appear atomically when its commit is applied, and no version is ever collected.
  */
-import { type Demand, holds, type TransactionState, quoted } from "./transaction-state.ts";
+import { type RuleCheck, holds, type TransactionState, quoted } from "./transaction-state.ts";
 import type { ServedRecord, SpanRecord } from "./record.ts";
 
 /** A committed version of a key. `order` is the number of commits that were applied before its own. */
@@ -16,7 +16,7 @@ type Version = {
 type Read = { readonly txn: string; readonly span: SpanRecord; readonly timestamp: number; readonly highest: number };
 
 export class VersionRules {
-  readonly #demand: Demand;
+  readonly #check: RuleCheck;
   /** The committed versions of each key, oldest first. */
   readonly #versions = new Map<string, Version[]>();
   readonly #reads: Read[] = [];
@@ -24,8 +24,8 @@ export class VersionRules {
   readonly #snapshots = new Map<string, number>();
   #commits = 0;
 
-  constructor(demand: Demand) {
-    this.#demand = demand;
+  constructor(check: RuleCheck) {
+    this.#check = check;
   }
 
   snapshot(txn: string, limit: number): void {
@@ -44,15 +44,15 @@ export class VersionRules {
       const wanted = versions.findLast((version) => version.timestamp <= timestamp)?.value ?? null;
       const got = served.get(key) ?? null;
       served.delete(key);
-      this.#demand(got === wanted, "reads-match-versions", () => {
+      this.#check(got === wanted, "reads-match-versions", () => {
         return `${txn} read ${JSON.stringify(got)} from ${quoted(key)} at ${timestamp}, where ${JSON.stringify(wanted)} is committed.`;
       });
       const missed = versions.findLast(({ order }) => order < before);
-      this.#demand(missed === undefined || missed.timestamp <= timestamp, "no-stale-read", () => {
+      this.#check(missed === undefined || missed.timestamp <= timestamp, "no-stale-read", () => {
         return `${txn} read ${quoted(key)} at ${timestamp} and missed ${missed!.txn} at ${missed!.timestamp}, which had committed before the snapshot was taken.`;
       });
     }
-    this.#demand(served.size === 0, "reads-match-versions", () => {
+    this.#check(served.size === 0, "reads-match-versions", () => {
       return `${txn} read ${[...served.keys()].map(quoted).join(", ")}, which no transaction has committed in that span.`;
     });
     this.#noteRead(txn, span, timestamp);
@@ -66,7 +66,7 @@ export class VersionRules {
     if (timestamp === from) return;
     for (const [key, versions] of this.#within(span)) {
       const other = between(versions, txn, from, timestamp);
-      this.#demand(other === undefined, "reads-still-hold", () => {
+      this.#check(other === undefined, "reads-still-hold", () => {
         return `${txn} moved its read of ${quoted(key)} from ${from} to ${timestamp}, past a write of ${other!.txn} at ${other!.timestamp}.`;
       });
     }
@@ -85,16 +85,16 @@ export class VersionRules {
     const later = recent.filter((read) => read.timestamp > (read.txn === txn ? timestamp : timestamp - 1));
     for (const { key, value } of known.writes ?? []) {
       const read = later.find(({ span }) => holds(span, key));
-      this.#demand(read === undefined, "no-commit-below-read", () => {
+      this.#check(read === undefined, "no-commit-below-read", () => {
         return `${txn} committed ${quoted(key)} at ${timestamp}, after ${read!.txn} had read it at ${read!.timestamp}.`;
       });
       const versions = this.#versions.get(key) ?? [];
       const newest = versions.at(-1);
       const isAbove = (bound: number): boolean => newest !== undefined && newest.timestamp > bound;
-      this.#demand(!isAbove(timestamp - 1), "versions-ascend", () => {
+      this.#check(!isAbove(timestamp - 1), "versions-ascend", () => {
         return `${txn} committed ${quoted(key)} at ${timestamp}, after ${newest!.txn} had done so at ${newest!.timestamp}.`;
       });
-      this.#demand(
+      this.#check(
         isolation !== "snapshot" || known.isLocking || !isAbove(known.timestamp),
         "first-committer-wins",
         () => {

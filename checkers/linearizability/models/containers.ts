@@ -68,7 +68,7 @@ export function dequeModel(): Model<Items> {
  * True for a peek, which returns an element without removing it. The specialized container algorithms do not support
  * peeks.
  */
-export function isLook({ f }: Operation): boolean {
+export function isPeek({ f }: Operation): boolean {
   return f.startsWith("peek");
 }
 

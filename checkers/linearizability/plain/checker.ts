@@ -12,7 +12,7 @@ import { checkByKey } from "../check.ts";
 import type { Hint } from "../guided.ts";
 import { type Decision, decideWithHints } from "../hinted.ts";
 import type { State } from "./data.ts";
-import { doubtsAbout } from "./doubts.ts";
+import { modelWarnings } from "./warnings.ts";
 import { evidenceOf } from "./evidence.ts";
 import { hintsFor } from "./hints.ts";
 import { hasKey, KeylessCalls, keyIn, NO_KEY } from "./keys.ts";
@@ -84,7 +84,7 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
           !offered.includes(call) || hasKey(plain, { ...call, output: result, isPending: false }, keyOf(own[0]!));
         const steps = new Steps(plain, [...new Set([...part, ...examples])], { ...clocks, echoes, isLenient, fits });
         const verdict = checkPart(part, steps, meter, { operations, insight, offered });
-        if (verdict.kind === "valid") for (const doubt of doubtsAbout(steps, part, refused)) warnings.add(doubt);
+        if (verdict.kind === "valid") for (const warning of modelWarnings(steps, part, refused)) warnings.add(warning);
         return verdict;
       };
       for (;;) {
@@ -109,29 +109,30 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
   const decision = decide(part, steps, hintsFor(part, insight?.hints ?? []), meter);
   const common = { checker: CHECKER, operations: part.length };
   if (decision.kind === "valid") return { ...decision, ...common };
-  const { impasse } = decision;
-  const isEarlier = ({ call }: Operation): boolean => call <= (impasse?.failing.return ?? Infinity);
+  const { deadEnd } = decision;
+  const isEarlier = ({ call }: Operation): boolean => call <= (deadEnd?.failing.return ?? Infinity);
   // True if the guessed results of a call without a key do not weaken a refutation. That holds if some guess has this
   // key, or if a completed call of the same function already has it.
   const isSettled = (call: Operation): boolean =>
     offered.includes(call) &&
     (steps.guesses.get(call)!.length > 0 || part.some(({ f, isPending }) => f === call.f && !isPending));
   const guessed = [...steps.guesses.keys()].find((call) => isEarlier(call) && !isSettled(call));
-  const found = impasse && evidenceOf(impasse, part, steps);
+  const found = deadEnd && evidenceOf(deadEnd, part, steps);
   const ofKey = part.length < operations.length && { keyCallsUs: part.map(({ callUs }) => callUs) };
   if (decision.kind === "invalid" && guessed === undefined) {
     if (found instanceof ModelError) throw found;
     const earlier = operations.filter(isEarlier);
     const isSerial = earlier.every((each, i) => each.return < (earlier[i + 1]?.call ?? Infinity));
-    const isCalm = isSerial && insight !== undefined && decision.impasse.failing.returnUs < insight.firstFaultUs;
+    const isSerialAndFaultFree =
+      isSerial && insight !== undefined && decision.deadEnd.failing.returnUs < insight.firstFaultUs;
     const thrown = earlier.map((each) => steps.errors.get(each)).find(Boolean);
     const lines = [
       ...found!.lines,
-      ...(isCalm
+      ...(isSerialAndFaultFree
         ? ["The model and the system disagree without any concurrency or fault, so check the model first."]
         : []),
       ...(thrown ? [`The model may be at fault: ${thrown.message}`] : []),
-      `The model's state was ${show(jsonOf((decision.impasse.path.at(-1)?.state ?? steps.model.init).value))}.`,
+      `The model's state was ${show(jsonOf((decision.deadEnd.path.at(-1)?.state ?? steps.model.init).value))}.`,
     ];
     return { kind: "invalid", ...common, evidence: { ...found!, lines, ...ofKey } };
   }
@@ -145,9 +146,9 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
     "To get a verdict, use shorter runs (calls in a workload), keyOf, a smaller state or more reads" +
       (insight && budget === "steps" && guessed === undefined ? ", or raise limits.checkerStepsMax." : "."),
   ].join("\n");
-  const progress = { operationsPassed: impasse?.path.length ?? 0, steps: meter.steps, bytes: meter.bytes, widest: 0 };
+  const progress = { operationsPassed: deadEnd?.path.length ?? 0, steps: meter.steps, bytes: meter.bytes, widest: 0 };
   const evidence = found instanceof ModelError ? undefined : found;
-  const unexplained = evidence && { unexplained: { call: impasse!.failing, evidence: { ...evidence, ...ofKey } } };
+  const unexplained = evidence && { unexplained: { call: deadEnd!.failing, evidence: { ...evidence, ...ofKey } } };
   return { kind: "unknown", ...common, reason, progress, ...unexplained };
 }
 

@@ -3,7 +3,7 @@ import { Meter } from "../../budget.ts";
 import { type Operation, show } from "../../history.ts";
 import { canonicalText } from "../../values.ts";
 import { type Evidence, withMismatch } from "../../verdict.ts";
-import type { Impasse } from "../hinted.ts";
+import type { DeadEnd } from "../hinted.ts";
 import type { State } from "./data.ts";
 import { describeCall, type ModelError } from "./model.ts";
 import type { Branch, Steps } from "./steps.ts";
@@ -21,7 +21,7 @@ const CALLS = { shown: 6, concurrent: 2, overlapping: 2, searched: 200 };
  * error instead.
  */
 export function evidenceOf(
-  { path, failing }: Impasse<State>,
+  { path, failing }: DeadEnd<State>,
   part: readonly Operation[],
   steps: Steps,
 ): Evidence | ModelError {

@@ -9,7 +9,7 @@ import { tagOf, walk } from "./data.ts";
 
 type Fields = { readonly [name: string]: PlainJson };
 /** The first occurrence of a value in one field of one function: the operation, and the object that has the field. */
-type Sighting = { readonly by: Operation; readonly owner: Fields | undefined };
+type Occurrence = { readonly by: Operation; readonly owner: Fields | undefined };
 
 const GUESSES_MAX = 24;
 
@@ -18,7 +18,7 @@ const GUESSES_MAX = 24;
  * missing, so a refutation cannot rely on the list.
  */
 export function guesser(operations: readonly Operation[]): (pending: Operation, meter: Meter) => PlainJson[] {
-  const places = new Map<string, Map<PlainJson, Sighting>>();
+  const places = new Map<string, Map<PlainJson, Occurrence>>();
   for (const by of operations)
     for (const side of ["output", "input"] as const) {
       let last: Fields | undefined;
@@ -26,7 +26,7 @@ export function guesser(operations: readonly Operation[]): (pending: Operation, 
         if (tagOf(part) === "Object") last = part as Fields;
         if (typeof part === "object") return;
         const name = `${by.f} ${side} ${field} ${typeof part}`;
-        const place = places.get(name) ?? new Map<PlainJson, Sighting>();
+        const place = places.get(name) ?? new Map<PlainJson, Occurrence>();
         if (!place.has(part))
           places.set(name, place.set(part, { by, owner: last?.[field] === part ? last : undefined }));
       });

@@ -70,7 +70,8 @@ export class Steps {
    * Examples, by function, of calls whose predicate returned a falsy value other than false, each with the largest
    * state in which it did. Used for warnings.
    */
-  readonly vague: Map<string, { readonly state: State; readonly operation: Operation; answer: unknown }> = new Map();
+  readonly falsyAnswers: Map<string, { readonly state: State; readonly operation: Operation; answer: unknown }> =
+    new Map();
   /** A sample of the states that the search reached, taken at growing intervals. */
   readonly samples: State[] = [];
   readonly #plain: PlainModel;
@@ -125,7 +126,8 @@ export class Steps {
   #noteAnswer(state: State, operation: Operation, answer: unknown): void {
     if (answer || answer === false || operation.isPending) return;
     const key = `${operation.f} ${answer === operation.output}`;
-    if (state.bytes > (this.vague.get(key)?.state.bytes ?? 0)) this.vague.set(key, { state, operation, answer });
+    if (state.bytes > (this.falsyAnswers.get(key)?.state.bytes ?? 0))
+      this.falsyAnswers.set(key, { state, operation, answer });
   }
 
   /**

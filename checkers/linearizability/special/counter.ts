@@ -11,11 +11,11 @@ import { type Operation, show } from "../../history.ts";
 import {
   byCall,
   contradiction,
-  findTurned,
+  findRealTimeInversion,
   nameOf,
   type Special,
   type SpecialResult,
-  turnedRound,
+  realTimeViolation,
   unsuited,
 } from "./special.ts";
 
@@ -81,8 +81,9 @@ function arrange(
   // The forced order: each increment, followed by the reads of the value that it produced.
   const groups: Operation[][] = [(readsOf.get(init) ?? []).sort(byCall)];
   for (const step of steps) groups.push([step], (readsOf.get(valueAfter(step)) ?? []).sort(byCall));
-  const turned = findTurned(groups);
-  if (turned !== undefined) return turnedRound(turned, (operation) => `left the counter at ${valueAfter(operation)}`);
+  const inverted = findRealTimeInversion(groups);
+  if (inverted !== undefined)
+    return realTimeViolation(inverted, (operation) => `left the counter at ${valueAfter(operation)}`);
   return { kind: "valid", order: groups.flat() };
 }
 

@@ -21,7 +21,7 @@ import { type Item, mergeStays, type Span, spanAround } from "./containers.ts";
 import type { End, Piece } from "./deque-peel.ts";
 import { findInversion, topologicalOrder } from "./queue.ts";
 import { orderByPoint, type OrderPoint } from "./special.ts";
-import { conquer } from "./stack.ts";
+import { linearizeStack } from "./stack.ts";
 
 /**
  * The number of rounds in which the operations' intervals are narrowed. Each round can lengthen spans, which allows
@@ -47,7 +47,7 @@ export function arrangePhases(pieces: readonly Piece[]): readonly OrderPoint[] |
   for (const end of ENDS) {
     const stack = pieces.filter((piece) => piece.putEnd === end && piece.takeEnd === end);
     holes[end] = mergeStays(stack.map((piece) => piece.item));
-    if (conquer(holes[end], placed) !== undefined) return undefined;
+    if (linearizeStack(holes[end], placed) !== undefined) return undefined;
   }
   const one = flowFrom("front", pieces);
   const other = flowFrom("back", pieces);

@@ -47,7 +47,7 @@ import {
   type SpecialResult,
   unsuited,
 } from "./special.ts";
-import { conquer } from "./stack.ts";
+import { linearizeStack } from "./stack.ts";
 
 export const dequeByValues: Special = { name: "deque-by-values", check, replay };
 
@@ -205,7 +205,7 @@ function findContradiction(rest: readonly Piece[], placed: OrderPoint[]): Specia
     const pushed = rest.filter((piece) => piece.putEnd === end);
     const pair = findInversion(pushed.filter((piece) => piece.takeEnd !== end).map((piece) => piece.item));
     if (pair !== undefined) return inversion(pair[0], pair[1]);
-    const stuck = conquer(mergeStays(pushed.filter(isSameEnd).map((piece) => piece.item)), placed);
+    const stuck = linearizeStack(mergeStays(pushed.filter(isSameEnd).map((piece) => piece.item)), placed);
     if (stuck !== undefined) return noBottom(stuck, end);
   }
   return undefined;

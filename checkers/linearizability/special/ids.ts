@@ -7,11 +7,11 @@ import { keyOfValue } from "../../values.ts";
 import {
   byCall,
   contradiction,
-  findTurned,
+  findRealTimeInversion,
   nameOf,
   type Special,
   type SpecialResult,
-  turnedRound,
+  realTimeViolation,
   unsuited,
 } from "./special.ts";
 
@@ -43,8 +43,8 @@ function checkMonotonic(operations: readonly Operation[]): SpecialResult {
   const unique = checkUnique(operations);
   if (unique.kind !== "valid") return unique;
   const rising = unique.order.slice().sort((left, right) => Number(left.output) - Number(right.output));
-  const turned = findTurned(rising.map((operation) => [operation]));
-  if (turned !== undefined) return turnedRound(turned, (operation) => `was given ${show(operation.output)}`);
+  const inverted = findRealTimeInversion(rising.map((operation) => [operation]));
+  if (inverted !== undefined) return realTimeViolation(inverted, (operation) => `was given ${show(operation.output)}`);
   return { kind: "valid", order: rising };
 }
 

@@ -10,7 +10,15 @@
  * A simulator knows true time. Do not use this checker for a history whose times come from the hosts' own clocks.
  */
 import type { Operation } from "../../history.ts";
-import { byCall, contradiction, findTurned, nameOf, type SpecialResult, turnedRound, unsuited } from "./special.ts";
+import {
+  byCall,
+  contradiction,
+  findRealTimeInversion,
+  nameOf,
+  type SpecialResult,
+  realTimeViolation,
+  unsuited,
+} from "./special.ts";
 
 type Hold = {
   readonly acquire: Operation;
@@ -84,8 +92,10 @@ function findFallingToken(holds: readonly Hold[]): SpecialResult | undefined {
   const rising = [...tokenOf.keys()].sort(
     (left, right) => (tokenOf.get(left) ?? 0) - (tokenOf.get(right) ?? 0) || right.call - left.call,
   );
-  const turned = findTurned(rising.map((acquire) => [acquire]));
-  return turned === undefined ? undefined : turnedRound(turned, (acquire) => `got token ${tokenOf.get(acquire)}`);
+  const inverted = findRealTimeInversion(rising.map((acquire) => [acquire]));
+  return inverted === undefined
+    ? undefined
+    : realTimeViolation(inverted, (acquire) => `got token ${tokenOf.get(acquire)}`);
 }
 
 function notHeld(release: Operation): SpecialResult {
@@ -96,14 +106,14 @@ function twoHolders(first: Hold, second: Hold): SpecialResult {
   return contradiction(
     [
       `processes ${first.acquire.process} and ${second.acquire.process} held the lease at ${second.acquire.returnUs} us`,
-      tell(first),
-      tell(second),
+      describeHold(first),
+      describeHold(second),
     ],
     [first.acquire, first.release, second.acquire, second.release],
   );
 }
 
-function tell({ acquire, release, endUs }: Hold): string {
+function describeHold({ acquire, release, endUs }: Hold): string {
   const back = release === undefined ? "never released it" : `called release at ${release.callUs} us`;
   return `process ${acquire.process} held the lease from ${acquire.returnUs} us (operation ${acquire.id}) until ${endUs} us, and ${back}`;
 }

@@ -13,11 +13,11 @@ import { isSameValue, keyOfValue } from "../../values.ts";
 import {
   byCall,
   contradiction,
-  findTurned,
+  findRealTimeInversion,
   nameOf,
   type Special,
   type SpecialResult,
-  turnedRound,
+  realTimeViolation,
   unsuited,
 } from "./special.ts";
 
@@ -141,9 +141,9 @@ function arrange(
     if (append !== undefined) groups.push([append], readsOf[at + 1]!.sort(byCall));
   });
   groups.push(rest);
-  const turned = findTurned(groups);
-  if (turned !== undefined) {
-    return turnedRound(turned, (operation) =>
+  const inverted = findRealTimeInversion(groups);
+  if (inverted !== undefined) {
+    return realTimeViolation(inverted, (operation) =>
       operation.f === "append" ? `appended ${show(operation.input)}` : `saw a log of ${itemsOf(operation).length}`,
     );
   }

@@ -53,7 +53,7 @@ function arrange(rising: readonly Item[], empties: readonly Operation[], gaps: G
   for (const item of rising) {
     if (item.take !== undefined) {
       const point = gaps.firstFree(item.takeCall, item.takeReturn);
-      if (point === undefined) return hinderedConflict(item, item.take, rising, gaps);
+      if (point === undefined) return blockedRemovalConflict(item, item.take, rising, gaps);
       placed.push({ point, tie: 1, operations: [item.take] });
       // Insert as late as possible: at the insertion's return, or at the removal if that is earlier.
       placed.push({ point: Math.min(item.put.return, point), tie: 0, operations: [item.put] });
@@ -62,7 +62,7 @@ function arrange(rising: readonly Item[], empties: readonly Operation[], gaps: G
   }
   for (const empty of empties) {
     const point = gaps.firstFree(empty.call, empty.return);
-    if (point === undefined) return hinderedConflict(undefined, empty, rising, gaps);
+    if (point === undefined) return blockedRemovalConflict(undefined, empty, rising, gaps);
     placed.push({ point, tie: 2, operations: [empty] });
   }
   return { order: orderByPoint(placed) };
@@ -72,7 +72,12 @@ function arrange(rising: readonly Item[], empties: readonly Operation[], gaps: G
  * Builds the conflict for a removal during which a smaller value was always present. To resolve it, all smaller values
  * must be absent in some gap between two events of the call; each gap is named by the event before it.
  */
-function hinderedConflict(item: Item | undefined, take: Operation, rising: readonly Item[], gaps: Gaps): Conflict {
+function blockedRemovalConflict(
+  item: Item | undefined,
+  take: Operation,
+  rising: readonly Item[],
+  gaps: Gaps,
+): Conflict {
   const limit = item === undefined ? Number.POSITIVE_INFINITY : Number(item.value);
   const from = item === undefined ? take.call : item.takeCall;
   const items = rising.filter(
@@ -81,7 +86,7 @@ function hinderedConflict(item: Item | undefined, take: Operation, rising: reado
   const ends = items.map(({ putReturn }) => putReturn).filter((end) => from < end && end < take.return);
   const moments = new Set([...ends, take.return].map((end) => gaps.before(end)));
   return {
-    result: hindered(item, take, rising),
+    result: blockedRemoval(item, take, rising),
     items,
     moments: [...moments].filter((moment) => moment >= from).sort((left, right) => left - right),
     isPut: (other, moment) => other.putReturn <= moment,
@@ -151,7 +156,7 @@ class Gaps {
   }
 }
 
-function hindered(item: Item | undefined, take: Operation, rising: readonly Item[]): SpecialResult {
+function blockedRemoval(item: Item | undefined, take: Operation, rising: readonly Item[]): SpecialResult {
   const from = item === undefined ? take.call : item.takeCall;
   const limit = item === undefined ? Number.POSITIVE_INFINITY : Number(item.value);
   const around = rising.filter(

@@ -92,7 +92,7 @@ export function nameOf(operation: Operation): string {
  * Given groups of operations in their required order, finds a pair that violates real time: `placedLater` returned
  * before `placedEarlier` was called. Undefined if there is none.
  */
-export function findTurned(
+export function findRealTimeInversion(
   groups: readonly (readonly Operation[])[],
 ): { readonly placedLater: Operation; readonly placedEarlier: Operation } | undefined {
   let latest: Operation | undefined;
@@ -111,15 +111,15 @@ export function byCall(left: Operation, right: Operation): number {
 }
 
 /** Builds the violation for two operations whose results require one order, while real time requires the opposite. */
-export function turnedRound(
-  turned: { readonly placedLater: Operation; readonly placedEarlier: Operation },
-  tell: (operation: Operation) => string,
+export function realTimeViolation(
+  inverted: { readonly placedLater: Operation; readonly placedEarlier: Operation },
+  describe: (operation: Operation) => string,
 ): SpecialResult {
-  const { placedLater, placedEarlier } = turned;
+  const { placedLater, placedEarlier } = inverted;
   return contradiction(
     [
-      `${nameOf(placedLater)} ${tell(placedLater)} and returned at entry ${placedLater.return}`,
-      `${nameOf(placedEarlier)} ${tell(placedEarlier)}, so it must have taken effect first, but it was called later, at entry ${placedEarlier.call}`,
+      `${nameOf(placedLater)} ${describe(placedLater)} and returned at entry ${placedLater.return}`,
+      `${nameOf(placedEarlier)} ${describe(placedEarlier)}, so it must have taken effect first, but it was called later, at entry ${placedEarlier.call}`,
     ],
     [placedLater, placedEarlier],
   );

@@ -57,7 +57,7 @@ function arrange(items: readonly Item[], empties: readonly Operation[]): ReturnT
     if (isCovered && empty.return < span.end) return emptyConflict(empty, span);
     placed.push({ point: isCovered ? span.end : empty.call, tie: MOMENT_TIE, operations: [empty] });
   }
-  const stuck = conquer(spans, placed);
+  const stuck = linearizeStack(spans, placed);
   return stuck === undefined ? { order: orderByPoint(placed) } : bottomConflict(stuck);
 }
 
@@ -86,7 +86,7 @@ const MOMENT_TIE = 0;
  * Linearizes a stack's spans into `placed` by repeatedly deleting the values that can be at the bottom. Returns a span
  * that has no such value, or undefined on success.
  */
-export function conquer(spans: readonly Span[], placed: OrderPoint[]): Span | undefined {
+export function linearizeStack(spans: readonly Span[], placed: OrderPoint[]): Span | undefined {
   const work = spans.slice().reverse();
   // A tie-breaker that grows with nesting, so that at equal times outer values are pushed first and popped last.
   let depth = 1;

@@ -3,7 +3,7 @@ import type { SerialProblem } from "./serial-problem.ts";
 import type { Moments, SerialQuestion } from "./serial-question.ts";
 
 /** Returns the reason why this order of starts and commits is not a valid solution, or undefined if it is valid. */
-export function findFault(problem: SerialProblem, question: SerialQuestion, moments: Moments): string | undefined {
+export function findOrderError(problem: SerialProblem, question: SerialQuestion, moments: Moments): string | undefined {
   const at = new Map(moments.map((moment, place) => [moment, place]));
   const current = new Int32Array(problem.keys);
   const writtenAt = new Map<number, number>();

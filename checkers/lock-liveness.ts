@@ -1,8 +1,8 @@
 /** Checks the liveness of a lock: that a holder keeps it long enough, and that a free lock is granted soon enough. */
-import { firstOf, type HolderViolation, type Interval, ms, type Tenure } from "./holders.ts";
+import { firstOf, type HolderViolation, type Interval, ms, type HoldPeriod } from "./holders.ts";
 
 /** One attempt to acquire the lock, and what followed. The time of an event that has not happened is Infinity. */
-export type Turn = {
+export type LockAttempt = {
   readonly holder: string;
   readonly askedUs: number;
   answeredUs: number;
@@ -29,30 +29,32 @@ export type KeptRules = {
  * Checks that a holder keeps the lock for at least `keptUs`, without losing it or being replaced, unless a fault has
  * affected it since its request.
  */
-export function earlyLoss(turns: readonly Turn[], { keptUs, permits, faultTimesOf }: KeptRules): Finding {
-  const grants = turns.filter(({ isGranted }) => isGranted).sort((x, y) => x.answeredUs - y.answeredUs);
-  const isSpared = ({ holder, askedUs }: Turn, untilUs: number): boolean =>
+export function earlyLoss(attempts: readonly LockAttempt[], { keptUs, permits, faultTimesOf }: KeptRules): Finding {
+  const grants = attempts.filter(({ isGranted }) => isGranted).sort((x, y) => x.answeredUs - y.answeredUs);
+  const isUnaffected = ({ holder, askedUs }: LockAttempt, untilUs: number): boolean =>
     !faultTimesOf(holder).some(({ startUs, endUs }) => startUs <= untilUs && endUs >= askedUs);
-  const isOwed = (turn: Turn, atUs: number): boolean => atUs - turn.answeredUs < keptUs && isSpared(turn, atUs);
+  const isEntitled = (attempt: LockAttempt, atUs: number): boolean =>
+    atUs - attempt.answeredUs < keptUs && isUnaffected(attempt, atUs);
   const found: HolderViolation[] = [];
-  const add = (turn: Turn, timeUs: number, what: string, kind: string, ...others: Turn[]): void => {
-    const sentence = `${turn.holder} got the lock at ${ms(turn.answeredUs)}, and ${what} ${ms(timeUs - turn.answeredUs)} later, although no fault affected it. It must keep the lock for ${ms(keptUs)}.`;
-    found.push({ sentence, timeUs, tenures: [turn, ...others].map(tenureOf), kinds: [kind] });
+  const add = (attempt: LockAttempt, timeUs: number, what: string, kind: string, ...others: LockAttempt[]): void => {
+    const sentence = `${attempt.holder} got the lock at ${ms(attempt.answeredUs)}, and ${what} ${ms(timeUs - attempt.answeredUs)} later, although no fault affected it. It must keep the lock for ${ms(keptUs)}.`;
+    found.push({ sentence, timeUs, periods: [attempt, ...others].map(holdPeriodOf), kinds: [kind] });
   };
-  let open: Turn[] = [];
-  for (const turn of grants) {
-    const { answeredUs, askedUs, endUs } = turn;
-    if (turn.isLost && isOwed(turn, endUs)) add(turn, endUs, "lost it", "a lock was lost early");
+  let open: LockAttempt[] = [];
+  for (const attempt of grants) {
+    const { answeredUs, askedUs, endUs } = attempt;
+    if (attempt.isLost && isEntitled(attempt, endUs)) add(attempt, endUs, "lost it", "a lock was lost early");
     open = open.filter((each) => each.endUs > answeredUs);
     // The holders that are still entitled to the lock. This grant counts against one only if it was requested later, or
     // no fault affected it; otherwise it may be an older grant that was delayed.
-    const owed = open.filter(
-      (each) => isOwed(each, answeredUs) && (askedUs > each.answeredUs || isSpared(turn, answeredUs)),
+    const entitled = open.filter(
+      (each) => isEntitled(each, answeredUs) && (askedUs > each.answeredUs || isUnaffected(attempt, answeredUs)),
     );
-    if (owed.length >= permits) add(owed[0]!, answeredUs, `${turn.holder} got it`, "a holder was replaced early", turn);
-    open.push(turn);
+    if (entitled.length >= permits)
+      add(entitled[0]!, answeredUs, `${attempt.holder} got it`, "a holder was replaced early", attempt);
+    open.push(attempt);
   }
-  const judged = grants.filter((turn) => isSpared(turn, turn.answeredUs)).length;
+  const judged = grants.filter((attempt) => isUnaffected(attempt, attempt.answeredUs)).length;
   return { judged, violation: firstOf(found.sort((x, y) => x.timeUs - y.timeUs)) };
 }
 
@@ -66,17 +68,17 @@ export type GrantRules = {
  * Checks that, while the lock is certainly free, no call waits for longer than `withinUs`, and no uncontended call is
  * rejected.
  */
-export function lateGrant(turns: readonly Turn[], rules: GrantRules): Finding {
+export function lateGrant(attempts: readonly LockAttempt[], rules: GrantRules): Finding {
   const { withinUs } = rules;
   const found: HolderViolation[] = [];
   let judged = 0;
-  for (const { startUs, endUs, last } of freeTimes(turns, rules)) {
-    const calls = turns.filter(({ askedUs, answeredUs }) => askedUs < endUs && answeredUs > startUs);
+  for (const { startUs, endUs, last } of freeTimes(attempts, rules)) {
+    const calls = attempts.filter(({ askedUs, answeredUs }) => askedUs < endUs && answeredUs > startUs);
     judged += calls.length;
     for (const call of calls) {
       const add = (timeUs: number, what: string, kind: string): void => {
         const sentence = `The lock was free from ${ms(startUs)}, when ${last.holder} had released it, but ${call.holder} ${what}. A free lock must be granted within ${ms(withinUs)}.`;
-        found.push({ sentence, timeUs, tenures: [call, last].map(tenureOf), kinds: [kind] });
+        found.push({ sentence, timeUs, periods: [call, last].map(holdPeriodOf), kinds: [kind] });
       };
       const { askedUs, answeredUs } = call;
       const fromUs = Math.max(startUs, askedUs);
@@ -98,9 +100,12 @@ export function lateGrant(turns: readonly Turn[], rules: GrantRules): Finding {
  * an unknown outcome. After either of the latter two, a dead holder or a call whose reply was lost may have the lock,
  * until a grant that was requested later proves otherwise.
  */
-function freeTimes(turns: readonly Turn[], { faultTimes, nowUs }: GrantRules): (Interval & { readonly last: Turn })[] {
-  const grants = turns.filter(({ isGranted }) => isGranted);
-  const doubts = turns.flatMap(({ isInDoubt, freedUs }) => (isInDoubt ? { startUs: freedUs, endUs: freedUs } : []));
+function freeTimes(
+  attempts: readonly LockAttempt[],
+  { faultTimes, nowUs }: GrantRules,
+): (Interval & { readonly last: LockAttempt })[] {
+  const grants = attempts.filter(({ isGranted }) => isGranted);
+  const doubts = attempts.flatMap(({ isInDoubt, freedUs }) => (isInDoubt ? { startUs: freedUs, endUs: freedUs } : []));
   return grants.flatMap((last) => {
     const obstacles = [
       ...[...faultTimes, ...doubts].filter(({ endUs }) => endUs >= last.askedUs).map(({ startUs }) => startUs),
@@ -111,6 +116,6 @@ function freeTimes(turns: readonly Turn[], { faultTimes, nowUs }: GrantRules): (
   });
 }
 
-function tenureOf({ holder, askedUs, answeredUs, endUs }: Turn): Tenure {
+function holdPeriodOf({ holder, askedUs, answeredUs, endUs }: LockAttempt): HoldPeriod {
   return { holder, askedUs, startUs: answeredUs, endUs };
 }

@@ -18,7 +18,7 @@ const TRIES_MAX = 40;
  * Returns warnings about likely mistakes in a model. Call it after the search. `refused` is a sample of the calls that
  * the system refused.
  */
-export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: readonly HistoryEvent[]): string[] {
+export function modelWarnings(steps: Steps, calls: readonly Operation[], refused: readonly HistoryEvent[]): string[] {
   const meter = new Meter({ stepsMax: Infinity, bytesMax: Infinity });
   const tried = (state: State, f: string, input: PlainJson, output: PlainJson): Branch => {
     const times = { call: 0, return: 0, callUs: 0, returnUs: 0 };
@@ -34,8 +34,8 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
       throw error;
     }
   };
-  const doubts = new Set<string>();
-  for (const { state, operation, answer } of steps.vague.values()) {
+  const warnings = new Set<string>();
+  for (const { state, operation, answer } of steps.falsyAnswers.values()) {
     const { f, input, output } = operation;
     // Collect parts of the state as candidate results, because the predicate probably accepts one of them.
     const queue: unknown[] = [state.value];
@@ -53,10 +53,12 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
     };
     if (![...(queue as PlainJson[]), ...results.slice(-TRIES_MAX)].some(isTelling)) continue;
     const shown = answer === undefined || Number.isNaN(answer) ? `${answer}` : show(answer as PlainJson);
-    doubts.add(`model.${f}: its predicate returns ${shown} for some results, which accepts them. Only false rejects.`);
+    warnings.add(
+      `model.${f}: its predicate returns ${shown} for some results, which accepts them. Only false rejects.`,
+    );
   }
   for (const { f, value } of refused)
     if (steps.samples.some((state) => tried(state, f, value, null).expected === "refused"))
-      doubts.add(`model.${f}: it returns "refused", but calls with that result are not checked. Use another value.`);
-  return [...doubts];
+      warnings.add(`model.${f}: it returns "refused", but calls with that result are not checked. Use another value.`);
+  return [...warnings];
 }
