@@ -7,7 +7,8 @@
  * histories lack fields, which have these fallbacks:
  * - :process falls back to :client, or -1.
  * - :f falls back to "txn" if the value is a list of micro-operations.
- * - :index falls back to the position in the file.
+ *
+ * An event's index is always its position in the file. :index is optional, and is only checked to increase.
  *
  * The fields of `history-jsonl` are also understood, because a file of that format is read here if it is an array or
  * omits `timeUs`. All other fields are ignored.
