@@ -30,7 +30,7 @@ export function counterSpec(name: string, options: { readonly isBounded?: boolea
       }
       return options.isBounded === true && value < 0 ? `shows ${value}, below its bound of 0` : null;
     },
-    ...(options.isBounded === true ? { judgeDeclined: judgeRights } : {}),
+    ...(options.isBounded === true ? { judgeDeclined: checkDeclinedRights } : {}),
   };
 }
 
@@ -38,7 +38,7 @@ export function counterSpec(name: string, options: { readonly isBounded?: boolea
  * Checks a call that a bounded counter declined, and returns null if that was correct. A decrement or transfer may be
  * declined if the actor has too few rights, and a transfer also if the actor knows no recipient.
  */
-function judgeRights({ actor, call }: DeclinedRecord, { updates }: DeclinedView): string | null {
+function checkDeclinedRights({ actor, call }: DeclinedRecord, { updates }: DeclinedView): string | null {
   if (call.f === "increment") return "could increment";
   const isAlone = !updates.some((update) => update.id.actor !== actor && update.call.f !== "decrement");
   if (call.f === "transfer" && isAlone) return null;

@@ -16,7 +16,7 @@ const MISSING = "missing-dots";
 export function judgeDeclined(declined: DeclinedRecord, index: UpdateIndex, spec: CrdtSpec): string | null {
   const { saw, observed, error } = declined;
   if (error === MISSING && observed !== undefined)
-    return covers(saw, observed) ? tell(declined, "held every update that the call depends on") : null;
+    return covers(saw, observed) ? describeDeclined(declined, "held every update that the call depends on") : null;
   const held = index.within(saw);
   const spoken = index.within(observed ?? saw);
   if (held.unknown > 0 || spoken.unknown > 0 || !index.isClosed(saw)) return null;
@@ -24,10 +24,10 @@ export function judgeDeclined(declined: DeclinedRecord, index: UpdateIndex, spec
     spec.judgeDeclined === undefined
       ? `has a type in which every call must make an update`
       : spec.judgeDeclined(declined, { updates: held.known, spoken: spoken.known });
-  return wrong === null ? null : tell(declined, wrong);
+  return wrong === null ? null : describeDeclined(declined, wrong);
 }
 
-function tell({ replica, call, error }: DeclinedRecord, wrong: string): string {
+function describeDeclined({ replica, call, error }: DeclinedRecord, wrong: string): string {
   const what = [call.f, call.key, call.value === null ? null : JSON.stringify(call.value)].filter(
     (part) => part !== null,
   );

@@ -42,7 +42,7 @@ type DurabilityPromise = {
    * The replicas whose disks were damaged since the update was made. The count starts then, and not at the
    * acknowledgement, because a peer may have confirmed its copy that early.
    */
-  readonly harmed: Set<string>;
+  readonly damagedDisks: Set<string>;
   isAcknowledged: boolean;
 };
 
@@ -54,7 +54,7 @@ export class DurabilityMonitor {
   observe(record: DurabilityRecord): void {
     if (record.kind === "boot") this.#boot(record);
     else if (record.kind === "update") {
-      this.#promised.set(nameOf(record.id), { ...record, harmed: new Set(), isAcknowledged: false });
+      this.#promised.set(nameOf(record.id), { ...record, damagedDisks: new Set(), isAcknowledged: false });
     } else if (record.kind === "acknowledged") this.#acknowledge(record.id);
     else uniteInto(this.#durableOf(record.replica), record.holds);
   }
@@ -69,17 +69,17 @@ export class DurabilityMonitor {
       if (lost !== null)
         return `${replica} does not hold ${nameOf(lost)} at the end, though it was durable at ${owner}.`;
     }
-    for (const { id, replica: owner, copies, harmed, isAcknowledged } of this.#promised.values()) {
-      if (!isAcknowledged || harmed.size > copies || holds(contents, id)) continue;
+    for (const { id, replica: owner, copies, damagedDisks, isAcknowledged } of this.#promised.values()) {
+      if (!isAcknowledged || damagedDisks.size > copies || holds(contents, id)) continue;
       const promise = `was acknowledged by ${owner} with ${copies} copies`;
-      return `${replica} does not hold ${nameOf(id)} at the end, though it ${promise}; disks damaged since: ${[...harmed].join() || "none"}.`;
+      return `${replica} does not hold ${nameOf(id)} at the end, though it ${promise}; disks damaged since: ${[...damagedDisks].join() || "none"}.`;
     }
     return null;
   }
 
   /** Records that the replica's disk is damaged or stays offline, so updates that only this disk held may be lost. */
   lose(replica: string): void {
-    for (const promised of this.#promised.values()) promised.harmed.add(replica);
+    for (const promised of this.#promised.values()) promised.damagedDisks.add(replica);
     this.#durable.delete(replica);
   }
 

@@ -46,9 +46,9 @@ export function listSpec(name: string, promise: Interleaving): CrdtSpec {
   return {
     name,
     judge: (view, value) =>
-      judgeElements(view, value as readonly number[]) ?? judgeRuns(view, value as readonly number[], promise),
-    judgeUpdates: judgePlaces,
-    judgeReads: judgeOrder,
+      checkElements(view, value as readonly number[]) ?? checkInterleaving(view, value as readonly number[], promise),
+    judgeUpdates: checkPlaces,
+    judgeReads: checkTotalOrder,
     judgeDeclined: ({ call }, { updates }) => {
       if (call.f === "insert") return "could insert";
       if (promise.isGrowOnly === true) return null;
@@ -74,7 +74,7 @@ function shownBy(updates: readonly UpdateRecord[]): ReadonlySet<number> {
  * Checks that each insert or delete took effect at the elements that its client named, if those were still visible at
  * the replica. Describes the first misplaced update, or returns null.
  */
-function judgePlaces(index: UpdateIndex): string | null {
+function checkPlaces(index: UpdateIndex): string | null {
   for (const update of index.all) {
     const asked = update.call.value as unknown as ListRequest;
     if (asked.behind === undefined && asked.before === undefined && asked.elements === undefined) continue;
@@ -108,7 +108,7 @@ function missed(update: UpdateRecord, { elements }: ListRequest, shown: Readonly
   return `${nameOf(update.id)} deleted ${gone.join()}, expected ${expected} of ${elements.join()}`;
 }
 
-function judgeElements(view: View, shown: readonly number[]): string | null {
+function checkElements(view: View, shown: readonly number[]): string | null {
   const found = new Set(shown);
   if (found.size !== shown.length) return `shows an element twice: ${JSON.stringify(shown)}`;
   const { inserts, deletes } = split(view.updates);
@@ -143,7 +143,7 @@ function split(updates: readonly UpdateRecord[]): {
  * Checks that concurrent inserts are not interleaved. If two elements were inserted next to each other, each element
  * between them must come from an update that had seen the older of the two.
  */
-function judgeRuns(view: View, shown: readonly number[], promise: Interleaving): string | null {
+function checkInterleaving(view: View, shown: readonly number[], promise: Interleaving): string | null {
   if (promise.forward !== true || view.unanswered.length > 0) return null;
   const { inserts, deletes } = split(view.updates);
   const makers = new Map<number, UpdateRecord>();
@@ -186,7 +186,7 @@ function isSameGap(insert: UpdateRecord, maker: UpdateRecord, right: number): bo
  * Checks that one total order of the elements agrees with all reads and all insert positions. Describes a cycle in that
  * order, or returns null.
  */
-function judgeOrder(history: ReplicaHistory, index: UpdateIndex): string | null {
+function checkTotalOrder(history: ReplicaHistory, index: UpdateIndex): string | null {
   const after = new Map<number, Set<number>>();
   const put = (left: number, right: number): void => {
     const known = after.get(left);

@@ -17,9 +17,9 @@ import { groupBy, valuesOf } from "./sets.ts";
 const COUNTER_UNREACHED = 0x3fffffff;
 
 /** The calls that only remove data. Such a call never creates a map key or keeps it present. */
-const TAKING = ["delete", "drop", "remove"];
+const REMOVING_CALLS = ["delete", "drop", "remove"];
 /** The calls that write no value to a register or flag: the removing calls, and "touch". */
-const VALUELESS = [...TAKING, "touch"];
+const VALUELESS = [...REMOVING_CALLS, "touch"];
 
 /**
  * Computes the expected value of one map key. `updates` has all updates of the key, and `live` has the non-removing
@@ -56,7 +56,7 @@ function mapSpec(name: string, nested: NestedValue): CrdtSpec {
     },
     judgeDeclined: (declined, { updates, spoken }) => {
       const { call } = declined;
-      if (!TAKING.includes(call.f)) return `could ${call.f} key ${call.key}`;
+      if (!REMOVING_CALLS.includes(call.f)) return `could ${call.f} key ${call.key}`;
       const known = new Set([...updates, ...spoken].filter((update) => update.call.key === call.key));
       const shownBy = (list: readonly UpdateRecord[]): string => {
         const live = liveOf(list);
@@ -82,7 +82,7 @@ function liveOf(updates: readonly UpdateRecord[]): UpdateRecord[] {
 
 /** Returns the non-removing updates that are not in `taken`, the set of updates that deletes have cancelled. */
 function leftOf(updates: readonly UpdateRecord[], taken: Contents): UpdateRecord[] {
-  return updates.filter(({ id, call }) => !TAKING.includes(call.f) && !holds(taken, id));
+  return updates.filter(({ id, call }) => !REMOVING_CALLS.includes(call.f) && !holds(taken, id));
 }
 
 export const mapOfCountersSpec: CrdtSpec = mapSpec("map-of-counters", (_updates, live) =>

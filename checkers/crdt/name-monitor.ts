@@ -6,14 +6,14 @@ import type { Violation } from "../monitor.ts";
  */
 export class NameMonitor {
   readonly violations: Violation[] = [];
-  readonly #givers: Map<string, string> = new Map();
+  readonly #issuers: Map<string, string> = new Map();
   readonly #used: Set<string> = new Set();
 
-  /** Records that `giver` ("boot 2 of c1") issued an id. `name` includes its kind: "request c1#2/7". */
-  given(name: string, giver: string): void {
-    const before = this.#givers.get(name);
-    if (before === undefined) this.#givers.set(name, giver);
-    else this.violations.push({ message: `${giver} reused the id of ${name}, which ${before} had already issued.` });
+  /** Records that `issuer` ("boot 2 of c1") issued an id. `name` includes its kind: "request c1#2/7". */
+  given(name: string, issuer: string): void {
+    const before = this.#issuers.get(name);
+    if (before === undefined) this.#issuers.set(name, issuer);
+    else this.violations.push({ message: `${issuer} reused the id of ${name}, which ${before} had already issued.` });
   }
 
   /**
@@ -21,7 +21,7 @@ export class NameMonitor {
    * issued, or was already executed.
    */
   used(name: string, user: string): void {
-    const wrong = this.#used.has(name) ? "had already been executed" : this.#givers.has(name) ? null : "nobody issued";
+    const wrong = this.#used.has(name) ? "had already been executed" : this.#issuers.has(name) ? null : "nobody issued";
     this.#used.add(name);
     if (wrong !== null) this.violations.push({ message: `${user} made an update for ${name}, which ${wrong}.` });
   }

@@ -35,7 +35,7 @@ export function checkReplicas(history: ReplicaHistory, spec: CrdtSpec): Verdict 
     const view = { updates: known, unanswered: unknown > 0 ? history.unanswered : [] };
     const wrong = spec.judge(view, read.value);
     if (wrong === null) continue;
-    const evidence = { ...ofSpec, lines: tell(read, wrong), timeUs: read.timeUs };
+    const evidence = { ...ofSpec, lines: describeRead(read, wrong), timeUs: read.timeUs };
     const expected = view.unanswered.length === 0 ? spec.expected?.(view) : undefined;
     if (expected === undefined) return invalid(evidence);
     const differences = [{ about: "value", actual: byKey(read.value), expected: byKey(expected) }];
@@ -51,7 +51,7 @@ function nothingJudged(spec: CrdtSpec, operations: number): Verdict {
   return { kind: "unknown", checker: spec.name, operations, reason, progress };
 }
 
-function tell(read: ReadRecord, wrong: string): string[] {
+function describeRead(read: ReadRecord, wrong: string): string[] {
   return [`${at(read)} ${wrong}.`, `It held ${sizeOfContents(read.holds)} updates: ${describeContents(read.holds)}`];
 }
 

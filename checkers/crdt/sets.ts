@@ -36,7 +36,7 @@ function membersSpec({ name, isPresent, isRemovedForever = false }: Members): Cr
         const adds = updates.filter(({ call }) => call.f === "add");
         const removes = updates.filter(({ call }) => call.f === "remove");
         const isExpected = isPresent(adds, removes);
-        if (isExpected && !shown.has(member)) return `has lost ${member}: ${tellAdds(adds, removes)}`;
+        if (isExpected && !shown.has(member)) return `has lost ${member}: ${describeLiveAdd(adds, removes)}`;
         if (!isExpected && shown.has(member))
           return `shows ${member}, though each of its ${adds.length} adds was removed`;
       }
@@ -72,7 +72,7 @@ function liveAdds(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[
   return adds.filter(({ id }) => !holds(removed, id));
 }
 
-function tellAdds(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[]): string {
+function describeLiveAdd(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[]): string {
   const live = liveAdds(adds, removes);
   const { actor, counter } = (live[0] ?? adds[0])!.id; // A lost member has at least one add.
   return `none of its removes had seen the add ${actor}/${counter}`;
@@ -129,7 +129,7 @@ export const lwwSpec: CrdtSpec = {
     const expected = last === null ? null : last.call.value;
     return value === expected ? null : `shows ${JSON.stringify(value)}, expected ${JSON.stringify(expected)}`;
   },
-  judgeUpdates: (index) => judgeStamps(index),
+  judgeUpdates: (index) => checkStamps(index),
 };
 
 export type Stamp = readonly [timeUs: number, actor: string];
@@ -146,7 +146,7 @@ export function compareStamps(a: Stamp, b: Stamp): number {
  * Checks that each update's timestamp is greater than those of all updates that it had seen, regardless of clock skew.
  * Describes the first violation, or returns null.
  */
-export function judgeStamps(index: UpdateIndex): string | null {
+export function checkStamps(index: UpdateIndex): string | null {
   for (const update of index.all) {
     const found = index.within(update.saw).known.find((seen) => stampOf(seen)[0] >= stampOf(update)[0]);
     if (found === undefined) continue;

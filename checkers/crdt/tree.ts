@@ -7,7 +7,7 @@
 import type { PlainJson } from "../history.ts";
 import type { CrdtSpec, UpdateRecord } from "./record.ts";
 import { compareText } from "../values.ts";
-import { compareStamps, judgeStamps, type Stamp } from "./sets.ts";
+import { compareStamps, checkStamps, type Stamp } from "./sets.ts";
 
 /** The details that a replica records for a tree move. For a deletion, `parent` is the trash node. */
 type MoveRecord = readonly [time: number, actor: string, parent: string, meta: string];
@@ -29,14 +29,14 @@ export const moveTreeSpec: CrdtSpec = {
   },
   expected: (view) => replay(view.updates),
   timeOf: (update) => toldOf(update)[0],
-  judgeUpdates: judgeStamps,
+  judgeUpdates: checkStamps,
   judgeDeclined: ({ call }, { updates }) => {
     const places = placesOf(updates);
     const parentOf = (node: string): string | undefined => places.get(node)?.[0];
     const node = call.key ?? "";
-    if (call.f === "remove") return hangsBelow(parentOf, node, ROOT) ? `held ${node} in its tree` : null;
+    if (call.f === "remove") return isAtOrBelow(parentOf, node, ROOT) ? `held ${node} in its tree` : null;
     const parent = (call.value as readonly string[])[0] ?? "";
-    return hangsBelow(parentOf, parent, node) ? null : `could move ${node} under ${parent} without creating a cycle`;
+    return isAtOrBelow(parentOf, parent, node) ? null : `could move ${node} under ${parent} without creating a cycle`;
   },
 };
 
@@ -51,13 +51,13 @@ function placesOf(updates: readonly UpdateRecord[]): ReadonlyMap<string, readonl
   for (const update of ordered) {
     const child = update.call.key ?? "";
     const [, , parent, meta] = toldOf(update);
-    if (!hangsBelow((node) => places.get(node)?.[0], parent, child)) places.set(child, [parent, meta]);
+    if (!isAtOrBelow((node) => places.get(node)?.[0], parent, child)) places.set(child, [parent, meta]);
   }
   return places;
 }
 
 /** True when `node` is `ancestor` or below it. */
-function hangsBelow(parentOf: (node: string) => string | undefined, node: string, ancestor: string): boolean {
+function isAtOrBelow(parentOf: (node: string) => string | undefined, node: string, ancestor: string): boolean {
   for (let at: string | undefined = node; at !== undefined; at = parentOf(at)) if (at === ancestor) return true;
   return false;
 }

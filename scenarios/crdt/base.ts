@@ -49,11 +49,11 @@ const CLIENT_PORT = 7102;
  */
 const OPERATIONS_PER_PROCESS = 120;
 /**
- * Probability that a call based on an earlier read is delayed, by up to `PATIENCE_TIMES` times the maximum think time.
- * The delay lets other clients' updates land between the read and the call.
+ * Probability that a call based on an earlier read is delayed, by up to `DELAY_FACTOR_MAX` times the maximum think
+ * time. The delay lets other clients' updates land between the read and the call.
  */
-const PATIENT_PER_MILLION = 400_000;
-const PATIENCE_TIMES = 4;
+const DELAYED_PER_MILLION = 400_000;
+const DELAY_FACTOR_MAX = 4;
 /**
  * Probability that a call based on an earlier read goes to a random store, which may have fewer updates than the store
  * that was read.
@@ -78,7 +78,7 @@ export type CrdtType<S extends SettingsSpec = NoSettings> = {
    * The names of the calls that may be based on the client's last read. Such a call removes, or inserts next to, what
    * that read returned.
    */
-  readonly ofReads?: readonly string[];
+  readonly readBasedCalls?: readonly string[];
   /**
    * Rewrites a call's argument to name the elements that an earlier read returned (`shown`). It is for types without
    * causal contexts. If absent, the call carries the read's context instead.
@@ -168,7 +168,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const peersMin = Math.max(context.settings.copies, trimming?.catchUpPeers ?? 0);
       return withSurvivors({ ...watch, silently: eventually, eventually }, control, context, peersMin);
     },
-    checks: [{ name: "crdt-spec", check: (run) => judgeClients(run, typeOf(run).spec) }],
+    checks: [{ name: "crdt-spec", check: (run) => checkClientHistory(run, typeOf(run).spec) }],
     sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).crdtSentences(),
     floors: floorsOf(15),
     limits: { livenessUsMax: 5_000_000 },
@@ -231,7 +231,7 @@ function plannedAt(process: number, at: string, call: PlannedCall): PlannedOpera
 function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSpec>): PlannedOperation[] {
   const { settings, nodes, clients } = context;
   const operations: PlannedOperation[] = [];
-  const ofReads = random.fork("of-reads");
+  const readRandom = random.fork("of-reads");
   const awkward = awkwardCalls(random.fork("awkward"), context, type.kind);
   for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
     for (let process = 0; process < clients.length; process++) {
@@ -241,7 +241,7 @@ function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSp
       const call = isReading ? { f: "read" } : type.call(random, turn * clients.length + process, context);
       const afterUs = random.between(0, settings.thinkUsMax);
       const operation = { ...plannedAt(process, at, settings.hasAwkwardValues ? awkward(call) : call), afterUs };
-      operations.push(isReading ? operation : maybeOfRead(operation, ofReads, context, type));
+      operations.push(isReading ? operation : maybeBaseOnRead(operation, readRandom, context, type));
     }
   }
   return paced(operations, random, context.settings, {
@@ -254,21 +254,21 @@ function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSp
  * Randomly marks an eligible operation as based on its client's last read, and may then also delay it or send it to
  * another replica. Otherwise returns it unchanged.
  */
-function maybeOfRead(
+function maybeBaseOnRead(
   operation: PlannedOperation,
   random: Random,
   { settings, nodes }: CrdtContext,
-  { ofReads = [] }: CrdtType<SettingsSpec>,
+  { readBasedCalls = [] }: CrdtType<SettingsSpec>,
 ): PlannedOperation {
-  if (!ofReads.includes(operation.f) || !random.chance(settings.ofReadPerMille * 1000)) return operation;
-  const waitUs = random.chance(PATIENT_PER_MILLION) ? random.between(0, PATIENCE_TIMES * settings.thinkUsMax) : 0;
+  if (!readBasedCalls.includes(operation.f) || !random.chance(settings.ofReadPerMille * 1000)) return operation;
+  const waitUs = random.chance(DELAYED_PER_MILLION) ? random.between(0, DELAY_FACTOR_MAX * settings.thinkUsMax) : 0;
   const asked = operation.value as StoreRequest;
   const at = random.chance(ELSEWHERE_PER_MILLION) ? random.pick(nodes) : asked.at;
   const value: StoreRequest = { ...asked, at, isOfRead: true };
   return { ...operation, value, afterUs: operation.afterUs + waitUs };
 }
 
-function judgeClients(run: RunData, spec: CrdtSpec): Verdict {
+function checkClientHistory(run: RunData, spec: CrdtSpec): Verdict {
   try {
     return checkReplicas(historyOfClients(run.history), spec);
   } catch (error) {

@@ -67,7 +67,7 @@ export function drawOrdinaryEdit(random: HostRandom): Edit {
   ]);
 }
 
-export function editLastingly(board: Editors, random: HostRandom): void {
+export function editPermanently(board: Editors, random: HostRandom): void {
   const { title, cards, notes, facts } = board;
   const stamp = (text: crdt.ListEditor<string>, of: string): void => {
     text.insert(random.between(0, text.length), STAMP);

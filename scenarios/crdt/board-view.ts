@@ -18,7 +18,7 @@ export class BoardView {
   readonly #copy: object;
   readonly #ids: string[];
   readonly #cursors: Cursor[] = [];
-  #misfit: string | null = null;
+  #patchError: string | null = null;
 
   constructor(board: Board) {
     this.#board = board;
@@ -28,7 +28,7 @@ export class BoardView {
       try {
         for (const patch of patches) this.#apply(patch);
       } catch (error) {
-        this.#misfit ??= (error as Error).message;
+        this.#patchError ??= (error as Error).message;
       }
     });
   }
@@ -51,7 +51,7 @@ export class BoardView {
   wrongValue(value: object): string | null {
     const actual = [this.#ids, this.#copy];
     const expected = [this.#board.fields.cards.ids(), value];
-    if (this.#misfit !== null || isSame(actual, expected)) return this.#misfit;
+    if (this.#patchError !== null || isSame(actual, expected)) return this.#patchError;
     return `the patches gave ${difference(actual, expected)}`;
   }
 

@@ -5,7 +5,7 @@
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
-import { BOARD, type Board, contradictionIn, drawOrdinaryEdit, type Edit, editLastingly } from "./board-edits.ts";
+import { BOARD, type Board, contradictionIn, drawOrdinaryEdit, type Edit, editPermanently } from "./board-edits.ts";
 import { BoardView } from "./board-view.ts";
 import { relay } from "./document-relay.ts";
 import { difference, isSame } from "./plain-copy.ts";
@@ -27,10 +27,10 @@ export class BoardUser {
   readonly #view: BoardView;
   readonly #history: crdt.UndoHistory;
   /**
-   * True during the undo and redo check of `#retrace`. The misbehaving observer makes no edits then, so that only the
-   * user's own steps change the board.
+   * True while `#checkUndoRedo` runs. The misbehaving observer makes no edits then, so that only the user's own steps
+   * change the board.
    */
-  #isRetracing = false;
+  #isCheckingUndo = false;
   #isUnchecked = true;
   #stored: Promise<void> = Promise.resolve();
 
@@ -79,12 +79,12 @@ export class BoardUser {
     for (let count = random.between(1, 4); count > 0; count--) {
       const action = random.below(16);
       if (action < 5) this.#update(drawOrdinaryEdit(random), random);
-      else if (action < 8) this.#call(() => this.#board.update((all) => editLastingly(all, random)));
+      else if (action < 8) this.#call(() => this.#board.update((all) => editPermanently(all, random)));
       else if (action < 11) this.#call(() => history.undo());
       else if (action === 11) this.#call(() => history.redo());
       else if (action === 12) this.#shareCursor(random);
       else if (action === 13) this.#fail(random);
-      else this.#retrace(random);
+      else this.#checkUndoRedo(random);
       if (random.chance(600_000)) history.endStep();
     }
     return this.#stored;
@@ -118,10 +118,10 @@ export class BoardUser {
    * Makes two undo steps, then checks that undoing and redoing them reproduces each intermediate value, regardless of
    * what other nodes wrote before.
    */
-  #retrace(random: HostRandom): void {
+  #checkUndoRedo(random: HostRandom): void {
     const edit = drawOrdinaryEdit(random);
     const values = [this.#board.read()];
-    this.#isRetracing = true;
+    this.#isCheckingUndo = true;
     for (let step = 0; step < 2; step++) {
       this.#history.endStep();
       for (let count = random.between(1, 2); count > 0; count--) this.#update(edit, random);
@@ -140,7 +140,7 @@ export class BoardUser {
         () => `${method} gave ${difference(actual, expected)}`,
       );
     }
-    this.#isRetracing = false;
+    this.#isCheckingUndo = false;
   }
 
   /**
@@ -156,8 +156,8 @@ export class BoardUser {
 
   #misbehave(random: HostRandom): void {
     // Each edit triggers the observers of every node, so at a higher rate the edits would never die out.
-    if (!this.#isRetracing && random.chance(20_000)) this.#board.update((all) => editLastingly(all, random));
-    if (!this.#isRetracing && random.chance(20_000)) this.#history.undo();
+    if (!this.#isCheckingUndo && random.chance(20_000)) this.#board.update((all) => editPermanently(all, random));
+    if (!this.#isCheckingUndo && random.chance(20_000)) this.#history.undo();
     if (random.chance(100_000)) throw new Error(ON_PURPOSE);
   }
 

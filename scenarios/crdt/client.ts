@@ -43,7 +43,7 @@ export class StoreProcess {
     const call = callOf(operation);
     const read = isOfRead === true ? this.#read : null;
     if (read === null) return outcomeOf(await this.#client.update(at, call, this.#copies), "info", {});
-    const { call: made, told } = this.#ofRead(call, read);
+    const { call: made, told } = this.#baseOnRead(call, read);
     return outcomeOf(await this.#client.update(at, made, this.#copies), "info", told);
   }
 
@@ -61,7 +61,7 @@ export class StoreProcess {
    * Bases a call on an earlier read, by rewriting its argument or attaching the read's context. Returns the new call,
    * and in `told` the extra fields that the history records for it.
    */
-  #ofRead(
+  #baseOnRead(
     call: StoreCall,
     { held, shown, clock }: Read,
   ): { call: StoreCall; told: { readonly [name: string]: PlainJson } } {

@@ -56,13 +56,13 @@ export class Exchanges {
    * sent in response.
    */
   sentences(step: Step<Message>, host: string, store: Backend): readonly Sentence[] {
-    const deeds = [...this.#sends(step, host), ...queueTexts(step.before, step.after)];
+    const actions = [...this.#sends(step, host), ...queueTexts(step.before, step.after)];
     if (step.kind === "round")
-      return [this.#say(step, host, ["begins a round", ...(deeds.length > 0 ? deeds : ["sends nothing"])])];
+      return [this.#say(step, host, ["begins a round", ...(actions.length > 0 ? actions : ["sends nothing"])])];
     const { from, message, isSpoiled } = step;
     const what = `${messageText(message, from, host)} from ${from}${isSpoiled ? ", which a fault made undecodable" : ""}`;
     if (step.kind === "handled")
-      return deeds.length === 0 ? [] : [this.#say(step, host, [`finishes ${what}`, ...deeds])];
+      return actions.length === 0 ? [] : [this.#say(step, host, [`finishes ${what}`, ...actions])];
 
     const isStale = this.isStale;
     const isMerged = this.#payloads !== null;
@@ -76,12 +76,13 @@ export class Exchanges {
     const isLacking = !updatesIn(message, from).every((each) => covers(held, each));
     const { all, isNew } =
       isWrong || (isLacking && !isSpoiled && !isStale) ? this.payloadsOf(step, store) : { all: [], isNew: false };
-    [this.isStale, this.#payloads] = [false, null];
+    this.isStale = false;
+    this.#payloads = null;
     const verb = isRefused ? "refuses" : isMerged ? "has handled" : "gets";
     const clauses = [
       isStale ? `ignores ${what}, which is from or for another boot` : `${verb} ${what}`,
       ...(isLacking ? [`still holds ${describeContents(held)}`] : []),
-      ...deeds,
+      ...actions,
     ];
     const unmerged = all.find(({ updates }) => !covers(held, updates)) ?? all[0];
     const received = unmerged === undefined ? [] : [unmerged.sentence];

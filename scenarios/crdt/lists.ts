@@ -72,7 +72,7 @@ function listType(name: string, promise: Interleaving): CrdtType<typeof SETTINGS
     call,
     always,
     resolve,
-    ofReads: ["insert", "delete"],
+    readBasedCalls: ["insert", "delete"],
   };
 }
 

@@ -14,17 +14,17 @@ import type { Watch, WatchOptions } from "../../run/scenario.ts";
 export function withNameMonitor(watch: Watch, control: Control, options: WatchOptions): Watch {
   if (!options.hasMonitors) return watch;
   const monitor = new NameMonitor();
-  const giver = ({ host, incarnation }: Moment): string => `boot ${incarnation} of ${host}`;
+  const issuer = ({ host, incarnation }: Moment): string => `boot ${incarnation} of ${host}`;
   const names: Monitor<CrdtRecords> = {
     name: "crdt-names",
     violations: monitor.violations,
     listens: {
-      [REQUEST_KIND]: (command, moment) => monitor.given(`request ${command}`, giver(moment)),
+      [REQUEST_KIND]: (command, moment) => monitor.given(`request ${command}`, issuer(moment)),
       "crdt-store": (record, moment) => {
         if (record.kind !== "update") return;
         const { actor, sequence } = record.id;
-        monitor.used(`request ${record.command}`, giver(moment));
-        monitor.given(`update ${nameOf({ actor, counter: sequence })}`, giver(moment));
+        monitor.used(`request ${record.command}`, issuer(moment));
+        monitor.given(`update ${nameOf({ actor, counter: sequence })}`, issuer(moment));
       },
     },
   };

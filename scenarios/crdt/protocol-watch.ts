@@ -5,7 +5,7 @@
 import type { ProtocolOptions } from "../../checkers/crdt/protocol/boot.ts";
 import { CodecMonitor, type FramedCodec } from "../../checkers/crdt/protocol/codec.ts";
 import { type BootMonitor, ProtocolMonitor } from "../../checkers/crdt/protocol/monitor.ts";
-import { findUnrest } from "../../checkers/crdt/protocol/rest.ts";
+import { findNonQuiescence } from "../../checkers/crdt/protocol/quiescence.ts";
 import type { Message, Probe, Step } from "../../checkers/crdt/protocol/step.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -110,6 +110,9 @@ export function converged(control: Control, context: ScenarioContext): Eventuall
     nodes,
   );
   const pending = (): string | null =>
-    findUnrest(new Map(survivorsOf(context).map((node) => [node, probes.get(node)?.status() ?? null])), nodes.length);
+    findNonQuiescence(
+      new Map(survivorsOf(context).map((node) => [node, probes.get(node)?.status() ?? null])),
+      nodes.length,
+    );
   return { name: "crdt-converged", withinUs: CONVERGED_US_MAX, pending };
 }

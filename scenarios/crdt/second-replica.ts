@@ -20,7 +20,9 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
   const options = { type: TAGS, peers: [host.name], port: 7109, roundUs: 1_000_000 };
   await refuses("a folder in use", Replica.start(host, options));
   const own = { ...options, folder: "/tags" };
-  const replica = await (isKeyed ? KeyedReplica.start(apart(host), own) : Replica.start(apart(host), own));
+  const replica = await (isKeyed
+    ? KeyedReplica.start(isolatedHost(host), own)
+    : Replica.start(isolatedHost(host), own));
   const boot = `${host.boot.incarnation}`;
   const update = (prepare: Prepare) =>
     replica instanceof Replica ? replica.update(prepare) : replica.update(boot, prepare);
@@ -31,7 +33,8 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
     });
   await refuses("a number as text", add(80));
 
-  const [added, nested]: [string[], Promise<unknown>[]] = [[], []];
+  const added: string[] = [];
+  const nested: Promise<unknown>[] = [];
   for (let i = 0; i < 3; i++) {
     const outer = `outer ${boot}.${i}`;
     const inner = `inner ${boot}.${i}`;
@@ -56,7 +59,7 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
  * attribute them to the store. Its file bytes are inverted, because records do not name their folder, and a misdirected
  * write into the store's journal must fail the checksum.
  */
-function apart(host: Host): Host {
+function isolatedHost(host: Host): Host {
   const invert = (bytes: Uint8Array): Uint8Array => bytes.map((byte) => ~byte);
   const open: Host["disk"]["open"] = async (path, options) => {
     const file = await host.disk.open(path, options);

@@ -93,8 +93,8 @@ class Replicas {
     const { probe, subject } = this.#stores.get(host)!;
     const declined = declinedOf(host, record);
     const words = callText(declined.call, null);
-    const deed = record.error === null ? "makes no update for the call" : `refuses (${record.error}) the call`;
-    const text = `${deed} to ${words}, ${seenText(declined)}`;
+    const action = record.error === null ? "makes no update for the call" : `refuses (${record.error}) the call`;
+    const text = `${action} to ${words}, ${seenText(declined)}`;
     const [wrong] = this.#audit.check(() => {
       if (judgeDeclined(declined, new UpdateIndex(updates.records), subject().spec) === null) return null;
       return { text, news: [], sides: [this.#audit.latest(host, probe.isKeyed ? record.call.key! : "")] };
@@ -141,7 +141,7 @@ class Replicas {
     const value = probe.service.show(live) as PlainJson;
     const state = plainState(live);
     const { all, isNew } = cause === "merge" ? this.exchanges.payloadsOf(input()!, probe) : { all: [], isNew: false };
-    const deed = {
+    const action = {
       start: () => `loads ${describeContents(holds)} from its disk, where it had synced ${describeContents(synced)}`,
       update: () => `applies ${describeContents(news)}`,
       merge: () => `merges ${news.size === 0 ? "no new update" : this.#updates.spelled(news)} from ${input()!.from}`,
@@ -150,7 +150,7 @@ class Replicas {
     const { spec, decodePeriod = Number.NaN } = subject();
     const isDecoded = cause !== "start" && (live as { changeCount: number }).changeCount % decodePeriod === 0;
     const text = [
-      `${deed}${isDecoded ? ", then encodes and decodes its state" : ""}`,
+      `${action}${isDecoded ? ", then encodes and decodes its state" : ""}`,
       `shows ${shown(value, VALUE_MAX)}`,
       before === undefined || shown(state).length <= STATE_MAX
         ? `state ${shown(state)}`

@@ -21,7 +21,7 @@ const SETTINGS = {
   removePerMille: { kind: "integer", min: 200, max: 600, about: "share of removes among updates" },
 } as const;
 
-type Draws = Pick<CrdtType<typeof SETTINGS>, "call" | "always" | "ofReads">;
+type Draws = Pick<CrdtType<typeof SETTINGS>, "call" | "always" | "readBasedCalls">;
 
 const members: Draws = {
   call: (random, _serial, { settings }) => {
@@ -34,12 +34,12 @@ const members: Draws = {
 const flags: Draws = {
   call: (random) => ({ f: random.pick(["enable", "disable"]) }),
   always: () => ({ f: "enable" }),
-  ofReads: ["enable", "disable"],
+  readBasedCalls: ["enable", "disable"],
 };
 
 const put = (serial: number): PlannedCall => ({ f: "put", value: `v${serial}` });
 const registers: Draws = { call: (_random, serial) => put(serial), always: put };
-const multiRegisters: Draws = { ...registers, ofReads: ["put"] };
+const multiRegisters: Draws = { ...registers, readBasedCalls: ["put"] };
 
 export const crdtSets: Scenario = crdtScenario({
   ...listed("crdt-sets"),
@@ -49,7 +49,7 @@ export const crdtSets: Scenario = crdtScenario({
   // share the replication code.
   covers: lossesInModes(LOSSES, [{ mode: ["deltas"] }, { mode: ["operations"] }]),
   types: {
-    "or-set": { kind: SET_KINDS["or-set"]!, spec: orSetSpec, ...members, ofReads: ["remove"], weight: 4 },
+    "or-set": { kind: SET_KINDS["or-set"]!, spec: orSetSpec, ...members, readBasedCalls: ["remove"], weight: 4 },
     "2p-set": {
       kind: SET_KINDS["2p-set"]!,
       spec: twoPhaseSetSpec,

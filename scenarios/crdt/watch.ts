@@ -70,9 +70,9 @@ class StoreWatch {
   /** The latest read of each replica. It is cleared whenever any replica makes an update. */
   readonly #last: Map<string, ReadRecord> = new Map();
   /** For each replica, the number of times that its disk had suffered lasting damage as of its previous boot. */
-  readonly #harm: Map<string, number> = new Map();
+  readonly #damageCounts: Map<string, number> = new Map();
   /** The replicas whose latest boot found new disk damage. Their next boot is also excused for lost updates. */
-  readonly #wereHarmed: Set<string> = new Set();
+  readonly #recentlyDamaged: Set<string> = new Set();
   readonly #sizes: Map<string, number>;
   readonly #taken: Map<string, number>;
   readonly #monitors: MonitorWatch["monitors"];
@@ -95,10 +95,10 @@ class StoreWatch {
 
   watch(): Watch {
     const monitors = [
-      { name: "crdt-replicas", verdict: () => this.#judgeReads() },
-      { name: "crdt-declined", verdict: () => this.#judgeDeclined() },
+      { name: "crdt-replicas", verdict: () => this.#checkReads() },
+      { name: "crdt-declined", verdict: () => this.#checkDeclined() },
       ...this.#monitors,
-      { name: "crdt-lattice", verdict: () => this.#judgeLattice() },
+      { name: "crdt-lattice", verdict: () => this.#checkLattice() },
     ];
     return {
       targets: { laggard: () => this.#extreme(this.#sizes, -1), writer: () => this.#extreme(this.#taken, 1) },
@@ -123,7 +123,7 @@ class StoreWatch {
       violations: this.#durability.violations,
       listens: { "crdt-store": (record, { host }) => this.#observe(host, record) },
       judged: () => this.#updates.length,
-      finish: () => this.#judgeEnd(),
+      finish: () => this.#checkEnd(),
     };
   }
 
@@ -145,15 +145,15 @@ class StoreWatch {
     const holds = contentsOf(record.held);
     this.#sizes.set(replica, sizeOfContents(holds));
     if (record.kind === "boot") {
-      const harm = this.#control.host(replica).disk.lastingHarm.length;
-      const isHarmedAnew = harm > (this.#harm.get(replica) ?? 0);
+      const damageCount = this.#control.host(replica).disk.lastingHarm.length;
+      const isNewlyDamaged = damageCount > (this.#damageCounts.get(replica) ?? 0);
       // New damage may have hit the files that this boot has just written, in which case the loss shows only at the
       // next boot.
-      const isHarmed = isHarmedAnew || this.#wereHarmed.has(replica);
-      if (isHarmedAnew) this.#wereHarmed.add(replica);
-      else this.#wereHarmed.delete(replica);
-      if (this.#harm.has(replica)) this.#reboots += 1;
-      this.#harm.set(replica, harm);
+      const isHarmed = isNewlyDamaged || this.#recentlyDamaged.has(replica);
+      if (isNewlyDamaged) this.#recentlyDamaged.add(replica);
+      else this.#recentlyDamaged.delete(replica);
+      if (this.#damageCounts.has(replica)) this.#reboots += 1;
+      this.#damageCounts.set(replica, damageCount);
       const show = (state: Uint8Array): string =>
         shown(
           plainDecoded(() => record.decode(state)),
@@ -199,17 +199,17 @@ class StoreWatch {
     if (this.#states.length > STATES_MAX) this.#states.shift();
   }
 
-  #judgeLattice(): Verdict {
+  #checkLattice(): Verdict {
     const broken = this.#lattice && findBrokenLaw(this.#lattice, this.#states);
     if (broken !== null) return invalidVerdict("crdt-lattice", this.#states.length, broken.split("\n"));
     return validVerdict("crdt-lattice", this.#states.length);
   }
 
-  #judgeReads(): Verdict {
+  #checkReads(): Verdict {
     return checkReplicas({ updates: this.#updates, unanswered: [], reads: this.#reads }, this.#spec);
   }
 
-  #judgeDeclined(): Verdict {
+  #checkDeclined(): Verdict {
     const index = new UpdateIndex(this.#updates);
     const wrong = this.#declined.flatMap((declined) => judgeDeclined(declined, index, this.#spec) ?? []);
     if (wrong.length === 0) return validVerdict("crdt-declined", this.#declined.length);
@@ -220,7 +220,7 @@ class StoreWatch {
    * Checks at the end of the run that no durable update was lost. It needs a read of every survivor after the last
    * update, all with the same updates. A run without such reads has already failed another check.
    */
-  #judgeEnd(): void {
+  #checkEnd(): void {
     const { violations } = this.#durability;
     const survivors = survivorsOf(this.#context);
     const first = [...this.#last.values()][0];

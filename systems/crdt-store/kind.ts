@@ -4,7 +4,7 @@ import type { Host, PlainData } from "../../sim/host.ts";
 import { keyedBackend, singleBackend } from "./backend.ts";
 import { decodingService } from "./decoding.ts";
 import { serveStore, type StoreOptions } from "./server.ts";
-import { agedService } from "./aging.ts";
+import { highCounterService } from "./high-counters.ts";
 
 /**
  * The causal context of a client's read. The client attaches it to a later call, which then affects only what that read
@@ -75,7 +75,7 @@ function kindOf<S, O>(make: (host: Host, clockStart: number) => Service<S, O>, i
     isKeyed,
     start: async (host, options) => {
       const { decodePeriod, clockStart = 0 } = options;
-      const service = agedService(make(host, clockStart), clockStart);
+      const service = highCounterService(make(host, clockStart), clockStart);
       const backend =
         decodePeriod === undefined
           ? open(host, service, options)

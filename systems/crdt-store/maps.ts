@@ -24,7 +24,7 @@ import type { PlainData } from "../../sim/host.ts";
 import { type PreparedOperation, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
 /** The calls that only remove data. They are no-ops if the client's read had seen no updates. */
-const TAKING = ["delete", "drop", "remove"];
+const REMOVING_CALLS = ["delete", "drop", "remove"];
 
 const keyOf = ({ key }: StoreCall): string => key ?? "";
 
@@ -53,7 +53,7 @@ function service<T, O>({ map, prepare, show }: NestedKind<T, O>): Service<CrdtMa
     prepare: (state, actor, call, context) => {
       const key = keyOf(call);
       if (call.f === "touch") return done(map.touch(state.seen, actor, key));
-      if (context?.removes.isEmpty === true && TAKING.includes(call.f)) return null;
+      if (context?.removes.isEmpty === true && REMOVING_CALLS.includes(call.f)) return null;
       if (call.f === "delete")
         return done(context === null ? map.remove(state.store, key) : map.removeAfter(context, key));
       return done(prepare({ state, actor, call, value: map.get(state.store, key), context }));

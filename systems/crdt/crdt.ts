@@ -14,7 +14,7 @@
  * well-formed input. They do not modify the operation or the other state, and keep no mutable part of it.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { decodedIfFit } from "./fitness.ts";
+import { validateAndDecode } from "./op-validation.ts";
 import { CrdtError, type Violation } from "./violation.ts";
 
 /** The interface of every CRDT type. `S` is the state, which is changed in place, and `O` is an operation. */
@@ -209,7 +209,7 @@ export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O | nul
  * that the state lacks, because no peer could deliver it.
  */
 export function demandFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): void {
-  decodedIfFit(type, state, op, isCausal);
+  validateAndDecode(type, state, op, isCausal);
 }
 
 /** Merges another state, or throws CrdtError and leaves the state as it was. */

@@ -51,7 +51,8 @@ export function checkLaws<S, O>(subject: LawSubject<S, O>, script: readonly numb
   const updates: Update<S, O>[] = [];
   while (at < script.length) {
     const replica = replicas[draw(replicas.length)]!;
-    const broken = step(subject, updates, replicas, replica, draw) ?? checkRoads(subject, updates, replica);
+    const broken =
+      step(subject, updates, replicas, replica, draw) ?? checkReplicationMethods(subject, updates, replica);
     if (broken !== null) return broken;
   }
   at = 0;
@@ -121,7 +122,7 @@ function mergeFrom<S, O>(
  * Checks that a replica's three states, built from operations, deltas and merged states, are equal and match the
  * specification. Describes a difference, or returns null.
  */
-function checkRoads<S, O>(
+function checkReplicationMethods<S, O>(
   subject: LawSubject<S, O>,
   updates: readonly Update<S, O>[],
   replica: Replica<S>,

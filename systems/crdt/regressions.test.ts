@@ -262,7 +262,13 @@ describe("lists", () => {
     const paths: number[][] = [];
     let [low, high]: [number[] | null, number[] | null] = [null, null];
     for (let i = 0; i < 200; i++) {
-      const place = placeBetween({ low, high, count: 1, behindLow: i % 7 === 0 ? i : null, isTypingOn: i % 3 === 0 });
+      const place = placeBetween({
+        low,
+        high,
+        count: 1,
+        deletionGapTime: i % 7 === 0 ? i : null,
+        continuesOwnRun: i % 3 === 0,
+      });
       const path: number[] = [...place.prefix, place.digit, i % 2, i + 1];
       if (low !== null) expect(comparePaths(low, path, names)).toBeLessThan(0);
       if (high !== null) expect(comparePaths(path, high, names)).toBeLessThan(0);

@@ -60,7 +60,7 @@ export class Boot {
   readonly options: ProtocolOptions;
   readonly shared: Shared;
   /** For each peer, the newest boot from which a message has arrived. */
-  readonly heard: Map<string, number> = new Map();
+  readonly peerBoots: Map<string, number> = new Map();
 
   constructor(host: string, incarnation: number, options: ProtocolOptions, shared: Shared) {
     this.host = host;
@@ -77,7 +77,7 @@ export class Boot {
   }
 
   bootOf(peer: string): number {
-    return this.heard.get(peer) ?? 0;
+    return this.peerBoots.get(peer) ?? 0;
   }
 
   actorOf(peer: string): string {

@@ -66,7 +66,7 @@ function alter(codec: FramedCodec, message: Header): string | null {
     ["a byte after the frame", Uint8Array.of(...bytes, 0)],
     ["two frames", Uint8Array.of(...bytes, ...bytes)],
     ["a byte after the message", codec.seal(Uint8Array.of(...payload, 0))],
-    ...senseless(message as never).map(([what, it]): [string, Uint8Array] => [what, codec.encode(it)]),
+    ...invalidVariants(message as never).map(([what, it]): [string, Uint8Array] => [what, codec.encode(it)]),
   ];
   for (let at = 0; at < Math.min(payload.length, ALTERED_BYTES_MAX); at++) {
     malformed.push([`a message that ends after ${at} bytes`, codec.seal(payload.subarray(0, at))]);
@@ -91,7 +91,7 @@ function alter(codec: FramedCodec, message: Header): string | null {
  * Returns variants of the message that can be encoded but are invalid, each with a description. The decoder must reject
  * them.
  */
-function senseless(message: Message): [string, Header][] {
+function invalidVariants(message: Message): [string, Header][] {
   const but = (what: string, fields: object): [string, Header] => [what, { ...message, ...fields }];
   const delta = { kind: "delta", key: "", actor: "a", from: 1, through: 1, bytes: new Uint8Array(0) };
   switch (message.type) {

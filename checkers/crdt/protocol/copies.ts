@@ -65,7 +65,7 @@ export class Copies {
   }
 
   checkSent({ to, message }: Sent<Message>, status: Status): void {
-    if (!isTruthful(message, this.#boot.actorOf(to), status))
+    if (!isAckValid(message, this.#boot.actorOf(to), status))
       this.#boot.violate("crdt-releases", `told ${to} in "${message.type}" something other than what is durable`);
   }
 
@@ -78,7 +78,7 @@ export class Copies {
 /**
  * True if a message to `actor` acknowledges only updates that are durable according to `status`, the sender's status.
  */
-function isTruthful(message: Message, actor: string, status: Status): boolean {
+function isAckValid(message: Message, actor: string, status: Status): boolean {
   const durable = status.durable ?? NONE;
   if ("have" in message) return message.have <= countOf(durable, actor);
   if ("durable" in message) return covers(durable, message.durable);

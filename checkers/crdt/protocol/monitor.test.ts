@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { findUnrest } from "./rest.ts";
+import { findNonQuiescence } from "./quiescence.ts";
 import { type Body, counts, Script, type Send } from "./script.fixture.ts";
 
 const deltas = (): Script => new Script({ mode: "deltas" });
@@ -169,7 +169,7 @@ it("finds replicas that differ or have work left", () => {
   const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0 };
   const status = { objects: new Map([["", counts("a1")]]), durable: counts("a1"), ...zeros };
   const unrest = (changes: object): string | null =>
-    findUnrest(new Map(Object.entries({ a: status, b: { ...status, ...changes } })));
+    findNonQuiescence(new Map(Object.entries({ a: status, b: { ...status, ...changes } })));
   expect(unrest({})).toBeNull();
   expect(unrest({ objects: new Map() })).toBe("b contains {}, and a {a#1/1}");
   expect(unrest({ durable: counts("") })).toBe("b has not stored all updates");

@@ -9,7 +9,7 @@ import { Budget } from "./budget.ts";
 import { Copies } from "./copies.ts";
 import { nameOf } from "./counts.ts";
 import { checkDigests } from "./digests.ts";
-import { Intake } from "./intake.ts";
+import { AdmissionCheck } from "./admission.ts";
 import { Progress } from "./progress.ts";
 import { type Input, type Message, type Probe, type Sent, type Step, seenOf } from "./step.ts";
 import { Trimming } from "./trimming.ts";
@@ -51,7 +51,7 @@ export class BootMonitor {
   readonly #boot: Boot;
   readonly #probe: Probe;
   readonly #trimming: Trimming;
-  readonly #intake: Intake;
+  readonly #admission: AdmissionCheck;
   readonly #budget: Budget;
   readonly #progress: Progress;
 
@@ -60,7 +60,7 @@ export class BootMonitor {
     this.#probe = probe;
     this.copies = new Copies(boot);
     this.#trimming = new Trimming(boot);
-    this.#intake = new Intake(boot);
+    this.#admission = new AdmissionCheck(boot);
     this.#budget = new Budget(boot);
     this.#progress = new Progress(boot, this.copies, this.#budget);
   }
@@ -96,7 +96,7 @@ export class BootMonitor {
     for (const each of sent) this.copies.checkSent(each, step.after);
     for (const { message } of sent) shared.origins.set(message, step.before);
     this.#trimming.checkEvidence(step);
-    if (step.kind === "message") this.#intake.check(step, isTaken);
+    if (step.kind === "message") this.#admission.check(step, isTaken);
     checkDigests(this.#boot, step);
     this.#budget.check(step);
     this.#progress.step(sent, clockUs);
@@ -111,7 +111,7 @@ export class BootMonitor {
     const boot = this.#boot;
     if (!boot.peers.includes(from) || message.boot < boot.bootOf(from)) return false;
     if (message.boot > boot.bootOf(from)) {
-      boot.heard.set(from, message.boot);
+      boot.peerBoots.set(from, message.boot);
       this.copies.forget(from);
       this.#progress.forget(from);
     }

@@ -83,7 +83,7 @@ export class Trimming {
 
   #knownBoots(): Counts {
     let boots = raised(NONE, this.#boot.host, this.#boot.incarnation);
-    for (const [peer, incarnation] of this.#boot.heard) boots = raised(boots, peer, incarnation);
+    for (const [peer, incarnation] of this.#boot.peerBoots) boots = raised(boots, peer, incarnation);
     return boots;
   }
 

@@ -84,7 +84,7 @@ export function readRemoves<K>(codec: ValueCodec<K>, reader: ByteReader, seen: D
 /**
  * Fails decoding if a deferred remove covers a live dot of its key, because a valid state would have removed that dot.
  */
-export function refuseLive<K>(
+export function rejectCoveredLiveDots<K>(
   reader: ByteReader,
   removes: DeferredRemoves<K>,
   liveOf: (id: ValueKey) => Clock | undefined,

@@ -187,7 +187,7 @@ export function validateRemove(clock: Clock, seen: DotContext): Violation | null
  * Returns the dots of `theirs` that this replica has seen, but that are not live in `mine`, its clock for the same key.
  * Each was either removed here, or wrongly reused for a different update.
  */
-export function suspects(theirs: Clock, mine: Clock | undefined, seen: DotContext): Clock {
+export function seenButNotLive(theirs: Clock, mine: Clock | undefined, seen: DotContext): Clock {
   const found = new Clock();
   for (const dot of theirs.entries) {
     if (seen.has(dot.actor, dot.counter) && mine?.get(dot.actor) !== dot.counter) found.raiseTo(dot);

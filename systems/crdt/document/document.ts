@@ -5,7 +5,7 @@
 import { discardPromise, shown } from "../../kit/demands.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, equalStates } from "../crdt.ts";
-import { decodedIfFit } from "../fitness.ts";
+import { validateAndDecode } from "../op-validation.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordType } from "../types/record.ts";
 import { assertWhole } from "../violation.ts";
@@ -248,7 +248,7 @@ export class CrdtDocument<F extends RecordFields> {
    * and shares no object with the caller.
    */
   #edit(given: RecordOp): void {
-    this.#states.stage(decodedIfFit(this.#type, this.#states.draft, given, true));
+    this.#states.stage(validateAndDecode(this.#type, this.#states.draft, given, true));
   }
 
   #begin(origin: unknown, isLocal: boolean): Call {

@@ -68,9 +68,9 @@ export class States {
   commit(change: Change, watchers: readonly Watcher[]): void {
     const { state, version, heads } = this.committed;
     for (const op of change.ops) {
-      const sequels = watchers.map((watcher) => watcher(op));
+      const afterCallbacks = watchers.map((watcher) => watcher(op));
       this.#type.apply(state, op);
-      for (const sequel of sequels) sequel();
+      for (const afterCallback of afterCallbacks) afterCallback();
     }
     version.raise(change.actor, change.sequence);
     heads.resetRemove(change.needs);

@@ -104,9 +104,9 @@ export class IdentifierList<C> {
     const count = this.kind.lengthOf(content);
     const low = position === 0 ? null : this.#pathAt(position - 1);
     const high = position === this.length ? null : this.#pathAt(position);
-    const behindLow = this.#hasGhostsAt(position) ? this.#time() : null;
-    const isTypingOn = low !== null && low.at(-2) === this.#writer && low.at(-1) === this.#tail;
-    const { prefix, digit } = placeBetween({ low, high, count, behindLow, isTypingOn });
+    const deletionGapTime = this.#hasGhostsAt(position) ? this.#time() : null;
+    const continuesOwnRun = low !== null && low.at(-2) === this.#writer && low.at(-1) === this.#tail;
+    const { prefix, digit } = placeBetween({ low, high, count, deletionGapTime, continuesOwnRun });
     const levels: Level[] = [];
     for (let i = 0; i < prefix.length; i += LEVEL) {
       levels.push({ digit: prefix[i]!, actor: this.#actors[prefix[i + 1]!]!, counter: prefix[i + 2]! });

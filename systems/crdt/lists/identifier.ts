@@ -60,12 +60,12 @@ export type Gap = {
    * still be typing after the deleted elements. To avoid interleaving with them, the new run goes directly after `low`,
    * with a digit that is lower the later this time is.
    */
-  readonly behindLow: number | null;
+  readonly deletionGapTime: number | null;
   /**
    * True if the writer is inserting directly after its own last element. The new identifiers then stay on that
    * element's level.
    */
-  readonly isTypingOn: boolean;
+  readonly continuesOwnRun: boolean;
 };
 
 /**
@@ -85,14 +85,14 @@ export function placeBetween(gap: Gap): Place {
   throw new CrdtError(violation("out-of-range", `the digits of an identifier are used up at ${place.digit}.`));
 }
 
-function findPlace({ low, high, count, behindLow, isTypingOn }: Gap): Place {
-  const below = behindLow === null ? 0 : -behindLow * RUN_DIGITS;
+function findPlace({ low, high, count, deletionGapTime, continuesOwnRun }: Gap): Place {
+  const below = deletionGapTime === null ? 0 : -deletionGapTime * RUN_DIGITS;
   if (low === null) return { prefix: [], digit: high === null ? below : Math.min(below, high[0]! - count) };
   const shared = high === null ? 0 : sharedLength(low, high);
   if (high !== null && shared === low.length) return { prefix: low, digit: Math.min(below, high[shared]! - count) };
-  if (behindLow !== null) return { prefix: low, digit: below };
+  if (deletionGapTime !== null) return { prefix: low, digit: below };
   const last = low.length - LEVEL;
-  if (isTypingOn && (shared < last || high === null)) return { prefix: low.slice(0, last), digit: low[last]! + 1 };
+  if (continuesOwnRun && (shared < last || high === null)) return { prefix: low.slice(0, last), digit: low[last]! + 1 };
   if (high === null) return { prefix: [], digit: low[0]! + 1 };
   if (high[shared]! - low[shared]! > count) return { prefix: low.slice(0, shared), digit: low[shared]! + 1 };
   const next = shared + LEVEL;

@@ -83,7 +83,7 @@ export class DurableImageReader {
     for (const payload of readFrames(bytes.subarray(end)).payloads) {
       const record = decodeRecord(payload);
       end += FRAME_HEADER + payload.length;
-      file.hasGap ||= !bringIn(this.#seen, record);
+      file.hasGap ||= !addRecord(this.#seen, record);
       if (!file.hasGap && record.kind === "state")
         this.#states.push({ key: record.key, seen: record.seen, stateHash: hash64(record.bytes), bytes: record.bytes });
     }
@@ -99,7 +99,7 @@ function bytesOf(files: readonly DurableFile[], path: string): Uint8Array {
  * Adds a record's updates to its object's version vector. Returns false if the record depends on missing updates, in
  * which case a boot ignores the rest of its file.
  */
-function bringIn(all: Map<string, Clock>, record: StoreRecord): boolean {
+function addRecord(all: Map<string, Clock>, record: StoreRecord): boolean {
   const key = record.kind === "operation" ? "" : record.key;
   const seen = all.get(key) ?? new Clock();
   all.set(key, seen);

@@ -43,12 +43,15 @@ export function mvStore<T>(
     reset,
     dotOf: (op) => op.dot,
     apply: (store, seen, op) => {
-      const value = keptBy(codec, op.value);
+      const value = copyForStore(codec, op.value);
       reset(store, op.supersedes);
       defer(store.deferred, op.supersedes, seen);
       if (!seen.has(op.dot.actor, op.dot.counter)) insert(store, { dot: op.dot, value });
     },
-    deltaOf: (op) => ({ entries: [{ dot: op.dot, value: keptBy(codec, op.value) }], deferred: op.supersedes.copy() }),
+    deltaOf: (op) => ({
+      entries: [{ dot: op.dot, value: copyForStore(codec, op.value) }],
+      deferred: op.supersedes.copy(),
+    }),
     forEachLive: (store, visit) => {
       for (const { dot } of store.entries) visit(dot.actor, dot.counter);
     },
@@ -221,6 +224,6 @@ function compareDots(a: Dot, b: Dot): number {
  * Validates a value, and returns it in a form that a store may keep. Objects are copied here, because `putOver` has no
  * codec to do that. Byte arrays are not, because `putOver` copies them.
  */
-export function keptBy<T>(codec: ValueCodec<T>, value: T): T {
+export function copyForStore<T>(codec: ValueCodec<T>, value: T): T {
   return isBytes(value) ? demandValue(codec, value) : copyIn(codec, value);
 }

@@ -15,7 +15,7 @@ import {
   deferRemove,
   hasUnsettled,
   readRemoves,
-  refuseLive,
+  rejectCoveredLiveDots,
   settleRemoves,
   writeRemoves,
 } from "../causal/deferred-removes.ts";
@@ -27,7 +27,7 @@ import {
   type DotStore,
   OwnerCache,
   readLiveDots,
-  suspects,
+  seenButNotLive,
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
@@ -194,7 +194,7 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       const id = codec.keyOf(op.key);
       const dot = dotOf(op);
       if (dot !== null && seen.has(dot.actor, dot.counter)) {
-        const dots = suspects(Clock.of([dot]), store.entries.get(id)?.updates, seen);
+        const dots = seenButNotLive(Clock.of([dot]), store.entries.get(id)?.updates, seen);
         const found = OWNERS.conflict(store.entries, id, dots);
         if (found !== null) return found;
       }
@@ -206,7 +206,7 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       for (const [id, theirs] of other.entries) {
         const mine = store.entries.get(id);
         const inside = mine === undefined ? null : nested.validateJoin(mine.value, seen, theirs.value);
-        const found = inside ?? OWNERS.conflict(store.entries, id, suspects(theirs.updates, mine?.updates, seen));
+        const found = inside ?? OWNERS.conflict(store.entries, id, seenButNotLive(theirs.updates, mine?.updates, seen));
         if (found !== null) return found;
       }
       return null;
@@ -345,7 +345,7 @@ function read<K, T, O>(
     previous = id;
   }
   const deferred = readRemoves(codec, reader, seen);
-  refuseLive(reader, deferred, (id) => entries.get(id)?.updates);
+  rejectCoveredLiveDots(reader, deferred, (id) => entries.get(id)?.updates);
   for (const [id, { updates, value }] of entries) {
     const removed = deferred.get(id)?.clock;
     nested.forEachLive(value, (actor, counter) => {

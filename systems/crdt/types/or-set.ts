@@ -13,7 +13,7 @@ import {
   deferRemove,
   hasUnsettled,
   readRemoves,
-  refuseLive,
+  rejectCoveredLiveDots,
   settleRemoves,
   writeRemoves,
 } from "../causal/deferred-removes.ts";
@@ -25,7 +25,7 @@ import {
   type DotStore,
   OwnerCache,
   readLiveDots,
-  suspects,
+  seenButNotLive,
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
@@ -128,11 +128,11 @@ function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>
       if (unfit !== null) return unfit;
       if (!seen.has(op.dot.actor, op.dot.counter)) return null;
       const id = codec.keyOf(op.value);
-      return OWNERS.conflict(store.entries, id, suspects(Clock.of([op.dot]), store.entries.get(id)?.adds, seen));
+      return OWNERS.conflict(store.entries, id, seenButNotLive(Clock.of([op.dot]), store.entries.get(id)?.adds, seen));
     },
     validateJoin: (store, seen, other) => {
       for (const [id, { adds }] of other.entries) {
-        const found = OWNERS.conflict(store.entries, id, suspects(adds, store.entries.get(id)?.adds, seen));
+        const found = OWNERS.conflict(store.entries, id, seenButNotLive(adds, store.entries.get(id)?.adds, seen));
         if (found !== null) return found;
       }
       return null;
@@ -232,7 +232,7 @@ function read<T>(codec: ValueCodec<T>, reader: ByteReader, seen: DotContext): Or
     previous = id;
   }
   const deferred = readRemoves(codec, reader, seen);
-  refuseLive(reader, deferred, (id) => entries.get(id)?.adds);
+  rejectCoveredLiveDots(reader, deferred, (id) => entries.get(id)?.adds);
   return { entries, deferred };
 }
 

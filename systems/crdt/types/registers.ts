@@ -8,7 +8,7 @@ import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type DotContext, nextDot } from "../causal/dot-context.ts";
 import { type Causal, causal, type DotStore } from "../causal/dot-store.ts";
-import { clockOf, keptBy, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
+import { clockOf, copyForStore, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import {
   booleanCodec,
@@ -52,7 +52,7 @@ export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
   return {
     ...causal(store),
     store,
-    put: (state, actor, value) => putOver(state.store, state.seen, actor, keptBy(codec, value)),
+    put: (state, actor, value) => putOver(state.store, state.seen, actor, copyForStore(codec, value)),
     putAfter: (state, actor, context, value) => {
       demandValue(codec, value);
       return { dot: state.seen.next(actor), supersedes: deriveRemove(context, WHOLE), value: copyIn(codec, value) };

@@ -57,7 +57,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
    * TypeError with the type's name, leaves the document unchanged, and drops that step.
    */
   undo(): boolean {
-    return this.#travel(this.#undos, this.#redos);
+    return this.#revertLast(this.#undos, this.#redos);
   }
 
   /**
@@ -65,7 +65,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
    * could be redone.
    */
   redo(): boolean {
-    return this.#travel(this.#redos, this.#undos);
+    return this.#revertLast(this.#redos, this.#undos);
   }
 
   /**
@@ -92,7 +92,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     this.#redos.length = 0;
   }
 
-  #travel(from: Step[], to: Step[]): boolean {
+  #revertLast(from: Step[], to: Step[]): boolean {
     if (this.#document.isUpdating()) throw new TypeError("Undo and redo cannot be part of an update.");
     this.endStep();
     while (from.length > 0) {

@@ -6,7 +6,7 @@ import { type Status, seenOf } from "./step.ts";
  * Describes a replica that is not running (its status is null), has other updates than the first replica, or has work
  * left. Returns null if all replicas are quiescent.
  */
-export function findUnrest(
+export function findNonQuiescence(
   replicas: ReadonlyMap<string, Status | null>,
   groupSize: number = replicas.size,
 ): string | null {

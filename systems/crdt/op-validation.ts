@@ -9,7 +9,7 @@ import { CrdtError, violation } from "./violation.ts";
  * Returns the operation as a peer would decode it. Throws CrdtError if it cannot be encoded and decoded, or contradicts
  * the state. With `isCausal`, also throws if it depends on updates that the state lacks.
  */
-export function decodedIfFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): O {
+export function validateAndDecode<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): O {
   if (discardPromise(op)) refuse(op, "an operation: prepare must return one synchronously");
   let decoded: O;
   try {

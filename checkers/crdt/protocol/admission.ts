@@ -6,7 +6,7 @@ import type { Boot } from "./boot.ts";
 import { countOf, firstMissing, nameOf } from "./counts.ts";
 import { type Arrival, type Effects, seenOf } from "./step.ts";
 
-export class Intake {
+export class AdmissionCheck {
   readonly #boot: Boot;
   /**
    * True while the replica may be holding back an operation that a fault made undecodable. It may then refuse that
@@ -29,14 +29,14 @@ export class Intake {
     if (after.refusedCount > before.refusedCount && !isSpoiled && !this.#mayHoldSpoiled)
       this.#boot.violate("crdt-admission", `refused an update in an undamaged "${message.type}" from ${from}`);
     this.#mayHoldSpoiled = (this.#mayHoldSpoiled || isSpoiled) && after.heldBackCount > 0;
-    const objection = this.#objectionTo(step, isTaken);
+    const objection = this.#reasonToIgnore(step, isTaken);
     const [taken] = objection === null ? [] : newsOf(step);
     if (taken !== undefined)
       this.#boot.violate("crdt-admission", `took ${taken} from a "${message.type}" of ${from}, ${objection}`);
     if (this.#boot.options.mode === "operations") this.#checkCauses(step);
   }
 
-  #objectionTo({ from, isSpoiled }: Arrival, isTaken: boolean): string | null {
+  #reasonToIgnore({ from, isSpoiled }: Arrival, isTaken: boolean): string | null {
     if (!this.#boot.peers.includes(from)) return "which is not its peer";
     if (isSpoiled) return "which a fault had made undecodable";
     // A message from or for an earlier boot must be ignored only if history trimming is on, because nothing else relies
