@@ -56,12 +56,12 @@ export function classDifferences(record: ChoiceRecord, knowledge: Knowledge): re
 export function poolFault(record: ChoiceRecord, knowledge: Knowledge): string | null {
   const weights = candidatesOf(knowledge);
   for (const { backend, weight } of drawnOf(record)) {
-    const standing = weights.get(backend);
+    const tableWeight = weights.get(backend);
     const vip = record.vip;
-    if (standing === undefined)
+    if (tableWeight === undefined)
       return `${backend} was drawn for ${vip}, but is not among its candidates [${[...weights.keys()].join(", ")}]`;
-    if (standing !== weight)
-      return `${backend} was drawn for ${vip} with weight ${weight}, but its entry has weight ${standing}`;
+    if (tableWeight !== weight)
+      return `${backend} was drawn for ${vip} with weight ${weight}, but its entry has weight ${tableWeight}`;
   }
   if (record.candidates !== weights.size)
     return `the choice for ${record.vip} had ${record.candidates} candidates, but ${weights.size} backends are eligible`;

@@ -15,7 +15,7 @@ import { type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
  * scan that kept the connection although it was idle.
  */
 type Silence = { readonly lastUs: number; leftUs?: number };
-type Ledger = { readonly incarnation: number; readonly silences: Map<number, Silence> };
+type BootState = { readonly incarnation: number; readonly silences: Map<number, Silence> };
 
 export class IdleMonitor implements Monitor<BalancerRecords> {
   readonly name = "balancer-idle";
@@ -28,12 +28,12 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
     "balancer.attempt": (record) => {
       if (record.kind === "forget") this.#silencesOf(record).delete(record.connection);
     },
-    "balancer.idle": (record) => this.#judge(record),
+    "balancer.idle": (record) => this.#checkScan(record),
   };
   readonly violations: BalancerViolation[] = [];
   readonly #idleUs: number;
   readonly #findsLeaks: boolean;
-  readonly #ledgers: Map<string, Ledger> = new Map();
+  readonly #boots: Map<string, BootState> = new Map();
   /** The number of connections that were dropped as idle. */
   forgotten = 0;
 
@@ -42,7 +42,7 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
     this.#findsLeaks = hasAddedObligations;
   }
 
-  #judge(record: IdleRecord): void {
+  #checkScan(record: IdleRecord): void {
     const { host, incarnation, atUs, connections } = record;
     const found = new Set(connections);
     this.forgotten += found.size;
@@ -61,8 +61,8 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
   }
 
   #silencesOf({ host, incarnation }: Origin): Map<number, Silence> {
-    let ledger = this.#ledgers.get(host);
-    if (ledger?.incarnation !== incarnation) this.#ledgers.set(host, (ledger = { incarnation, silences: new Map() }));
-    return ledger.silences;
+    let boot = this.#boots.get(host);
+    if (boot?.incarnation !== incarnation) this.#boots.set(host, (boot = { incarnation, silences: new Map() }));
+    return boot.silences;
   }
 }

@@ -33,7 +33,7 @@ type State = {
    * The time, on the node's clock, by which the balancer knows of the map's last change. Null once the tables have been
    * checked against that change.
    */
-  toldUs: number | null;
+  notifiedUs: number | null;
   hasStarted: boolean;
 };
 
@@ -70,7 +70,7 @@ export class ListenerMonitor implements Monitor<Records> {
     this.#boots = new Boots<State>(options.clockOf, () => ({
       tables: new Installed(),
       leaving: [],
-      toldUs: null,
+      notifiedUs: null,
       hasStarted: false,
     }));
     this.violations = this.#boots.violations;
@@ -78,7 +78,7 @@ export class ListenerMonitor implements Monitor<Records> {
 
   #expect(origin: Origin, inUs: number): void {
     const state = this.#boots.of(origin);
-    state.toldUs = Math.max(state.toldUs ?? 0, this.#options.clockOf(origin.host) + inUs);
+    state.notifiedUs = Math.max(state.notifiedUs ?? 0, this.#options.clockOf(origin.host) + inUs);
   }
 
   #onStep(record: StepRecord): void {
@@ -103,8 +103,8 @@ export class ListenerMonitor implements Monitor<Records> {
 
   #onPoll(record: PollRecord): void {
     const state = this.#boots.of(record);
-    if (state.toldUs === null || this.#boots.ranUs(record, state.toldUs) < this.#options.applyUsMax) return;
-    state.toldUs = null;
+    if (state.notifiedUs === null || this.#boots.ranUs(record, state.notifiedUs) < this.#options.applyUsMax) return;
+    state.notifiedUs = null;
     const fault = servicesFault(record) ?? routesFault(state.tables, record, this.#options.names);
     if (fault !== null)
       this.#boots.violate("balancer.tables-behind", record, `the map has not changed for a while, but ${fault}`);

@@ -163,14 +163,14 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
    */
   #unfit(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
     const { failuresMax, backoffUs } = this.#limits;
-    const sound = all.filter(({ stats, isBreakerOpen }) => stats.failures < failuresMax && !isBreakerOpen);
-    const reachable = sound.find(({ isReachable }) => isReachable);
+    const healthy = all.filter(({ stats, isBreakerOpen }) => stats.failures < failuresMax && !isBreakerOpen);
+    const reachable = healthy.find(({ isReachable }) => isReachable);
     if (!chosen.isReachable && reachable !== undefined)
       return [
         "proxy.unreachable",
         `chose the unreachable ${chosen.backend}, although ${reachable.backend} was available`,
       ];
-    const other = chosen.isReachable ? reachable : sound[0];
+    const other = chosen.isReachable ? reachable : healthy[0];
     const { listedFailures, lastUs } = chosen.stats;
     if (other === undefined || listedFailures < failuresMax || atUs - lastUs >= backoffUs / 2) return null;
     const when = `${atUs - lastUs} us after its last failure or probe (backoff ${backoffUs} us)`;

@@ -17,7 +17,7 @@ export type ProxyLimits = {
  * One direction of a proxied connection. `excessBytes` counts the bytes read while the destination could accept none.
  */
 type Flow = {
-  owedBytes: number;
+  pendingBytes: number;
   excessBytes: number;
   isPaused: boolean;
   isSinkFull: boolean;
@@ -33,7 +33,7 @@ type Pair = {
   /**
    * True once the monitor has seen a reason to reset the connection, such as a socket error or the connection limit.
    */
-  isDoomed: boolean;
+  mustReset: boolean;
   activeUs: number;
 };
 
@@ -112,7 +112,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     const pair = boot.pairs.get(client);
     if (pair === undefined) return;
     const broken =
-      record.type === "reset" ? this.#judgeReset(boot, pair, record, timeUs) : this.#step(boot, pair, record);
+      record.type === "reset" ? this.#checkReset(boot, pair, record, timeUs) : this.#step(boot, pair, record);
     if (broken !== null) this.#violate(host, client, broken);
     if (pair.open.size === 0) boot.pairs.delete(client);
   }
@@ -125,25 +125,25 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     if (record.type === "data" || record.type === "drain" || record.type === "peer-end") pair.activeUs = record.atUs;
     switch (record.type) {
       case "data":
-        from.owedBytes += record.bytes;
+        from.pendingBytes += record.bytes;
         if (pair.state === "joined" && !from.isSinkFull) return null;
         from.excessBytes += record.bytes;
         if (from.excessBytes > EXCESS_BYTES_MAX)
           return ["proxy.buffer", `holds ${from.excessBytes} bytes of the ${record.side}, and goes on reading`];
         return ["proxy.buffer", `read from the ${record.side} while the other side could take nothing`, designRule()];
       case "write":
-        into.owedBytes -= record.bytes;
+        into.pendingBytes -= record.bytes;
         into.isSinkFull = record.isFull;
-        return into.owedBytes >= 0 ? null : ["proxy.forwarding", `wrote unread bytes to the ${record.side}`];
+        return into.pendingBytes >= 0 ? null : ["proxy.forwarding", `wrote unread bytes to the ${record.side}`];
       case "keep-alive":
         return null;
       case "close":
       case "end": {
         // The peer sees the close of a connected socket as the end of the stream, so check it like an "end".
         if (record.type === "close" && !(pair.open.delete(record.side) && pair.state === "joined")) return null;
-        const isOwed = into.end !== "open" && into.owedBytes === 0;
+        const isEndDue = into.end !== "open" && into.pendingBytes === 0;
         into.end = "passed";
-        return isOwed ? null : ["proxy.end", `ended the stream to the ${record.side}, but its source had not ended`];
+        return isEndDue ? null : ["proxy.end", `ended the stream to the ${record.side}, but its source had not ended`];
       }
       case "drain":
         into.isSinkFull = false;
@@ -157,7 +157,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
         from.isPaused = record.type === "pause";
         return null;
       default:
-        pair.isDoomed ||= record.type === "error";
+        pair.mustReset ||= record.type === "error";
         pair.open.delete(record.side);
         return null;
     }
@@ -174,7 +174,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     const flaw = this.#flawOfAttempt(boot, pair, record.backend);
     pair.state = "connecting";
     pair.tried.push(record.backend);
-    if (pair.isDoomed) return ["proxy.limit", "was served beyond the limit of connections"];
+    if (pair.mustReset) return ["proxy.limit", "was served beyond the limit of connections"];
     return flaw === null ? null : ["proxy.choice", `went to ${record.backend}, which was ${flaw}`];
   }
 
@@ -183,11 +183,11 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     return tried.includes(backend) ? "tried before" : backends.includes(backend) ? null : "drained";
   }
 
-  #judgeReset(boot: Boot, pair: Pair, { atUs, ...record }: ProxyRecord, timeUs: number): Broken | null {
-    const wasDoomed = pair.isDoomed;
-    pair.isDoomed = true;
+  #checkReset(boot: Boot, pair: Pair, { atUs, ...record }: ProxyRecord, timeUs: number): Broken | null {
+    const hadResetCause = pair.mustReset;
+    pair.mustReset = true;
     if ("side" in record) pair.open.delete(record.side);
-    if (wasDoomed || atUs >= boot.resetFromUs) return null;
+    if (hadResetCause || atUs >= boot.resetFromUs) return null;
     if (pair.state === "choosing" && this.#untried(boot, pair).length === 0) return null;
     const { idleUs } = this.#limits;
     const silentUs = atUs - pair.activeUs;
@@ -231,21 +231,21 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
 
 type Broken = readonly [property: string, what: string, designRule?: Error];
 
-function newPair(isDoomed: boolean): Pair {
-  const flow = (): Flow => ({ owedBytes: 0, excessBytes: 0, isPaused: false, isSinkFull: false, end: "open" });
+function newPair(mustReset: boolean): Pair {
+  const flow = (): Flow => ({ pendingBytes: 0, excessBytes: 0, isPaused: false, isSinkFull: false, end: "open" });
   const flows = { client: flow(), backend: flow() };
-  return { flows, tried: [], open: new Set<Side>(["client"]), state: "choosing", isDoomed, activeUs: 0 };
+  return { flows, tried: [], open: new Set<Side>(["client"]), state: "choosing", mustReset, activeUs: 0 };
 }
 
 /** Returns the rule that the connection breaks once the proxy has finished handling an event, or null. */
-function unsettled({ flows, state, isDoomed }: Pair): Broken | null {
-  if (isDoomed) return ["proxy.reset", "failed or was refused, but a side of it was not reset", designRule()];
+function unsettled({ flows, state, mustReset }: Pair): Broken | null {
+  if (mustReset) return ["proxy.reset", "failed or was refused, but a side of it was not reset", designRule()];
   if (state === "choosing") return ["proxy.choice", "was neither connected to a backend nor reset", designRule()];
   if (state === "connecting") return null;
   for (const side of ["client", "backend"] as const) {
-    const { owedBytes, end, isPaused, isSinkFull } = flows[side];
-    if (owedBytes > 0)
-      return ["proxy.forwarding", `${owedBytes} bytes of the ${side} were not passed on`, designRule()];
+    const { pendingBytes, end, isPaused, isSinkFull } = flows[side];
+    if (pendingBytes > 0)
+      return ["proxy.forwarding", `${pendingBytes} bytes of the ${side} were not passed on`, designRule()];
     if (end === "owed") return ["proxy.end", `the end of the ${side}'s stream was not passed on`, designRule()];
     if (isPaused && !isSinkFull)
       return ["proxy.forwarding", `the ${side} is not read, although there is room`, designRule()];

@@ -45,15 +45,15 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
         "the planned changes do not lead to the wanted services",
         differing(found, record.next, ["after the changes", "in the wanted table"]),
       );
-    const standing = [...tables.services]
+    const installed = [...tables.services]
       .map(([vip, backends]) => ({ vip, backends }))
       .sort((x, y) => byText(x.vip, y.vip));
-    if (!areSame(record.old, standing))
+    if (!areSame(record.old, installed))
       this.#violate(
         "balancer.diff-exact",
         record,
         "the changes were planned from other services than the installed ones",
-        differing(record.old, standing, ["in the plan", "in the installed table"]),
+        differing(record.old, installed, ["in the plan", "in the installed table"]),
       );
     const touched = [...record.added.map(({ vip }) => vip), ...record.removed, ...record.changed.map(({ vip }) => vip)];
     if (new Set(touched).size !== touched.length)

@@ -68,7 +68,7 @@ type Share = { version: number; sinceUs: number; misses: number; count: number; 
 /** A tracked connection. `request` is the number of its pending request, or null if none is pending. */
 type Connection = { readonly backend: string; readonly flow: string | null; request: number | null };
 
-type Ledger = {
+type BootState = {
   readonly incarnation: number;
   readonly connections: Map<number, Connection>;
   /** Maps a flow, which identifies a client's packets, to the number of its tracked connection. */
@@ -95,7 +95,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   };
   readonly violations: BalancerViolation[] = [];
   readonly #options: TrafficOptions;
-  readonly #ledgers: Map<string, Ledger> = new Map();
+  readonly #boots: Map<string, BootState> = new Map();
   choices = 0;
   probes = 0;
   /** The number of times that a circuit breaker opened. */
@@ -107,18 +107,18 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
 
   /** Records which agents the balancer considers reachable. Its choices are checked against this knowledge. */
   onReach(record: BalancerReachRecord): void {
-    const ledger = this.#ledger(record);
-    const { size } = ledger.reachable;
-    const isSame = size === record.reachable.length && record.reachable.every((node) => ledger.reachable.has(node));
+    const boot = this.#bootOf(record);
+    const { size } = boot.reachable;
+    const isSame = size === record.reachable.length && record.reachable.every((node) => boot.reachable.has(node));
     if (isSame) return;
-    ledger.reachable = new Set(record.reachable);
-    ledger.version += 1;
+    boot.reachable = new Set(record.reachable);
+    boot.version += 1;
   }
 
   onStep(record: StepRecord): void {
-    const ledger = this.#ledger(record);
-    const { services } = ledger;
-    ledger.version += 1;
+    const boot = this.#bootOf(record);
+    const { services } = boot;
+    boot.version += 1;
     if (record.kind === "add-service" || record.kind === "change-service")
       services.set(
         record.vip,
@@ -128,7 +128,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   }
 
   onForgot(record: ForgotRecord): void {
-    const { backends } = this.#ledger(record);
+    const { backends } = this.#bootOf(record);
     const known = backends.get(record.backend);
     if (known !== undefined && known.inFlight > 0)
       this.#violate(
@@ -140,21 +140,21 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   }
 
   onPacket(record: PacketRecord): void {
-    const connection = this.#ledger(record).connections.get(record.connection);
+    const connection = this.#bootOf(record).connections.get(record.connection);
     if (connection === undefined || connection.backend === record.backend) return;
     const message = `connection ${record.connection} belongs to ${connection.backend}, but one of its packets went to ${record.backend}`;
     this.#violate("balancer.connection-moved", record, message);
   }
 
   onAttempt(record: AttemptRecord): void {
-    const ledger = this.#ledger(record);
-    const known = knownOf(ledger, record.backend);
-    const connection = ledger.connections.get(record.connection) ?? {
+    const boot = this.#bootOf(record);
+    const known = knownOf(boot, record.backend);
+    const connection = boot.connections.get(record.connection) ?? {
       backend: record.backend,
       flow: null,
       request: null,
     };
-    ledger.connections.set(record.connection, connection);
+    boot.connections.set(record.connection, connection);
     if (connection.backend !== record.backend)
       this.#violate(
         "balancer.connection-moved",
@@ -168,7 +168,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     } else {
       if (connection.request !== null) known.inFlight -= 1;
       connection.request = null;
-      if (record.kind === "forget") forget(ledger, record.connection);
+      if (record.kind === "forget") forget(boot, record.connection);
     }
     if (record.kind !== "begin" && record.kind !== "forget") learn(known, record);
     if (record.kind === "failure" && known.failures === this.#options.failuresMax) this.trips += 1;
@@ -178,15 +178,15 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       this.#violate("balancer.breaker-cause", record, message);
     }
     known.isTripped = record.isTripped === true;
-    restart(ledger, record.backend, record.atUs);
+    restart(boot, record.backend, record.atUs);
     if (record.pending === known.inFlight) return;
     const message = `pending of ${record.backend} is ${record.pending} after ${record.kind} of connection ${record.connection}, with ${known.inFlight} attempts in flight`;
     this.#violate("balancer.pending", record, message);
   }
 
   /** Checks that the balancer does not choose a backend again for a client flow that already has a connection. */
-  #checkFlow(ledger: Ledger, record: ChoiceRecord): void {
-    const tracked = ledger.flows.get(record.flow);
+  #checkFlow(boot: BootState, record: ChoiceRecord): void {
+    const tracked = boot.flows.get(record.flow);
     if (tracked === undefined) return;
     const message = `${record.flow} already has connection ${tracked}, but also got connection ${record.connection}`;
     this.#violate("balancer.connection-moved", record, message);
@@ -199,25 +199,24 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   }
 
   onChoice(record: ChoiceRecord): void {
-    const ledger = this.#ledger(record);
+    const boot = this.#bootOf(record);
     const { chosen, other } = record;
     this.choices += 1;
     if (other?.backend === chosen.backend)
       this.#violate("balancer.choice-distinct", record, `both candidates of ${record.vip} are ${chosen.backend}`);
-    for (const candidate of other === null ? [chosen] : [chosen, other])
-      this.#checkCandidate(ledger, record, candidate);
-    if (other !== null) this.#checkPair(ledger, record, other);
-    this.#checkPool(ledger, record);
-    this.#checkProbe(ledger, record);
-    this.#checkShares(ledger, record);
-    this.#checkFlow(ledger, record);
-    ledger.connections.set(record.connection, { backend: chosen.backend, flow: record.flow, request: null });
-    ledger.flows.set(record.flow, record.connection);
+    for (const candidate of other === null ? [chosen] : [chosen, other]) this.#checkCandidate(boot, record, candidate);
+    if (other !== null) this.#checkPair(boot, record, other);
+    this.#checkPool(boot, record);
+    this.#checkProbe(boot, record);
+    this.#checkShares(boot, record);
+    this.#checkFlow(boot, record);
+    boot.connections.set(record.connection, { backend: chosen.backend, flow: record.flow, request: null });
+    boot.flows.set(record.flow, record.connection);
   }
 
   /** Checks a candidate's pending count against its attempts in flight, and its score against its cost. */
-  #checkCandidate(ledger: Ledger, record: ChoiceRecord, candidate: CandidateRecord): void {
-    const known = knownOf(ledger, candidate.backend);
+  #checkCandidate(boot: BootState, record: ChoiceRecord, candidate: CandidateRecord): void {
+    const known = knownOf(boot, candidate.backend);
     if (candidate.pending !== known.inFlight) {
       const message = `the choice for ${record.vip} counted ${candidate.pending} pending at ${candidate.backend}, with ${known.inFlight} attempts in flight`;
       this.#violate("balancer.pending", record, message);
@@ -226,14 +225,14 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     if (scored !== null) this.#violate("balancer.choice-score", record, scored);
   }
 
-  #checkPair(ledger: Ledger, record: ChoiceRecord, other: CandidateRecord): void {
+  #checkPair(boot: BootState, record: ChoiceRecord, other: CandidateRecord): void {
     const { chosen } = record;
     if (chosen.score * other.weight > other.score * chosen.weight) {
       const message = `${chosen.backend} with score ${chosen.score} was chosen for ${record.vip} over ${other.backend} with ${other.score}`;
       this.#violate("balancer.choice-score", record, message);
     }
-    const newcomer = knownOf(ledger, chosen.backend);
-    const { sample } = knownOf(ledger, other.backend);
+    const newcomer = knownOf(boot, chosen.backend);
+    const { sample } = knownOf(boot, other.backend);
     const isOtherKnown =
       sample !== null && sample.tookUs >= NOTABLE_US && record.atUs - sample.atUs <= this.#options.decayUs;
     // A backend that has never responded gets one attempt at a time. Extreme weights could outweigh its penalty score,
@@ -248,13 +247,13 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
    * Checks that the backend was drawn from the right set: draining, removed and unreachable backends are excluded, and
    * circuit breakers agree with the observed failures.
    */
-  #checkPool(ledger: Ledger, record: ChoiceRecord): void {
+  #checkPool(boot: BootState, record: ChoiceRecord): void {
     const { failuresMax, backoffUs, wholeScanMax } = this.#options;
     const knowledge: Knowledge = {
-      service: ledger.services.get(record.vip) ?? [],
-      reachable: ledger.reachable,
+      service: boot.services.get(record.vip) ?? [],
+      reachable: boot.reachable,
       admits: (backend) => {
-        const { failures, lastUs } = knownOf(ledger, backend);
+        const { failures, lastUs } = knownOf(boot, backend);
         return failures < failuresMax || record.atUs - lastUs >= backoffUs;
       },
       wholeScanMax,
@@ -263,7 +262,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     if (fault === null) return;
     const differences = classDifferences(record, knowledge);
     const breakers = differences.slice(0, 1).map(({ about }) => {
-      const { failures, lastUs } = knownOf(ledger, about);
+      const { failures, lastUs } = knownOf(boot, about);
       const last = failures === 0 ? "" : `, and its last failure or probe was ${record.atUs - lastUs} us ago`;
       return `; ${about} has failed ${failures} times in a row${last} (${failuresMax} failures block it for ${backoffUs} us)`;
     });
@@ -273,47 +272,47 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     addViolation(this.violations, isServing ? violation : { ...violation, designRule: undefined }, VIOLATIONS_MAX);
   }
 
-  #checkProbe(ledger: Ledger, record: ChoiceRecord): void {
+  #checkProbe(boot: BootState, record: ChoiceRecord): void {
     const { failuresMax, backoffUs, wholeScanMax } = this.#options;
-    const known = knownOf(ledger, record.chosen.backend);
+    const known = knownOf(boot, record.chosen.backend);
     if (known.failures < failuresMax) return;
     this.probes += 1;
     const sinceUs = record.atUs - known.lastUs;
-    const sound = this.#eligible(ledger, record.vip).filter((backend) => {
-      const { failures, lastUs } = knownOf(ledger, backend);
+    const admitted = this.#eligible(boot, record.vip).filter((backend) => {
+      const { failures, lastUs } = knownOf(boot, backend);
       return failures < failuresMax || record.atUs - lastUs >= backoffUs;
     });
-    if (sinceUs < backoffUs && sound.length > 0 && record.candidates <= wholeScanMax) {
-      const message = `${record.chosen.backend} has failed ${known.failures} times and was chosen ${sinceUs} us after its last failure or probe, although ${sound[0]} was available (backoff ${backoffUs} us)`;
+    if (sinceUs < backoffUs && admitted.length > 0 && record.candidates <= wholeScanMax) {
+      const message = `${record.chosen.backend} has failed ${known.failures} times and was chosen ${sinceUs} us after its last failure or probe, although ${admitted[0]} was available (backoff ${backoffUs} us)`;
       this.#violate("balancer.breaker-probes", record, message);
     }
     known.lastUs = record.atUs;
   }
 
   /** Returns the service's backends that have a positive weight and that this node considers reachable. */
-  #eligible({ services, reachable }: Ledger, vip: string): readonly string[] {
+  #eligible({ services, reachable }: BootState, vip: string): readonly string[] {
     const inReach = (services.get(vip) ?? []).filter(({ agent }) => reachable.size === 0 || reachable.has(agent));
     return inReach.map(({ backend }) => backend);
   }
 
-  #checkShares(ledger: Ledger, record: ChoiceRecord): void {
+  #checkShares(boot: BootState, record: ChoiceRecord): void {
     const { decayUs, backoffUs, attemptUsMax } = this.#options;
-    const eligible = this.#eligible(ledger, record.vip);
+    const eligible = this.#eligible(boot, record.vip);
     const windowUs = FADES * decayUs + backoffUs + attemptUsMax;
     for (const backend of eligible) {
-      const share = shareOf(ledger, record.vip, backend, record.atUs);
+      const share = shareOf(boot, record.vip, backend, record.atUs);
       share.expected += record.pool <= 1 ? 1 : Math.min(1, 2 / record.pool);
-      if (backend === record.chosen.backend || knownOf(ledger, backend).inFlight > 0) continue;
+      if (backend === record.chosen.backend || knownOf(boot, backend).inFlight > 0) continue;
       if (record.atUs - share.sinceUs < windowUs) continue;
       share.misses += 1;
       if (share.misses !== MISSES_FACTOR * eligible.length) continue;
       const message = `${backend} of ${record.vip} was not chosen in ${share.misses} choices over ${record.atUs - share.sinceUs} us`;
       this.#violate("balancer.starvation", record, message);
     }
-    restart(ledger, record.chosen.backend, record.atUs);
+    restart(boot, record.chosen.backend, record.atUs);
     // Do not count an unreachable backend that was chosen only because no backend is reachable.
     const share = eligible.includes(record.chosen.backend)
-      ? shareOf(ledger, record.vip, record.chosen.backend, record.atUs)
+      ? shareOf(boot, record.vip, record.chosen.backend, record.atUs)
       : null;
     if (share === null) return;
     share.count += 1;
@@ -328,10 +327,10 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     if (same < VIOLATIONS_MAX) this.violations.push(violationAt(property, origin, message, differences));
   }
 
-  #ledger(origin: Origin): Ledger {
-    const present = this.#ledgers.get(origin.host);
+  #bootOf(origin: Origin): BootState {
+    const present = this.#boots.get(origin.host);
     if (present !== undefined && present.incarnation === origin.incarnation) return present;
-    const ledger: Ledger = {
+    const boot: BootState = {
       incarnation: origin.incarnation,
       connections: new Map(),
       flows: new Map(),
@@ -341,15 +340,15 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       reachable: new Set(),
       version: 0,
     };
-    this.#ledgers.set(origin.host, ledger);
-    return ledger;
+    this.#boots.set(origin.host, boot);
+    return boot;
   }
 }
 
-function forget(ledger: Ledger, id: number): void {
-  const flow = ledger.connections.get(id)?.flow ?? null;
-  ledger.connections.delete(id);
-  if (flow !== null && ledger.flows.get(flow) === id) ledger.flows.delete(flow);
+function forget(boot: BootState, id: number): void {
+  const flow = boot.connections.get(id)?.flow ?? null;
+  boot.connections.delete(id);
+  if (flow !== null && boot.flows.get(flow) === id) boot.flows.delete(flow);
 }
 
 function learn(known: BackendStats, record: AttemptRecord): void {
@@ -360,33 +359,33 @@ function learn(known: BackendStats, record: AttemptRecord): void {
   } else if (record.kind === "success" && record.waitsFor === "reply") known.failures = 0;
 }
 
-function knownOf(ledger: Ledger, backend: string): BackendStats {
-  let known = ledger.backends.get(backend);
+function knownOf(boot: BootState, backend: string): BackendStats {
+  let known = boot.backends.get(backend);
   if (known === undefined) {
     known = { inFlight: 0, failures: 0, isTripped: false, lastUs: 0, sample: null };
-    ledger.backends.set(backend, known);
+    boot.backends.set(backend, known);
   }
   return known;
 }
 
 /** Restarts the starvation check of a backend at `atUs`. Called when the backend is chosen or has an attempt. */
-function restart(ledger: Ledger, backend: string, atUs: number): void {
-  for (const share of ledger.shares.get(backend)?.values() ?? []) {
+function restart(boot: BootState, backend: string, atUs: number): void {
+  for (const share of boot.shares.get(backend)?.values() ?? []) {
     share.sinceUs = atUs;
     share.misses = 0;
   }
 }
 
-function shareOf(ledger: Ledger, vip: string, backend: string, atUs: number): Share {
-  let ofBackend = ledger.shares.get(backend);
-  if (ofBackend === undefined) ledger.shares.set(backend, (ofBackend = new Map()));
+function shareOf(boot: BootState, vip: string, backend: string, atUs: number): Share {
+  let ofBackend = boot.shares.get(backend);
+  if (ofBackend === undefined) boot.shares.set(backend, (ofBackend = new Map()));
   let share = ofBackend.get(vip);
   if (share === undefined) {
-    share = { version: ledger.version, sinceUs: atUs, misses: 0, count: 0, expected: 0 };
+    share = { version: boot.version, sinceUs: atUs, misses: 0, count: 0, expected: 0 };
     ofBackend.set(vip, share);
   }
   // Restart the starvation check after a change of tables or reachability: the backend may have been ineligible
   // meanwhile.
-  if (share.version !== ledger.version) Object.assign(share, { version: ledger.version, sinceUs: atUs, misses: 0 });
+  if (share.version !== boot.version) Object.assign(share, { version: boot.version, sinceUs: atUs, misses: 0 });
   return share;
 }

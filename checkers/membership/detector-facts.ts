@@ -28,7 +28,7 @@ type Held = {
    * The time since which the peer has been suspect or dead in its current incarnation. Null while it is considered
    * alive.
    */
-  accusedUs: number | null;
+  suspectedUs: number | null;
   sequence: number;
 };
 type Observer = { readonly incarnation: number; readonly peers: Map<string, Held> };
@@ -44,11 +44,11 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
   readonly #suspectUs: number;
   readonly #observers: Map<string, Observer> = new Map();
   /** The highest incarnation number that each node has ever announced. */
-  readonly #told: Map<string, number> = new Map();
+  readonly #announced: Map<string, number> = new Map();
   /** The incarnation number that each node announced last. Its next announcement must be higher. */
   readonly #own: Map<string, number> = new Map();
   /** For each node whose disk was wiped or damaged, the boot in which that happened. */
-  readonly #harmed: Map<string, number> = new Map();
+  readonly #damagedInBoot: Map<string, number> = new Map();
 
   /** `suspectUs` is the time that a suspect has to refute the suspicion. */
   constructor({ suspectUs }: { readonly suspectUs: number }) {
@@ -61,7 +61,7 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
    */
   forgive(host: string, incarnation: number): void {
     this.#own.delete(host);
-    this.#harmed.set(host, incarnation);
+    this.#damagedInBoot.set(host, incarnation);
   }
 
   observe(timeUs: number, record: DetectorRecord): void {
@@ -71,8 +71,8 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
   }
 
   #onOwn(timeUs: number, { host, incarnation, version }: Own): void {
-    this.#told.set(host, Math.max(version, this.#told.get(host) ?? 0));
-    if (incarnation <= (this.#harmed.get(host) ?? 0)) return;
+    this.#announced.set(host, Math.max(version, this.#announced.get(host) ?? 0));
+    if (incarnation <= (this.#damagedInBoot.get(host) ?? 0)) return;
     const before = this.#own.get(host);
     this.#own.set(host, version);
     if (before === undefined || version > before) return;
@@ -108,21 +108,21 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
         `${host} accepted a status of ${peer} that is not newer than the one it had: ${found}`,
       );
     }
-    const told = this.#told.get(peer);
-    if (told !== undefined && version > told)
+    const announced = this.#announced.get(peer);
+    if (announced !== undefined && version > announced)
       this.#violate(
         timeUs,
         host,
-        `${host} holds incarnation ${version} of ${peer}, which never announced one above ${told}`,
+        `${host} holds incarnation ${version} of ${peer}, which never announced one above ${announced}`,
       );
     if (kind === "concluded") this.#checkConclusion(timeUs, record, held);
-    if (condition === "alive") held.accusedUs = null;
-    else if (held.accusedUs === null || version !== before?.version) held.accusedUs = atUs;
+    if (condition === "alive") held.suspectedUs = null;
+    else if (held.suspectedUs === null || version !== before?.version) held.suspectedUs = atUs;
     held.news = { condition, version };
   }
 
-  #checkConclusion(timeUs: number, { host, peer, atUs, version }: News, { news, accusedUs }: Held): void {
-    const forUs = accusedUs === null || news?.version !== version ? 0 : atUs - accusedUs;
+  #checkConclusion(timeUs: number, { host, peer, atUs, version }: News, { news, suspectedUs }: Held): void {
+    const forUs = suspectedUs === null || news?.version !== version ? 0 : atUs - suspectedUs;
     if (forUs >= this.#suspectUs) return;
     const what = `${host} declared ${peer} dead after suspecting it for ${forUs} us in incarnation ${version}`;
     this.#violate(timeUs, host, `${what}, but suspects have ${this.#suspectUs} us to refute`);
@@ -133,7 +133,7 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
     const observer = known?.incarnation === incarnation ? known : { incarnation, peers: new Map<string, Held>() };
     if (observer !== known) this.#observers.set(host, observer);
     let held = observer.peers.get(peer);
-    if (held === undefined) observer.peers.set(peer, (held = { news: null, accusedUs: null, sequence: -1 }));
+    if (held === undefined) observer.peers.set(peer, (held = { news: null, suspectedUs: null, sequence: -1 }));
     return held;
   }
 

@@ -56,7 +56,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
    * For each node whose disk was wiped or damaged, the boot in which that happened. The node's writes do not count as
    * durable until a later boot has read and rewritten the remaining data.
    */
-  readonly #harmed: Map<string, number> = new Map();
+  readonly #damagedInBoot: Map<string, number> = new Map();
   readonly #forgivenUs: Map<string, number> = new Map();
   /**
    * The records that each node has written since its disk was wiped or damaged. A client may receive their
@@ -78,7 +78,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const hostFirst = typeof args[0] === "string" ? args : [args[1], args[2], args[0]];
     const [host, incarnation, timeUs] = hostFirst as [string, number, number];
     this.#promised.delete(host);
-    this.#harmed.set(host, incarnation);
+    this.#damagedInBoot.set(host, incarnation);
     this.#forgivenUs.set(host, timeUs);
     this.#unpromised.set(host, []);
   }
@@ -88,16 +88,16 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const boot = this.#bootOf(host, incarnation);
     const before = boot.held.get(key)?.clock ?? this.#promised.get(host)?.get(key);
     if (before !== undefined && !covers(clock, before)) {
-      const found = `${told(clock)} after ${told(before)}`;
+      const found = `${clockText(clock)} after ${clockText(before)}`;
       this.#violate(timeUs, host, `${host} reverted to an older version of key ${JSON.stringify(key)}: ${found}`);
     }
     boot.held.set(key, { clock, hash });
     this.taken(record);
-    if (this.#harmed.has(host)) this.#unpromised.get(host)!.push(record);
+    if (this.#damagedInBoot.has(host)) this.#unpromised.get(host)!.push(record);
     else this.#promisesOf(host).set(key, clock);
     const other = this.#firstLike(record);
     if (other.hash !== hash) {
-      const name = `${JSON.stringify(key)} ${told(clock)}`;
+      const name = `${JSON.stringify(key)} ${clockText(clock)}`;
       const [mine, theirs] = bootNames(record, other);
       this.#violate(
         timeUs,
@@ -127,7 +127,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     for (const { key, clock } of entries) {
       const taken = known.taken.get(key);
       if (taken !== undefined && covers(taken, clock)) continue;
-      const found = `${told(clock)}, but that peer has ${told(taken)}`;
+      const found = `${clockText(clock)}, but that peer has ${clockText(taken)}`;
       this.#violate(timeUs, host, `${host} believes that ${peer} has key ${JSON.stringify(key)} at ${found}`);
     }
   }
@@ -137,12 +137,12 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const boot = this.#bootOf(host, incarnation);
     for (const [key, clock] of this.#promised.get(host) ?? []) {
       if (boot.held.has(key)) continue;
-      const what = `${host} booted without key ${JSON.stringify(key)}, which was durable at ${told(clock)}`;
+      const what = `${host} booted without key ${JSON.stringify(key)}, which was durable at ${clockText(clock)}`;
       this.#violate(timeUs, host, what);
     }
-    const harmedIn = this.#harmed.get(host);
-    if (harmedIn !== undefined && harmedIn < incarnation) this.#harmed.delete(host);
-    if (!this.#harmed.has(host)) {
+    const damagedIn = this.#damagedInBoot.get(host);
+    if (damagedIn !== undefined && damagedIn < incarnation) this.#damagedInBoot.delete(host);
+    if (!this.#damagedInBoot.has(host)) {
       this.#promised.set(host, new Map([...boot.held].map(([key, { clock }]) => [key, clock])));
     }
   }
@@ -150,12 +150,12 @@ export class KvMonitor implements Monitor<MembershipRecords> {
   /** Checks an acknowledged operation. Call when the client receives the response. */
   acknowledge(timeUs: number, ack: KvAck): void {
     const { host, key, clock, expected, invokedUs } = ack;
-    const name = `${JSON.stringify(key)} ${told(clock)}`;
+    const name = `${JSON.stringify(key)} ${clockText(clock)}`;
     if (this.#acknowledged.has(name))
       this.#violate(timeUs, host, `${host} returned the same version for two operations: ${name}`);
     this.#acknowledged.add(name);
     if (expected !== undefined && !isNext(expected, clock)) {
-      const found = `${told(clock)} after ${told(expected)}`;
+      const found = `${clockText(clock)} after ${clockText(expected)}`;
       this.#violate(
         timeUs,
         host,
@@ -164,7 +164,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     }
     if ((this.#forgivenUs.get(host) ?? -1) >= invokedUs) return;
     if (this.#holds(host, key, clock)) return;
-    const message = `${host} acknowledged ${told(clock)} of key ${JSON.stringify(key)}, but it is not durable there`;
+    const message = `${host} acknowledged ${clockText(clock)} of key ${JSON.stringify(key)}, but it is not durable there`;
     this.#violate(timeUs, host, message);
   }
 
@@ -179,7 +179,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
         const a = reference.get(key);
         const b = held.get(key);
         if (a?.hash === b?.hash && a !== undefined) continue;
-        return `${first} and ${host} differ in key ${JSON.stringify(key)}: ${told(a?.clock)} and ${told(b?.clock)}`;
+        return `${first} and ${host} differ in key ${JSON.stringify(key)}: ${clockText(a?.clock)} and ${clockText(b?.clock)}`;
       }
     }
     return null;
@@ -248,7 +248,7 @@ function countOf(clock: KvClock): number {
   return count;
 }
 
-function told(clock: KvClock | undefined): string {
+function clockText(clock: KvClock | undefined): string {
   if (clock === undefined) return "nothing";
   const entries = Object.entries(clock).sort(([a], [b]) => (a < b ? -1 : 1));
   return `{${entries.map(([actor, count]) => `${actor}: ${count}`).join(", ")}}`;

@@ -101,11 +101,11 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     this.#views.set(host, after);
     if (before === undefined) {
       // The host has just booted, so any node that still lists it as a neighbour now holds a one-sided link.
-      for (const [other, view] of this.#views) if (view.has(host)) this.#judge(timeUs, other, host);
+      for (const [other, view] of this.#views) if (view.has(host)) this.#updateLink(timeUs, other, host);
     }
     for (const peer of new Set([...(before ?? []), ...after])) {
-      this.#judge(timeUs, host, peer);
-      this.#judge(timeUs, peer, host);
+      this.#updateLink(timeUs, host, peer);
+      this.#updateLink(timeUs, peer, host);
     }
   }
 
@@ -114,8 +114,8 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     const view = this.#views.get(host);
     if (view === undefined) return;
     this.#views.delete(host);
-    for (const peer of view) this.#judge(timeUs, host, peer);
-    for (const other of [...this.#half.keys()]) this.#judge(timeUs, other, host);
+    for (const peer of view) this.#updateLink(timeUs, host, peer);
+    for (const other of [...this.#half.keys()]) this.#updateLink(timeUs, other, host);
   }
 
   /** Checks the links that are still one-sided at the end. */
@@ -123,7 +123,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     for (const [from, peers] of this.#half) for (const [to, sinceUs] of peers) this.#check(from, to, sinceUs, timeUs);
   }
 
-  #judge(timeUs: number, from: string, to: string): void {
+  #updateLink(timeUs: number, from: string, to: string): void {
     const view = this.#views.get(to);
     const isHalf = view !== undefined && !view.has(from) && this.#views.get(from)?.has(to) === true;
     const peers = this.#half.get(from);

@@ -33,7 +33,7 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
    * For each node whose disk was wiped or damaged, the boot in which that happened. The writes of that boot may be
    * lost, but not those of later boots.
    */
-  readonly #harmed: Map<string, number> = new Map();
+  readonly #damagedInBoot: Map<string, number> = new Map();
 
   readonly #trimAfterUs: number;
 
@@ -45,7 +45,7 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
   /** Call when the node's disk was wiped or damaged in or after boot `incarnation`. It may then reuse epochs. */
   forgive(host: string, incarnation: number): void {
     this.#own.delete(host);
-    this.#harmed.set(host, incarnation);
+    this.#damagedInBoot.set(host, incarnation);
   }
 
   observe(timeUs: number, record: MembershipRecord): void {
@@ -62,13 +62,13 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
     const trimmed = observer.trimmed.get(about);
     const awayUs = record.atUs - (trimmed?.atUs ?? 0);
     if (trimmed !== undefined && awayUs < this.#trimAfterUs && !isNewer(record, trimmed)) {
-      const found = `${told(record)}, ${awayUs} us after it trimmed ${told(trimmed)}`;
+      const found = `${versionText(record)}, ${awayUs} us after it trimmed ${versionText(trimmed)}`;
       this.#violate(timeUs, host, `${host} restored an outdated record of ${about}: ${found}`);
     }
     observer.trimmed.delete(about);
     const before = observer.versions.get(about);
     if (before !== undefined && !isNewer(record, before)) {
-      const found = `${told(record)} after ${told(before)}`;
+      const found = `${versionText(record)} after ${versionText(before)}`;
       this.#violate(timeUs, host, `${host} accepted a record of ${about} that is not newer: ${found}`);
     }
     observer.versions.set(about, { epoch: record.epoch, clock: record.clock });
@@ -76,7 +76,7 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
   }
 
   #checkEpoch(timeUs: number, { host, incarnation, epoch }: MembershipRecord): void {
-    if (incarnation <= (this.#harmed.get(host) ?? 0)) return;
+    if (incarnation <= (this.#damagedInBoot.get(host) ?? 0)) return;
     const before = this.#own.get(host);
     this.#own.set(host, { incarnation, epoch });
     if (before === undefined || before.incarnation === incarnation || epoch > before.epoch) return;
@@ -93,6 +93,6 @@ function isNewer(a: Version, b: Version): boolean {
   return a.epoch > b.epoch || (a.epoch === b.epoch && a.clock > b.clock);
 }
 
-function told({ epoch, clock }: Version): string {
+function versionText({ epoch, clock }: Version): string {
   return `(${epoch}, ${clock})`;
 }

@@ -25,17 +25,17 @@ export function oddLabels({ first, count }: AddressBlock): readonly string[] {
 }
 
 /** A well-formed backend entry. Its agent `x` is not a node of the cluster. */
-const SOUND = "x/x:1*1";
+const VALID_BACKEND = "x/x:1*1";
 const ENTRIES: { readonly [vip: string]: readonly string[] } = {
   "udp/10.9.9.9:9": [
     ...["x/x:0*0", "x/x:65535*65535", "x/x:2*10", "x/x:2*9", "x/x:3*0", "x/x:3*2", "xx/xx:10*1"],
     ...["x/x:65536*1", "x/x:4*65536", "x/x:05*1", "x/x:6*01", "x/x/x:7*1", "x/x:8*1x", "x/x:9", ""],
   ],
   "tcp/10.9.9.9:1": ["no backend"],
-  "tcp/10.9.9.9:0": [SOUND],
-  "tcp/10.9.9.9:09": [SOUND],
-  "tcp/10.9.9.9:65536": [SOUND],
-  "sctp/10.9.9.9:9": [SOUND],
+  "tcp/10.9.9.9:0": [VALID_BACKEND],
+  "tcp/10.9.9.9:09": [VALID_BACKEND],
+  "tcp/10.9.9.9:65536": [VALID_BACKEND],
+  "sctp/10.9.9.9:9": [VALID_BACKEND],
 };
 
 /** Backend entries that belong to no node, although a prefix or substring match on node names would suggest so. */
@@ -50,7 +50,7 @@ export async function writeOddEntries(host: Host, kv: MembershipKv): Promise<voi
     return kv.requestOp(key, null, updates);
   };
   for (const [vip, members] of Object.entries(ENTRIES)) await write(KEY_PREFIX + vip, FIELD, members);
-  await write(`${KEY_PREFIX}tcp/10.9.9.9:2`, "other", [SOUND]);
+  await write(`${KEY_PREFIX}tcp/10.9.9.9:2`, "other", [VALID_BACKEND]);
   await write(`${KEY_PREFIX}tcp/10.9.9.9:4`, FIELD, LOOK_ALIKES);
-  await write("not/tcp/10.9.9.9:3", FIELD, [SOUND]);
+  await write("not/tcp/10.9.9.9:3", FIELD, [VALID_BACKEND]);
 }

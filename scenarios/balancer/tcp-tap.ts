@@ -46,27 +46,27 @@ export function tapped(host: Host): Host {
    * which it accepts a client or learns that an attempt failed, so a new backend connection belongs to this client.
    */
   let current = 0;
-  const tell = (client: number, event: ProxyEvent): void => {
+  const report = (client: number, event: ProxyEvent): void => {
     if (channel.hasSubscribers) channel.publish({ ...event, client, atUs: host.clock.monotonicUs() });
   };
   const listen: Net["listen"] = (port, accept, options) => {
     const onClient: Accept = (connection) => {
       current = ++accepted;
-      tell(current, { type: "accept", from: `${connection.remote.host}:${connection.remote.port}` });
-      return watch(connection, accept, "client", tell.bind(null, current));
+      report(current, { type: "accept", from: `${connection.remote.host}:${connection.remote.port}` });
+      return watch(connection, accept, "client", report.bind(null, current));
     };
     return host.net.listen(port, onClient, options);
   };
   const connect: Net["connect"] = (to, handlers, options) => {
     const client = current;
-    tell(client, { type: "connect", backend: `${to.host}:${to.port}` });
+    report(client, { type: "connect", backend: `${to.host}:${to.port}` });
     const onBackend: Accept = (connection) => {
-      tell(client, { type: "connected" });
-      return watch(connection, handlers, "backend", tell.bind(null, client));
+      report(client, { type: "connected" });
+      return watch(connection, handlers, "backend", report.bind(null, client));
     };
     return host.net.connect(to, onBackend, options).catch((error: unknown) => {
       current = client;
-      tell(client, { type: "connect-failed" });
+      report(client, { type: "connect-failed" });
       throw error;
     });
   };
@@ -86,10 +86,10 @@ function watch(
   real: Connection,
   accept: Accept,
   side: Side,
-  tell: (event: ProxyEvent) => void,
+  report: (event: ProxyEvent) => void,
 ): Required<Omit<ConnectionHandlers, "sync">> {
-  const told = (type: "end" | "reset" | "close" | "pause" | "resume") => (): void => {
-    tell({ type, side });
+  const reported = (type: "end" | "reset" | "close" | "pause" | "resume") => (): void => {
+    report({ type, side });
     real[type]();
   };
   // List every member instead of spreading `real`, so that a new method of `Connection` fails to compile until it is
@@ -99,35 +99,35 @@ function watch(
     remote: real.remote,
     write: (bytes) => {
       const hasRoom = real.write(bytes);
-      tell({ type: "write", side, bytes: bytes.length, isFull: !hasRoom });
+      report({ type: "write", side, bytes: bytes.length, isFull: !hasRoom });
       return hasRoom;
     },
-    end: told("end"),
-    reset: told("reset"),
-    pause: told("pause"),
-    resume: told("resume"),
-    close: told("close"),
+    end: reported("end"),
+    reset: reported("reset"),
+    pause: reported("pause"),
+    resume: reported("resume"),
+    close: reported("close"),
     setKeepAlive: (options) => {
-      tell({ type: "keep-alive", side });
+      report({ type: "keep-alive", side });
       real.setKeepAlive(options);
     },
   };
   const handlers = accept(connection);
   return {
     onData: (bytes) => {
-      tell({ type: "data", side, bytes: bytes.length });
+      report({ type: "data", side, bytes: bytes.length });
       return handlers.onData(bytes);
     },
     onDrain: () => {
-      tell({ type: "drain", side });
+      report({ type: "drain", side });
       return handlers.onDrain?.();
     },
     onEnd: () => {
-      tell({ type: "peer-end", side });
+      report({ type: "peer-end", side });
       return handlers.onEnd?.();
     },
     onClose: (error) => {
-      tell({ type: error === null ? "closed" : "error", side });
+      report({ type: error === null ? "closed" : "error", side });
       return handlers.onClose?.(error);
     },
   };

@@ -62,7 +62,7 @@ export function watchBalancer(control: Control, context: BalancerContext, option
   const { nodes } = context;
   const steadySince = new Map<string, Steady>();
   const { idle, traffic, tables, truth } = makeMonitors(control, context, steadySince);
-  const judgedToTheEnd: Monitor<BalancerRecords> = {
+  const truthWithFinalCheck: Monitor<BalancerRecords> = {
     ...truth,
     listens: {
       ...truth.listens,
@@ -72,7 +72,7 @@ export function watchBalancer(control: Control, context: BalancerContext, option
       if (truth.violations.length === 0) truth.finish(settledNodes(control, nodes, started));
     },
   };
-  const all = [idle, traffic, tables, judgedToTheEnd, ...inputMonitors(control, context, options)];
+  const all = [idle, traffic, tables, truthWithFinalCheck, ...inputMonitors(control, context, options)];
   const { monitors } = watchMonitors(control, nodes, options, all);
   const { last, counts, started } = follow(control);
   sampleStates(control, context, { truth, steadySince });
@@ -127,12 +127,12 @@ function divergence(
   started: Progress["started"],
   truth: TruthMonitor,
 ): string | null {
-  const sound = nodes.filter(
+  const undamaged = nodes.filter(
     (node) => control.stateOf(node) === "up" && control.host(node).disk.lastingHarm.length === 0,
   );
-  const late = sound.find((node) => started.get(node)?.incarnation !== control.host(node).incarnationNumber);
+  const late = undamaged.find((node) => started.get(node)?.incarnation !== control.host(node).incarnationNumber);
   if (late !== undefined) return `the balancer of ${late} has not started`;
-  const [first] = truth.differences([...new Set([...sound, ...settledNodes(control, nodes, started)])]);
+  const [first] = truth.differences([...new Set([...undamaged, ...settledNodes(control, nodes, started)])]);
   return first === undefined ? null : `at ${first.host}, ${first.message}`;
 }
 

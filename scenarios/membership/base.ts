@@ -138,8 +138,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         ...options,
         membership: optionsOf(context),
         healUs: healUsOf(optionsOf(context)),
-        judgesDetection: !kindsOf(context.settings).includes("clock-rho"),
-        judgesProtocol: isObserved(context),
+        checksDetection: !kindsOf(context.settings).includes("clock-rho"),
+        checksProtocol: isObserved(context),
         // A small passive view may evict the last running node that it knows. The node can then rejoin only through the
         // contacts.
         needsContacts: context.settings.isTight,

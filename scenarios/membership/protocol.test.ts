@@ -68,7 +68,7 @@ function judge({ options, nodes }: Recording, entries: readonly Entry[]): string
   const monitor = new ProtocolMonitor(options, () => clockUs);
   const listens = monitor.listens as { [kind: string]: (record: unknown, moment: Moment) => void };
   for (const node of nodes) monitor.up(node, 1);
-  monitor.calm();
+  monitor.healed();
   for (const entry of entries) {
     clockUs = entry.clockUs;
     listens[entry.kind]!(entry.record, entry.moment);

@@ -14,7 +14,7 @@ import type { Moment, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { outlasted } from "../floors.ts";
-import { watchAcquaintance } from "./acquaintance.ts";
+import { watchKnownPeers } from "./known-peers.ts";
 import { countMembershipWork } from "./costs.ts";
 import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
@@ -33,9 +33,9 @@ export type MembershipWatchOptions = WatchOptions & {
    * Whether to check the time to detect a crash. False if faults may exceed the bound on clock drift that the check
    * assumes.
    */
-  readonly judgesDetection: boolean;
+  readonly checksDetection: boolean;
   /** Whether to run the protocol monitor, which needs nodes that report their inputs and outputs. */
-  readonly judgesProtocol: boolean;
+  readonly checksProtocol: boolean;
   /** True if a majority cannot recover without the contacts, so that all nodes must be healed. */
   readonly needsContacts: boolean;
 };
@@ -106,11 +106,11 @@ class MembershipWatch {
       this.#kvWithAnswers(),
       this.#multicast,
     ];
-    if (options.judgesDetection) monitors.push(this.#detection);
-    if (options.judgesProtocol && options.hasMonitors) monitors.push(this.#protocol);
+    if (options.checksDetection) monitors.push(this.#detection);
+    if (options.checksProtocol && options.hasMonitors) monitors.push(this.#protocol);
     this.#watched = watchMonitors(control, this.#nodes, options, monitors);
     // Feed the detection monitor even when it gives no verdict, because its counts are still reported.
-    if (!options.judgesDetection) listenTo(control, this.#detection.listens, this.#nodes);
+    if (!options.checksDetection) listenTo(control, this.#detection.listens, this.#nodes);
     this.#follow();
     countMembershipWork(control);
     // The nodes have already booted once, before these monitors were attached, so report those boots now.
@@ -137,7 +137,7 @@ class MembershipWatch {
         }),
         "membership.reach": ({ reachable }: MembershipRecords["membership.reach"]) => ({ reach: reachable.length }),
       },
-      canRecover: this.#options.needsContacts ? () => false : watchAcquaintance(this.#control),
+      canRecover: this.#options.needsContacts ? () => false : watchKnownPeers(this.#control),
       silently: this.#converged(),
       eventually: [
         ...this.#converged(),
@@ -150,7 +150,7 @@ class MembershipWatch {
       counts: () => ({
         falseSuspicions: this.#detection.falseSuspicions,
         detections: this.#detection.detections.length,
-        ...(this.#options.judgesDetection && outlasted({ "membership-detection": this.#detection.isOutlasted })),
+        ...(this.#options.checksDetection && outlasted({ "membership-detection": this.#detection.isOutlasted })),
       }),
     };
   }
@@ -234,7 +234,7 @@ class MembershipWatch {
    */
   #quiet(): string | null {
     const { nowUs } = this.#control;
-    this.#protocol.calm();
+    this.#protocol.healed();
     if (this.#quietUs === null) {
       if (this.#overlayFault() !== null) return "the overlay is not whole";
       this.#quietUs = nowUs + SETTLE_US;

@@ -61,7 +61,7 @@ const membership: Scenario = {
     const options = { ...watchOptions, membership: served, healUs: healUsOf(served) };
     // Disable two checks. The time limit for failure detection does not hold under the fault "clock-rho", and the
     // protocol monitor does not model the balancer's own publications.
-    const scope = { judgesDetection: false, judgesProtocol: false, needsContacts: false };
+    const scope = { checksDetection: false, checksProtocol: false, needsContacts: false };
     const watch = watchMembership(control, context, { ...options, ...scope });
     // Omit the check for overlay links that only one side has. It needs seconds of idle time after convergence, which
     // would double the cost of a run.

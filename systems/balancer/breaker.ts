@@ -14,7 +14,7 @@ export type Breaker = {
 
 export type BreakerOptions = { readonly failuresMax: number; readonly backoffUs: number };
 
-export const SOUND: Breaker = { failures: 0, lastUs: 0 };
+export const CLOSED: Breaker = { failures: 0, lastUs: 0 };
 
 export function isTripped(breaker: Breaker, options: BreakerOptions): boolean {
   return breaker.failures >= options.failuresMax;
@@ -38,5 +38,5 @@ export function onFailure(breaker: Breaker, nowUs: number): Breaker {
 }
 
 export function onSuccess(): Breaker {
-  return SOUND;
+  return CLOSED;
 }

@@ -51,10 +51,10 @@ test("an accept tells the latency but only a reply resets the breaker", () => {
   table.conclude(id, "reply", "failure", 10);
   table.begin(id, ACCEPT, 10);
   table.conclude(id, "accept", "success", 30);
-  expect(table.historyOf(key)).toMatchObject({ breaker: { failures: 1 }, ewma: { costQ8: 256 * 20 } });
+  expect(table.statsOf(key)).toMatchObject({ breaker: { failures: 1 }, ewma: { costQ8: 256 * 20 } });
   table.begin(id, REPLY, 30);
   table.conclude(id, "reply", "success", 31);
-  expect(table.historyOf(key).breaker.failures).toBe(0);
+  expect(table.statsOf(key).breaker.failures).toBe(0);
 });
 
 test("an attempt that was given up has cost its time, and says nothing for or against the backend", () => {
@@ -65,7 +65,7 @@ test("an attempt that was given up has cost its time, and says nothing for or ag
   table.conclude(id, "reply", "failure", 10);
   table.begin(id, REPLY, 10);
   table.forget(id, 60);
-  expect(table.historyOf(key)).toMatchObject({ pending: 0, breaker: { failures: 1 }, ewma: { costQ8: 256 * 50 } });
+  expect(table.statsOf(key)).toMatchObject({ pending: 0, breaker: { failures: 1 }, ewma: { costQ8: 256 * 50 } });
 });
 
 test("attempts are overdue by their own timeouts, and idle connections come up", () => {
@@ -104,7 +104,7 @@ test("pending is the number of connections that wait, after any steps", () => {
         const connections = ids.map((each) => table.byId(each)).filter((each) => each !== null);
         for (const backend of BACKENDS) {
           const own = connections.filter((each) => each.backend === backend);
-          expect(table.historyOf(backendKey(backend))).toMatchObject({
+          expect(table.statsOf(backendKey(backend))).toMatchObject({
             pending: own.filter(({ attempt }) => attempt !== null).length,
             connections: own.length,
           });

@@ -7,13 +7,13 @@
  * its connection is removed first. So a backend's `pending` always equals the number of its connections that are
  * waiting.
  */
-import { type Breaker, type BreakerOptions, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
+import { type Breaker, type BreakerOptions, onChosen, onFailure, onSuccess, CLOSED } from "./breaker.ts";
 import { type Ewma, observeLatency } from "./ewma.ts";
 import { type Backend, backendKey } from "./vip.ts";
 
 export type Conclusion = "success" | "failure" | "abandoned";
 
-export type History = {
+export type BackendStats = {
   readonly ewma: Ewma;
   readonly breaker: Breaker;
   readonly pending: number;
@@ -51,9 +51,9 @@ export type ConnectionOptions = BreakerOptions & {
 };
 
 type MutableConnection = { -readonly [field in keyof Connection]: Connection[field] };
-type MutableHistory = { -readonly [field in keyof History]: History[field] };
+type MutableStats = { -readonly [field in keyof BackendStats]: BackendStats[field] };
 
-const UNKNOWN: History = { ewma: { costQ8: 0, stampUs: 0 }, breaker: SOUND, pending: 0, connections: 0 };
+const UNKNOWN: BackendStats = { ewma: { costQ8: 0, stampUs: 0 }, breaker: CLOSED, pending: 0, connections: 0 };
 
 export class ConnectionTable {
   readonly #options: ConnectionOptions;
@@ -67,7 +67,7 @@ export class ConnectionTable {
   };
   // The statistics of each backend. Invariant: `pending` is the number of the backend's connections that have an
   // attempt.
-  readonly #histories: Map<string, MutableHistory> = new Map();
+  readonly #statsByBackend: Map<string, MutableStats> = new Map();
   #lastId = 0;
 
   constructor(options: ConnectionOptions) {
@@ -86,8 +86,8 @@ export class ConnectionTable {
     return this.#byId.get(id) ?? null;
   }
 
-  historyOf(key: string): History {
-    return this.#histories.get(key) ?? UNKNOWN;
+  statsOf(key: string): BackendStats {
+    return this.#statsByBackend.get(key) ?? UNKNOWN;
   }
 
   /** Starts tracking a new connection, which has no pending attempt yet. */
@@ -106,9 +106,9 @@ export class ConnectionTable {
     };
     this.#byFlow.set(flow, connection);
     this.#byId.set(connection.id, connection);
-    const history = this.#history(backendKey(backend));
-    history.connections += 1;
-    history.breaker = onChosen(history.breaker, nowUs, this.#options);
+    const stats = this.#mutableStats(backendKey(backend));
+    stats.connections += 1;
+    stats.breaker = onChosen(stats.breaker, nowUs, this.#options);
     return connection;
   }
 
@@ -130,7 +130,7 @@ export class ConnectionTable {
     if (connection === undefined || connection.attempt !== null) return false;
     connection.attempt = { waitsFor, request, sinceUs: nowUs };
     this.#waiting[waitsFor].set(id, connection);
-    this.#history(backendKey(connection.backend)).pending += 1;
+    this.#mutableStats(backendKey(connection.backend)).pending += 1;
     return true;
   }
 
@@ -145,12 +145,12 @@ export class ConnectionTable {
     const { sinceUs } = connection.attempt;
     connection.attempt = null;
     this.#waiting[waitsFor].delete(id);
-    const history = this.#history(backendKey(connection.backend));
-    history.pending -= 1;
+    const stats = this.#mutableStats(backendKey(connection.backend));
+    stats.pending -= 1;
     // Sample the latency of failed and abandoned attempts too: their duration is a lower bound on the true latency.
-    history.ewma = observeLatency(history.ewma, { valueUs: nowUs - sinceUs, nowUs }, this.#options.decayUs);
-    if (conclusion === "failure") history.breaker = onFailure(history.breaker, nowUs);
-    else if (conclusion === "success" && waitsFor === "reply") history.breaker = onSuccess();
+    stats.ewma = observeLatency(stats.ewma, { valueUs: nowUs - sinceUs, nowUs }, this.#options.decayUs);
+    if (conclusion === "failure") stats.breaker = onFailure(stats.breaker, nowUs);
+    else if (conclusion === "success" && waitsFor === "reply") stats.breaker = onSuccess();
     return true;
   }
 
@@ -161,7 +161,7 @@ export class ConnectionTable {
     if (connection.attempt !== null) this.conclude(id, connection.attempt.waitsFor, "abandoned", nowUs);
     this.#byId.delete(id);
     if (this.#byFlow.get(connection.flow) === connection) this.#byFlow.delete(connection.flow);
-    this.#history(backendKey(connection.backend)).connections -= 1;
+    this.#mutableStats(backendKey(connection.backend)).connections -= 1;
   }
 
   /** Returns the connections whose attempts have timed out: opens and then requests, each oldest first. */
@@ -196,18 +196,18 @@ export class ConnectionTable {
   /** Discards the statistics of backends that have no connections and fail `isKept`. Returns their keys. */
   forgetBackends(isKept: (key: string) => boolean): readonly string[] {
     const dropped: string[] = [];
-    for (const [key, { connections }] of this.#histories) if (connections === 0 && !isKept(key)) dropped.push(key);
-    for (const key of dropped) this.#histories.delete(key);
+    for (const [key, { connections }] of this.#statsByBackend) if (connections === 0 && !isKept(key)) dropped.push(key);
+    for (const key of dropped) this.#statsByBackend.delete(key);
     return dropped;
   }
 
-  #history(key: string): MutableHistory {
-    let history = this.#histories.get(key);
-    if (history === undefined) {
-      history = { ...UNKNOWN };
-      this.#histories.set(key, history);
+  #mutableStats(key: string): MutableStats {
+    let stats = this.#statsByBackend.get(key);
+    if (stats === undefined) {
+      stats = { ...UNKNOWN };
+      this.#statsByBackend.set(key, stats);
     }
-    return history;
+    return stats;
   }
 }
 

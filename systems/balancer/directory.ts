@@ -6,10 +6,10 @@ import type { Address, Host } from "../../sim/host.ts";
 import { claimsOn, demand, demandLike, mismatch } from "../kit/demands.ts";
 import { addressText } from "../kit/single-port.ts";
 import { hasLeft } from "../membership/gm/record.ts";
-import { checkLimit, CONFIRM_US, insist } from "../membership/insist.ts";
+import { checkLimit, CONFIRM_US, retryUntilDecided } from "../membership/retry.ts";
 import type { Receipts } from "../membership/kv/kv.ts";
 import type { Membership } from "../membership/membership.ts";
-import type { Forgetting } from "../membership/roster.ts";
+import type { Forgetting } from "../membership/member-list.ts";
 import { backendsIn, keyOfVip, VIP_PREFIX } from "./entries.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import { Publisher } from "./publisher.ts";
@@ -134,7 +134,7 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   const withdraw = async (withinUs = CONFIRM_US): Promise<boolean> => {
     checkLimit(withinUs);
     isWithdrawn = true;
-    return await insist(host, withinUs, attempt);
+    return await retryUntilDecided(host, withinUs, attempt);
   };
   return { services, backendsOf, withdraw };
 }

@@ -8,7 +8,7 @@
 import type { Address, DatagramSocket, Host, Timer } from "../../sim/host.ts";
 import { admits, isTripped } from "./breaker.ts";
 import { type Choice, choose } from "./choice.ts";
-import { type Attempt, type Conclusion, type Connection, ConnectionTable, type History } from "./connections.ts";
+import { type Attempt, type Conclusion, type Connection, ConnectionTable, type BackendStats } from "./connections.ts";
 import { costQ8At, scoreOf } from "./ewma.ts";
 import type {
   AttemptRecord,
@@ -159,15 +159,15 @@ export class Forwarder {
   }
 
   #viewOf(candidates: readonly Backend[], nowUs: number): Parameters<typeof choose>[0] {
-    const history = (index: number): History => this.#historyOf(candidates[index]!);
+    const stats = (index: number): BackendStats => this.#statsOf(candidates[index]!);
     return {
       count: candidates.length,
       classOf: (index) => {
-        if (!admits(history(index).breaker, nowUs, this.#options)) return 2;
+        if (!admits(stats(index).breaker, nowUs, this.#options)) return 2;
         return this.#parts.isReachable(candidates[index]!.agent) ? 0 : 1;
       },
       scoreOf: (index) => {
-        const { ewma, pending } = history(index);
+        const { ewma, pending } = stats(index);
         return scoreOf(costQ8At(ewma, nowUs, this.#options.decayUs), pending);
       },
       weightOf: (index) => candidates[index]!.weight,
@@ -178,12 +178,12 @@ export class Forwarder {
    * Returns a backend's statistics. The key must be the one under which connections record them, or they are never
    * found (the bug fixed in dcos/minuteman 46d6d06).
    */
-  #historyOf(backend: Backend): History {
-    return this.#connections.historyOf(backendKey(backend));
+  #statsOf(backend: Backend): BackendStats {
+    return this.#connections.statsOf(backendKey(backend));
   }
 
   #recordOf(backend: Backend, nowUs: number): CandidateRecord {
-    const { ewma, pending } = this.#historyOf(backend);
+    const { ewma, pending } = this.#statsOf(backend);
     const costQ8 = costQ8At(ewma, nowUs, this.#options.decayUs);
     return { backend: backendKey(backend), costQ8, pending, score: scoreOf(costQ8, pending), weight: backend.weight };
   }
@@ -312,7 +312,7 @@ export class Forwarder {
   ): void {
     this.#host.observe("balancer.attempt", (): AttemptRecord => {
       const backend = backendKey(connection.backend);
-      const { pending, breaker } = this.#connections.historyOf(backend);
+      const { pending, breaker } = this.#connections.statsOf(backend);
       const state = { pending, failures: breaker.failures, isTripped: isTripped(breaker, this.#options) };
       const { host, incarnation } = this.#origin();
       return { host, incarnation, kind, waitsFor, request, tookUs, atUs, connection: connection.id, backend, ...state };

@@ -1,7 +1,7 @@
 /** The TCP proxy's statistics about its backends, and its choice of a backend for each connection. */
 import type { Address, Host } from "../../sim/host.ts";
 import { addressText } from "../kit/single-port.ts";
-import { admits, type Breaker, isTripped, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
+import { admits, type Breaker, isTripped, onChosen, onFailure, onSuccess, CLOSED } from "./breaker.ts";
 import { type Candidates, choose } from "./choice.ts";
 import { costQ8At, type Ewma, observeLatency, scoreOf } from "./ewma.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
@@ -33,7 +33,7 @@ export type Lease = {
 };
 
 /** The statistics of one backend. `credit` is its balance of turns in weighted round-robin. */
-type History = { ewma: Ewma; breaker: Breaker; connections: number; credit: number };
+type BackendStats = { ewma: Ewma; breaker: Breaker; connections: number; credit: number };
 
 /**
  * The minimum latency cost, in 256ths of a microsecond. Connect times below 5 ms count as equal, or their noise would
@@ -54,7 +54,7 @@ export function weightOf({ weight }: ProxyBackend): number {
 export class Pool {
   readonly #host: Host;
   readonly #options: ProxyOptions;
-  readonly #histories: Map<string, History> = new Map();
+  readonly #statsByBackend: Map<string, BackendStats> = new Map();
 
   constructor(host: Host, options: ProxyOptions) {
     this.#host = host;
@@ -62,7 +62,7 @@ export class Pool {
   }
 
   statusOf(backend: Address): BackendStatus {
-    const { connections, breaker } = this.#historyOf(backend);
+    const { connections, breaker } = this.#statsOf(backend);
     return { connections, isBreakerOpen: isTripped(breaker, this.#options) };
   }
 
@@ -78,12 +78,12 @@ export class Pool {
     const view: Candidates = {
       count: candidates.length,
       classOf: (index) => {
-        if (!admits(this.#historyOf(candidates[index]!).breaker, nowUs, this.#options)) return 2;
+        if (!admits(this.#statsOf(candidates[index]!).breaker, nowUs, this.#options)) return 2;
         return candidates[index]!.isReachable === false ? 1 : 0;
       },
       scoreOf: (index) => {
-        const history = this.#historyOf(candidates[index]!);
-        return scoreOf(this.#costOf(history, nowUs), history.connections);
+        const stats = this.#statsOf(candidates[index]!);
+        return scoreOf(this.#costOf(stats, nowUs), stats.connections);
       },
       weightOf: (index) => weightOf(candidates[index]!),
     };
@@ -100,33 +100,33 @@ export class Pool {
   #nextByWeight(candidates: readonly ProxyBackend[], view: Candidates, nowUs: number): ProxyBackend {
     const bestClass = candidates.reduce((least, _, i) => Math.min(least, view.classOf(i)), 2);
     const all = candidates.flatMap((backend, i) => {
-      const history = this.#historyOf(backend);
+      const stats = this.#statsOf(backend);
       const weight = weightOf(backend);
-      this.#histories.set(addressText(backend), history);
-      return view.classOf(i) === bestClass ? [{ backend, history, weight, score: view.scoreOf(i) / weight }] : [];
+      this.#statsByBackend.set(addressText(backend), stats);
+      return view.classOf(i) === bestClass ? [{ backend, stats, weight, score: view.scoreOf(i) / weight }] : [];
     });
     const weights = all.reduce((sum, { weight }) => sum + weight, 0);
-    const open = all.reduce((sum, { history }) => sum + history.connections, 0);
-    for (const { history, weight } of all) history.credit += weight / weights;
-    const next = all.reduce((a, b) => (b.history.credit > a.history.credit ? b : a));
+    const open = all.reduce((sum, { stats }) => sum + stats.connections, 0);
+    for (const { stats, weight } of all) stats.credit += weight / weights;
+    const next = all.reduce((a, b) => (b.stats.credit > a.stats.credit ? b : a));
     const best = all.reduce((a, b) => (b.score < a.score ? b : a));
-    next.history.credit -= 1;
-    const isSlow = this.#costOf(next.history, nowUs) > SLOWNESS_MAX * this.#costOf(best.history, nowUs);
-    const isBusy = next.history.connections >= (open * next.weight) / weights + EXCESS_MAX;
+    next.stats.credit -= 1;
+    const isSlow = this.#costOf(next.stats, nowUs) > SLOWNESS_MAX * this.#costOf(best.stats, nowUs);
+    const isBusy = next.stats.connections >= (open * next.weight) / weights + EXCESS_MAX;
     return (isSlow || isBusy ? best : next).backend;
   }
 
-  #costOf({ ewma }: History, nowUs: number): number {
+  #costOf({ ewma }: BackendStats, nowUs: number): number {
     return Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs));
   }
 
   #begin({ host, port }: Address, sinceUs: number): Lease {
     const { clock } = this.#host;
     const backend = { host, port };
-    const history = this.#historyOf(backend);
-    this.#histories.set(addressText(backend), history);
-    history.connections += 1;
-    history.breaker = onChosen(history.breaker, sinceUs, this.#options);
+    const stats = this.#statsOf(backend);
+    this.#statsByBackend.set(addressText(backend), stats);
+    stats.connections += 1;
+    stats.breaker = onChosen(stats.breaker, sinceUs, this.#options);
     let isConnecting = true;
     const measure = (): void => {
       if (!isConnecting) return;
@@ -134,34 +134,34 @@ export class Pool {
       const nowUs = clock.monotonicUs();
       // Cap the sample at the connect timeout. Any time beyond that was a pause of this process.
       const valueUs = Math.min(nowUs - sinceUs, this.#options.connectTimeoutUs);
-      history.ewma = observeLatency(history.ewma, { valueUs, nowUs }, this.#options.decayUs);
+      stats.ewma = observeLatency(stats.ewma, { valueUs, nowUs }, this.#options.decayUs);
     };
     return {
       backend,
       connected: measure,
       failed: () => {
         measure();
-        history.breaker = onFailure(history.breaker, clock.monotonicUs());
+        stats.breaker = onFailure(stats.breaker, clock.monotonicUs());
       },
       answered: () => {
-        history.breaker = onSuccess();
+        stats.breaker = onSuccess();
       },
       release: () => {
-        history.connections -= 1;
+        stats.connections -= 1;
       },
     };
   }
 
-  #historyOf(backend: Address): History {
-    const known = this.#histories.get(addressText(backend));
-    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: SOUND, connections: 0, credit: 0 };
+  #statsOf(backend: Address): BackendStats {
+    const known = this.#statsByBackend.get(addressText(backend));
+    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: CLOSED, connections: 0, credit: 0 };
   }
 
   #forgetAllBut(backends: readonly Address[]): void {
-    if (this.#histories.size <= 2 * backends.length) return;
+    if (this.#statsByBackend.size <= 2 * backends.length) return;
     const kept = new Set(backends.map(addressText));
-    for (const [key, { connections }] of this.#histories)
-      if (connections === 0 && !kept.has(key)) this.#histories.delete(key);
+    for (const [key, { connections }] of this.#statsByBackend)
+      if (connections === 0 && !kept.has(key)) this.#statsByBackend.delete(key);
   }
 }
 

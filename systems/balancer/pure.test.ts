@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareText } from "../kit/text.ts";
-import { admits, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
+import { admits, onChosen, onFailure, onSuccess, CLOSED } from "./breaker.ts";
 import { type CandidateClass, choose } from "./choice.ts";
 import { applyServicesDiff, isEmptyDiff } from "./diff.fixture.ts";
 import { diffServices, diffSorted, type Services } from "./diff.ts";
@@ -164,7 +164,7 @@ test("a backend without history is tried once at once, then only when it has ans
 const BREAKER = { failuresMax: 5, backoffUs: 30 };
 
 test("five failures in a row trip the breaker for the backoff, and a success resets it", () => {
-  let breaker = SOUND;
+  let breaker = CLOSED;
   for (let i = 1; i <= 5; i += 1) {
     expect(admits(breaker, i, BREAKER)).toBe(true);
     breaker = onFailure(breaker, i);
@@ -174,7 +174,7 @@ test("five failures in a row trip the breaker for the backoff, and a success res
 });
 
 test("a tripped backend gets one probe in each backoff, also when nothing is heard of it", () => {
-  let breaker = SOUND;
+  let breaker = CLOSED;
   for (let i = 0; i < 5; i += 1) breaker = onFailure(breaker, 0);
   const probes: number[] = [];
   for (let nowUs = 0; nowUs < 100; nowUs += 1) {

@@ -111,7 +111,7 @@ export class Relay {
   #handlers(own: Connection, other: () => Connection | null): ConnectionHandlers {
     return {
       onData: (bytes) => {
-        this.#heard(own);
+        this.#onActivityFrom(own);
         if (other()!.write(bytes)) return;
         this.#parts.host.mark("proxy.back-pressure");
         own.pause();
@@ -121,7 +121,7 @@ export class Relay {
         other()!.resume();
       },
       onEnd: () => {
-        this.#heard(own);
+        this.#onActivityFrom(own);
         other()!.end();
       },
       onClose: (error) => {
@@ -133,7 +133,7 @@ export class Relay {
     };
   }
 
-  #heard(from: Connection): void {
+  #onActivityFrom(from: Connection): void {
     this.#touch();
     if (from !== this.#backend || this.#hasAnswered) return;
     this.#hasAnswered = true;

@@ -12,10 +12,10 @@ import { type AddressBlock, NameMap } from "./names.ts";
 import type { StepChange } from "../../checkers/balancer/record.ts";
 import { type Backend, backendKey, isIpv4, parseBackend, parseVip, type Vip } from "./vip.ts";
 
-export type StandingService = { readonly backends: readonly Backend[]; readonly texts: readonly string[] };
+export type InstalledService = { readonly backends: readonly Backend[]; readonly texts: readonly string[] };
 
 export class Tables {
-  readonly #services: Map<string, StandingService> = new Map();
+  readonly #services: Map<string, InstalledService> = new Map();
   /** Maps an endpoint, such as `tcp/11.0.0.1:80`, to the virtual IP (VIP) of its service. */
   readonly #routes: Map<string, string> = new Map();
   readonly #names: Map<string, string> = new Map();
@@ -29,7 +29,7 @@ export class Tables {
     this.#block = block;
   }
 
-  service(vip: string): StandingService | null {
+  service(vip: string): InstalledService | null {
     return this.#services.get(vip) ?? null;
   }
 
@@ -68,7 +68,7 @@ export class Tables {
     for (const [endpoint, vip] of this.#routes) if (removed.has(vip)) steps.push({ kind: "remove-route", endpoint });
     for (const vip of diff.removed) steps.push({ kind: "remove-service", vip });
     for (const { vip, backends } of diff.added) steps.push({ kind: "add-service", vip, backends });
-    steps.push(...this.#ways(next, removed, hidden));
+    steps.push(...this.#routeAndNameSteps(next, removed, hidden));
     return { diff, steps };
   }
 
@@ -115,7 +115,7 @@ export class Tables {
    * Returns the steps that add routes for the services without one, and then publish their names. This covers new
    * services, and those that were waiting for a free address.
    */
-  #ways(next: Services, removed: ReadonlySet<string>, hidden: ReadonlySet<string>): StepChange[] {
+  #routeAndNameSteps(next: Services, removed: ReadonlySet<string>, hidden: ReadonlySet<string>): StepChange[] {
     const routed = new Set([...this.#routes.values()].filter((vip) => !removed.has(vip)));
     const routes: StepChange[] = [];
     const names = new Map<string, StepChange>();
@@ -126,8 +126,8 @@ export class Tables {
       // The address block is full, or the literal address lies inside it. The service stays installed without a route.
       if (address === null) continue;
       routes.push({ kind: "add-route", endpoint: endpointText({ ...parsed, host: address }), vip });
-      const isTold = isIpv4(parsed.host) || (this.#names.has(parsed.host) && !hidden.has(parsed.host));
-      if (!isTold) names.set(parsed.host, { kind: "show-name", name: parsed.host, address });
+      const isPublished = isIpv4(parsed.host) || (this.#names.has(parsed.host) && !hidden.has(parsed.host));
+      if (!isPublished) names.set(parsed.host, { kind: "show-name", name: parsed.host, address });
     }
     return [...routes, ...names.values()];
   }

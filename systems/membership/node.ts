@@ -10,7 +10,7 @@ import type { Membership } from "./membership.ts";
 import { startMulticast } from "./multicast/multicast.ts";
 import { checkedOptions, type MembershipOptions, membershipOptions } from "./options.ts";
 import { startOverlay } from "./overlay/start.ts";
-import { startRoster } from "./roster.ts";
+import { startMemberList } from "./member-list.ts";
 import { startRoutes } from "./route/routes.ts";
 import { warnOfUnknown } from "../kit/unknown-options.ts";
 
@@ -37,9 +37,9 @@ async function startLayers(host: Host, options: MembershipOptions): Promise<Memb
   const tags = new TagTable({ host, overlay, gm, routes }, options.gm);
   tags.set(options.tags ?? {});
   const contacts = [...options.overlay.contacts, ...options.probe.contacts];
-  const roster = startRoster({ host, overlay, gm, routes, tags, contacts });
+  const memberList = startMemberList({ host, overlay, gm, routes, tags, contacts });
   startProbe({ host, overlay, gm, routes }, options.probe);
   const multicast = startMulticast({ host, overlay, routes }, options.multicast);
   const kv = await startKv({ host, overlay, routes, multicast }, options.kv);
-  return { self: host.name, overlay, gm, routes, multicast, kv, ...roster };
+  return { self: host.name, overlay, gm, routes, multicast, kv, ...memberList };
 }

@@ -23,7 +23,7 @@ export type PlainValue = {
   readonly counters: { readonly [field: string]: number };
 };
 
-type Question =
+type ServiceRequest =
   | {
       readonly type: "update";
       readonly key: string;
@@ -42,7 +42,7 @@ export type ServiceAnswer =
  * A request or response. `command` identifies the client, its boot and the request, because `id` alone is not unique
  * among clients.
  */
-type Message = (Question | ServiceAnswer) & { readonly id: number; readonly command: string };
+type Message = (ServiceRequest | ServiceAnswer) & { readonly id: number; readonly command: string };
 
 /** The number of recent requests remembered in order to detect duplicates. The oldest is dropped first. */
 const SEEN_MAX = 1_000;
@@ -106,7 +106,7 @@ function isAnswer(message: Message): message is Message & ServiceAnswer {
   return message.type === "value" || message.type === "sent" || message.type === "refused";
 }
 
-function identityOf(command: string, message: Question | ServiceAnswer): { command: string; key?: string } {
+function identityOf(command: string, message: ServiceRequest | ServiceAnswer): { command: string; key?: string } {
   return "key" in message ? { command, key: message.key } : { command };
 }
 
@@ -141,7 +141,7 @@ export function createMembershipClient(host: Host, options: MembershipClientOpti
       waiting.get(message.id)?.(message);
     },
   });
-  const ask = (to: Address, question: Question): Promise<ServiceAnswer | null> =>
+  const ask = (to: Address, request: ServiceRequest): Promise<ServiceAnswer | null> =>
     new Promise((resolve) => {
       const id = nextId++;
       const command = `${host.name}/${host.boot.incarnation}/${id}`;
@@ -153,13 +153,13 @@ export function createMembershipClient(host: Host, options: MembershipClientOpti
       const timer = host.timers.after(options.attemptTimeoutUs, () => settle(null));
       waiting.set(id, (message) => {
         if (!isAnswer(message)) return;
-        const asked = identityOf(command, question);
-        const answered = identityOf(message.command, message.type === "value" ? message : question);
+        const asked = identityOf(command, request);
+        const answered = identityOf(message.command, message.type === "value" ? message : request);
         const isOwn = asked.command === answered.command && asked.key === answered.key;
         host.always(isOwn, "membership-answers-own-command", () => ({ asked, answered }));
         settle(message);
       });
-      socket.send(to, { ...question, id, command });
+      socket.send(to, { ...request, id, command });
     });
   const at = (node: string): Address => ({ host: node, port: options.port });
   return {

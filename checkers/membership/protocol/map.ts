@@ -69,10 +69,10 @@ function hasConflict({ held }: NodeModel, { key, context }: Operation): boolean 
  */
 function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean {
   const obligations = node.obligations("membership-map");
-  const merge = obligations.duties((key) => `merge the value of ${key} that it received`);
-  const store = obligations.duties(() => "make its changes durable");
+  const merge = obligations.deadlines((key) => `merge the value of ${key} that it received`);
+  const store = obligations.deadlines(() => "make its changes durable");
   /** For each key, the clock of the oldest received value that the node has yet to merge. */
-  const owed = new Map<string, KvClock>();
+  const pending = new Map<string, KvClock>();
   /** The number of changes in memory that are not yet durable. */
   let unsynced = 0;
   let offersUs: number[] = [];
@@ -83,9 +83,9 @@ function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean
   };
 
   const offer = ({ key, clock }: KeyClock): void => {
-    if (!mayOverflow() && !owed.has(key) && !covers(node.held.get(key), clock)) {
-      owed.set(key, clock);
-      merge.owe(0, key);
+    if (!mayOverflow() && !pending.has(key) && !covers(node.held.get(key), clock)) {
+      pending.set(key, clock);
+      merge.expect(0, key);
     }
     offersUs.push(node.nowUs);
   };
@@ -96,15 +96,15 @@ function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean
 
   node.on("taken", ({ key, clock }) => {
     unsynced += 1;
-    store.oweAfterDisk(0);
-    if (!covers(clock, owed.get(key) ?? {})) return;
-    owed.delete(key);
-    merge.settle(key);
+    store.expectAfterDisk(0);
+    if (!covers(clock, pending.get(key) ?? {})) return;
+    pending.delete(key);
+    merge.remove(key);
   });
 
   node.on("durable", () => {
-    store.settle();
-    if (--unsynced > 0) store.oweAfterDisk(0);
+    store.remove();
+    if (--unsynced > 0) store.expectAfterDisk(0);
   });
 
   return mayOverflow;
@@ -113,14 +113,14 @@ function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean
 /** Registers the rules for a node's responses to clients. Returns the function to call for each new request. */
 function answerRules(node: NodeModel, values: MapValues, mayOverflow: () => boolean): (request: Request) => void {
   const obligations = node.obligations("membership-map");
-  const answer = obligations.duties((command) => `answer the request ${command}`);
+  const answer = obligations.deadlines((command) => `answer the request ${command}`);
   const open = new Map<string, { readonly request: Request; readonly mayOverflow: boolean }>();
 
   node.onSent("service", (reply) => {
     const waiting = open.get(reply.command);
     if (waiting === undefined) return;
     open.delete(reply.command);
-    answer.settle(reply.command);
+    answer.remove(reply.command);
     const { message, flaw, clock } = waiting.request;
     if (reply.type === "value") {
       if (clock !== undefined && !covers(reply.context, clock))
@@ -143,6 +143,6 @@ function answerRules(node: NodeModel, values: MapValues, mayOverflow: () => bool
     const { type, command } = request.message;
     if (type !== "update" && type !== "read" && type !== "send") return;
     open.set(command, { request, mayOverflow: mayOverflow() });
-    answer.oweAfterDisk(0, command);
+    answer.expectAfterDisk(0, command);
   };
 }

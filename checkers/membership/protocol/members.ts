@@ -3,7 +3,7 @@
  * records, and keeps its own record current.
  */
 import type { GmWire, Numbers, Version } from "./boundary.ts";
-import { rateLimit } from "./duties.ts";
+import { rateLimit } from "./deadlines.ts";
 import type { NodeModel } from "./node.ts";
 import { type SyncLimits, syncRules } from "./sync.ts";
 import { compareVersions, matches, shown } from "./values.ts";
@@ -45,14 +45,14 @@ export function memberRules(node: NodeModel, limits: MemberLimits, ageOf: AgeOf)
 
 function trimRules(node: NodeModel, { trimAfterUs, trimEveryUs }: MemberLimits, ageOf: AgeOf): void {
   const obligations = node.obligations("membership-gossip");
-  const trim = obligations.duties((about) => `trim the stale record of ${about}`);
+  const trim = obligations.deadlines((about) => `trim the stale record of ${about}`);
 
   node.on("record", ({ about, before, after }) => {
     if (after !== undefined) {
       if (about !== node.self) trim.renew(trimAfterUs + trimEveryUs, about);
       return;
     }
-    trim.settle(about);
+    trim.remove(about);
     // Measure the age from the record's creation, because a node may include the time that other nodes held it. Half
     // the limit allows for clock drift.
     const ageUs = before === undefined ? trimAfterUs : ageOf(before);
@@ -84,19 +84,19 @@ function floodRules(node: NodeModel, { floodUs }: MemberLimits): void {
 
 function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
   const obligations = node.obligations("membership-gossip");
-  const update = obligations.duties(() => "make a record of its changed view");
-  const refresh = obligations.duties(() => "refresh its record");
-  const exceed = obligations.duties(() => "move above an epoch that it had lost");
+  const update = obligations.deadlines(() => "make a record of its changed view");
+  const refresh = obligations.deadlines(() => "refresh its record");
+  const exceed = obligations.deadlines(() => "move above an epoch that it had lost");
   /**
    * The highest epoch in a received record about this node that the node does not remember making. Null if there is
    * none, or once the node has made a new record.
    */
-  let lostTo: number | null = null;
+  let epochToExceed: number | null = null;
 
   const reviewView = (): void => {
     const own = node.records.get(node.self);
-    if (own === undefined || lostTo !== null || matches(own.activeView, node.active, true)) update.settle();
-    else update.owe(limits.updateUs);
+    if (own === undefined || epochToExceed !== null || matches(own.activeView, node.active, true)) update.remove();
+    else update.expect(limits.updateUs);
   };
   node.on("view", reviewView);
 
@@ -104,18 +104,20 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
     const record = message.type === "records" ? message.records.find((one) => one.node === node.self) : undefined;
     const own = node.records.get(node.self);
     if (record === undefined || own === undefined || compareVersions(record, own) < 0 || matches(record, own)) return;
-    lostTo = Math.max(lostTo ?? 0, record.epoch);
-    update.settle();
-    refresh.settle();
-    exceed.oweAfterDisk(0);
+    epochToExceed = Math.max(epochToExceed ?? 0, record.epoch);
+    update.remove();
+    refresh.remove();
+    exceed.expectAfterDisk(0);
   });
 
   node.on("record", ({ about, after }) => {
     if (about !== node.self || after === undefined) return;
-    if (lostTo !== null && after.epoch < lostTo)
-      obligations.fail(`made a record in epoch ${after.epoch}, which peers with its lost epoch ${lostTo} refuse`);
-    lostTo = null;
-    exceed.settle();
+    if (epochToExceed !== null && after.epoch < epochToExceed)
+      obligations.fail(
+        `made a record in epoch ${after.epoch}, which peers with its lost epoch ${epochToExceed} refuse`,
+      );
+    epochToExceed = null;
+    exceed.remove();
     reviewView();
     refresh.renew(limits.refreshUs);
   });

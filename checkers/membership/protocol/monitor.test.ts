@@ -32,7 +32,7 @@ function violationsOf(steps, limits = {}) {
   let timeUs = 0;
   const monitor = new ProtocolMonitor({ ...LIMITS, ...limits }, () => timeUs);
   monitor.up("n1", 1);
-  monitor.calm();
+  monitor.healed();
   for (const step of [view("n2"), ...steps]) {
     if (typeof step === "number") timeUs += step * MS;
     else for (const [kind, record] of step) monitor.listens[kind](record, { host: "n1", timeUs });
@@ -76,8 +76,8 @@ const DUTIES = [
   ["send the requested packet", [gets("multicast", PACKET), gets("multicast", GRAFT)], sends("multicast", PACKET)],
 ];
 
-test.each(DUTIES)("a node must %s within a bound", (duty, causes, deed, limits) => {
-  expect(violationsOf([...causes, 2_100], limits)).toEqual([expect.stringContaining(`n1 did not ${duty}`)]);
+test.each(DUTIES)("a node must %s within a bound", (action, causes, deed, limits) => {
+  expect(violationsOf([...causes, 2_100], limits)).toEqual([expect.stringContaining(`n1 did not ${action}`)]);
   expect(violationsOf([...causes, 900, deed, 1_200], limits)).toEqual([]);
 });
 

@@ -97,7 +97,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   #timeUs = 0;
   #latest: NodeModel | null = null;
   #judged = 0;
-  #isCalm = false;
+  #isHealed = false;
 
   /** `clockUs` reads a host's monotonic clock. */
   constructor(limits: ProtocolLimits, clockUs: (host: string) => number) {
@@ -106,12 +106,12 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   }
 
   /** Call once faults have ended. Required actions that wait for a disk then get a deadline. */
-  calm(): void {
-    if (this.#isCalm) return;
-    this.#isCalm = true;
-    for (const { self, agenda } of this.#nodes.values()) {
-      agenda.nowUs = this.#clockUs(self);
-      agenda.calm();
+  healed(): void {
+    if (this.#isHealed) return;
+    this.#isHealed = true;
+    for (const { self, tracker } of this.#nodes.values()) {
+      tracker.nowUs = this.#clockUs(self);
+      tracker.healed();
     }
   }
 
@@ -138,9 +138,9 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     };
   }
 
-  #advance({ self, agenda }: NodeModel): void {
-    agenda.nowUs = this.#clockUs(self);
-    agenda.check();
+  #advance({ self, tracker }: NodeModel): void {
+    tracker.nowUs = this.#clockUs(self);
+    tracker.check();
   }
 
   up(host: string, incarnation: number): void {
@@ -152,7 +152,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
       if (this.violations.length < VIOLATIONS_MAX)
         this.violations.push({ property, host, timeUs: this.#timeUs, message, about, differences });
     });
-    node.agenda.isCalm = this.#isCalm;
+    node.tracker.isHealed = this.#isHealed;
     this.#nodes.set(host, node);
     this.#hosts.add(host);
     this.#attachRules(node);
@@ -176,8 +176,8 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     const pausedAtUs = this.#pausedAtUs.get(host);
     if (node === undefined || pausedAtUs === undefined) return;
     this.#pausedAtUs.delete(host);
-    node.awakeUs = node.agenda.nowUs = this.#clockUs(host);
-    node.agenda.resumed();
+    node.awakeUs = node.tracker.nowUs = this.#clockUs(host);
+    node.tracker.resumed();
     node.emit("resumed", { pausedAtUs });
   }
 }

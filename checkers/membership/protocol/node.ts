@@ -2,7 +2,7 @@
 import type { Difference } from "../../differences.ts";
 import type { DetectorRecord, DownRecord, KvClock, MulticastRecord, ViewFileRecord } from "../record.ts";
 import type { BoundaryEvents, Datagram, KeyClock, Layer, Member, Names, Wires } from "./boundary.ts";
-import { Agenda, Duties } from "./duties.ts";
+import { DeadlineTracker, Deadlines } from "./deadlines.ts";
 import { differenceOf, matches } from "./values.ts";
 
 export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> & {
@@ -29,7 +29,7 @@ type Report = (property: string, message: string, differences: readonly Differen
 export class NodeModel {
   readonly self: string;
   readonly incarnation: number;
-  readonly agenda: Agenda = new Agenda();
+  readonly tracker: DeadlineTracker = new DeadlineTracker();
   /** The time at which the node's last pause ended, on its own clock. */
   awakeUs: number = Number.NEGATIVE_INFINITY;
   active: Names = [];
@@ -55,11 +55,11 @@ export class NodeModel {
 
   /** The current time on the node's monotonic clock, which all protocol rules use. */
   get nowUs(): number {
-    return this.agenda.nowUs;
+    return this.tracker.nowUs;
   }
 
   obligations(property: string): Obligations {
-    return new Obligations(this.agenda, (message, differences) =>
+    return new Obligations(this.tracker, (message, differences) =>
       this.#report(property, `${this.self} ${message}`, differences),
     );
   }
@@ -107,11 +107,11 @@ const NONE: readonly never[] = [];
 
 /** Reports violations of one property. Messages continue a sentence that begins with the node's name. */
 export class Obligations {
-  readonly #agenda: Agenda;
+  readonly #tracker: DeadlineTracker;
   readonly #add: (message: string, differences: readonly Difference[]) => void;
 
-  constructor(agenda: Agenda, add: (message: string, differences: readonly Difference[]) => void) {
-    this.#agenda = agenda;
+  constructor(tracker: DeadlineTracker, add: (message: string, differences: readonly Difference[]) => void) {
+    this.#tracker = tracker;
     this.#add = add;
   }
 
@@ -122,8 +122,8 @@ export class Obligations {
   /**
    * Creates a list of required actions with deadlines. `what` describes an action, completing the message "did not …".
    */
-  duties(what: (key: string) => string): Duties {
-    return new Duties(this.#agenda, (key, withinUs) => this.fail(`did not ${what(key)} within ${withinUs} us`));
+  deadlines(what: (key: string) => string): Deadlines {
+    return new Deadlines(this.#tracker, (key, withinUs) => this.fail(`did not ${what(key)} within ${withinUs} us`));
   }
 
   equal(actual: unknown, expected: unknown, what: string): void {

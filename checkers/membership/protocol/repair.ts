@@ -4,7 +4,7 @@
  * broken repair would show only after an unlucky loss.
  */
 import type { Numbers, PacketName } from "./boundary.ts";
-import { boundOf } from "./duties.ts";
+import { boundOf } from "./deadlines.ts";
 import type { NodeModel } from "./node.ts";
 import { idOf } from "./values.ts";
 
@@ -63,19 +63,19 @@ export function repairRules(node: NodeModel, limits: RepairLimits): void {
  */
 function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware: readonly string[] | null) => void {
   const obligations = node.obligations(PROPERTY);
-  const announce = obligations.duties((id) => `announce ${id} to a neighbour`);
-  const serve = obligations.duties((id) => `send the requested packet ${id}`);
+  const announce = obligations.deadlines((id) => `announce ${id} to a neighbour`);
+  const serve = obligations.deadlines((id) => `send the requested packet ${id}`);
   const kept = new Map<string, Kept | null>();
 
   const release = (id: string, peer: string): void => {
     const packet = kept.get(id);
     if (packet == null) return;
     packet.unaware = packet.unaware.filter((other) => other !== peer);
-    if (packet.unaware.length === 0) announce.settle(id);
+    if (packet.unaware.length === 0) announce.remove(id);
   };
 
   const onAnnounced = (id: string): void => {
-    announce.settle(id);
+    announce.remove(id);
     const keptUs = node.nowUs - Math.max(kept.get(id)?.atUs ?? node.nowUs, node.awakeUs);
     if (keptUs > boundOf(limits.keepUs))
       obligations.fail(`still offers ${id} after ${keptUs} us, but packets are kept for ${limits.keepUs} us`);
@@ -93,7 +93,7 @@ function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware
     else if (message.type === "graft" && node.active.includes(peer)) {
       for (const id of message.names.map(idOf)) {
         const packet = kept.get(id);
-        if (packet != null && node.nowUs - packet.atUs < limits.keepUs / 2) serve.owe(0, id);
+        if (packet != null && node.nowUs - packet.atUs < limits.keepUs / 2) serve.expect(0, id);
       }
     }
   });
@@ -102,18 +102,18 @@ function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware
     if (message.type === "have") for (const name of message.names) onAnnounced(idOf(name));
     else if (message.type === "packet") {
       release(idOf(message.packet), peer);
-      serve.settle(idOf(message.packet));
+      serve.remove(idOf(message.packet));
     }
   });
 
   return (id, unaware) => {
     kept.set(id, unaware && { atUs: node.nowUs, unaware });
-    if (unaware !== null && unaware.length > 0 && limits.announceTimes > 0) announce.owe(limits.announceUs, id);
+    if (unaware !== null && unaware.length > 0 && limits.announceTimes > 0) announce.expect(limits.announceUs, id);
     if (kept.size <= limits.keepCountMax) return;
     const oldest = kept.keys().next().value!; // the map is not empty
     kept.delete(oldest);
-    announce.settle(oldest);
-    serve.settle(oldest);
+    announce.remove(oldest);
+    serve.remove(oldest);
   };
 }
 
@@ -127,8 +127,8 @@ function graftRules(
   isWanted: (name: PacketName) => boolean,
 ): (id: string, isKept: boolean) => void {
   const obligations = node.obligations(PROPERTY);
-  const ask = obligations.duties((id) => `ask for the announced packet ${id}`);
-  const askAgain = obligations.duties((id) => `ask again for the announced packet ${id}`);
+  const ask = obligations.deadlines((id) => `ask for the announced packet ${id}`);
+  const askAgain = obligations.deadlines((id) => `ask again for the announced packet ${id}`);
   /** The packets that the node may be waiting for, each with the time of its first announcement. */
   const missing = new Map<string, number>();
   const arrived = new Set<string>();
@@ -139,16 +139,16 @@ function graftRules(
       const id = idOf(name);
       if (name.origin === node.self || arrived.has(id) || missing.has(id)) continue;
       missing.set(id, node.nowUs);
-      if (isWanted(name) && missing.size <= missingMax && node.active.includes(peer)) ask.owe(2 * graftUs, id);
+      if (isWanted(name) && missing.size <= missingMax && node.active.includes(peer)) ask.expect(2 * graftUs, id);
     }
   });
 
   node.onSent("multicast", (message) => {
     if (message.type !== "graft") return;
     for (const id of message.names.map(idOf)) {
-      askAgain.settle(id);
+      askAgain.remove(id);
       // Require a retry only while the announcing neighbours still keep the packet.
-      if (ask.settle(id) && node.nowUs + 4 * graftUs < missing.get(id)! + keepUs) askAgain.owe(2 * graftUs, id);
+      if (ask.remove(id) && node.nowUs + 4 * graftUs < missing.get(id)! + keepUs) askAgain.expect(2 * graftUs, id);
     }
   });
 
@@ -165,7 +165,7 @@ function graftRules(
     arrived.add(id);
     // A packet that the node drops as too old may still count towards `missingMax`, so it stays in `missing`.
     if (isKept) missing.delete(id);
-    ask.settle(id);
-    askAgain.settle(id);
+    ask.remove(id);
+    askAgain.remove(id);
   };
 }

@@ -3,7 +3,7 @@
  * shortest path is accepted.
  */
 import type { Branch, Numbers, RouteAnswers } from "./boundary.ts";
-import { rateLimit } from "./duties.ts";
+import { rateLimit } from "./deadlines.ts";
 import type { NodeModel } from "./node.ts";
 import { matches, sorted, without } from "./values.ts";
 
@@ -17,8 +17,8 @@ export function routeRules(node: NodeModel, limits: RouteLimits): void {
     obligations.same(after, reachOf(node), "advertised wrong reachable nodes");
     change = { added: without(after, before), removed: without(before, after) };
   });
-  node.on("reachChanged", (told) =>
-    obligations.same(told, change, "told its listener a wrong change of the nodes that it reaches"),
+  node.on("reachChanged", (notified) =>
+    obligations.same(notified, change, "told its listener a wrong change of the nodes that it reaches"),
   );
 
   node.on("routed", (query) => {
@@ -37,7 +37,7 @@ export function routeRules(node: NodeModel, limits: RouteLimits): void {
     };
     for (const name of Object.keys(expected) as (keyof typeof expected)[])
       obligations.equal(answers[name], expected[name], wrong(name));
-    const flawed = flawedWay(node, query, distances);
+    const flawed = flawedPath(node, query, distances);
     if (flawed !== null) obligations.fail(wrong(flawed));
   });
 
@@ -60,14 +60,14 @@ function reachOf(node: NodeModel): string[] {
  * Returns the name of the first query result ("path", "tree" or "children") that does not match shortest paths, or
  * null.
  */
-function flawedWay(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<string, number>): string | null {
+function flawedPath(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<string, number>): string | null {
   const { root, node: target } = query;
   const { path, tree, children } = query.answers;
   const isHop = (from: string, to: string): boolean =>
     node.records.get(from)?.activeView.includes(to) === true && distances.get(from) === (distances.get(to) ?? 0) - 1;
 
-  const isWay = path?.[0] === root && path.at(-1) === target && path.slice(1).every((to, i) => isHop(path[i]!, to));
-  if (distances.has(target) ? !isWay : path !== null) return "path";
+  const isPath = path?.[0] === root && path.at(-1) === target && path.slice(1).every((to, i) => isHop(path[i]!, to));
+  if (distances.has(target) ? !isPath : path !== null) return "path";
 
   const branches: Branch[] = tree?.node === root ? [tree] : [];
   for (const branch of branches) {
@@ -86,17 +86,17 @@ function flawedWay(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<
  */
 function advertisementRules(node: NodeModel, { advertiseBurst, advertiseUs }: RouteLimits): void {
   const obligations = node.obligations("membership-routing");
-  const advertise = obligations.duties(() => "advertise a change of the nodes that it reaches");
+  const advertise = obligations.deadlines(() => "advertise a change of the nodes that it reaches");
   const isTooFast = rateLimit({ burst: advertiseBurst, everyUs: advertiseUs });
 
   node.on("record", ({ before, after }) => {
     if (before !== undefined && matches(after?.activeView, before.activeView)) return;
-    if (matches(reachOf(node), node.advertised, true)) advertise.settle();
-    else advertise.owe(advertiseUs);
+    if (matches(reachOf(node), node.advertised, true)) advertise.remove();
+    else advertise.expect(advertiseUs);
   });
 
   node.on("reach", () => {
-    advertise.settle();
+    advertise.remove();
     if (isTooFast(node.nowUs))
       obligations.fail(`advertised more than ${advertiseBurst} changes at once and one in each ${advertiseUs} us`);
   });

@@ -11,35 +11,35 @@ export type SubscriptionLimits = Numbers<"flushUs">;
 type Subscription = {
   readonly prefix: string;
   /** The keys that the next notification may contain. */
-  readonly owed: Set<string>;
+  readonly pending: Set<string>;
   /** The time at which this subscriber was last notified of a change of each key. */
   readonly notifiedUs: Map<string, number>;
 };
 
 export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimits): void {
   const obligations = node.obligations("membership-subscriptions");
-  const notify = obligations.duties((name) => `notify ${name}`);
+  const notify = obligations.deadlines((name) => `notify ${name}`);
   const subscriptions = new Map<number, Subscription>();
   const nameOf = (id: number, key: string): string => `subscriber ${id} of ${key}`;
 
-  const owe = (id: number, { prefix, owed }: Subscription, key: string): void => {
+  const expect = (id: number, { prefix, pending }: Subscription, key: string): void => {
     if (!key.startsWith(prefix)) return;
-    owed.add(key);
-    notify.owe(flushUs, nameOf(id, key));
+    pending.add(key);
+    notify.expect(flushUs, nameOf(id, key));
   };
 
   node.on("subscribed", ({ id, prefix }) => {
-    const subscription: Subscription = { prefix, owed: new Set(), notifiedUs: new Map() };
+    const subscription: Subscription = { prefix, pending: new Set(), notifiedUs: new Map() };
     subscriptions.set(id, subscription);
-    for (const key of node.held.keys()) owe(id, subscription, key);
+    for (const key of node.held.keys()) expect(id, subscription, key);
   });
 
   node.on("taken", ({ key }) => {
-    for (const [id, subscription] of subscriptions) owe(id, subscription, key);
+    for (const [id, subscription] of subscriptions) expect(id, subscription, key);
   });
 
   node.on("unsubscribed", ({ id }) => {
-    for (const key of subscriptions.get(id)?.owed ?? []) notify.settle(nameOf(id, key));
+    for (const key of subscriptions.get(id)?.pending ?? []) notify.remove(nameOf(id, key));
     subscriptions.delete(id);
   });
 
@@ -47,20 +47,20 @@ export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimi
     const subscription = subscriptions.get(id);
     if (subscription === undefined) obligations.fail(`notified subscriber ${id} after it had left`);
     if (subscription === undefined) return;
-    const { owed, notifiedUs } = subscription;
+    const { pending, notifiedUs } = subscription;
     for (const { key, clock } of entries) {
       const name = nameOf(id, key);
       // Check for needless and unbatched notifications here, because cost measurements do not count calls of listeners.
       const gapUs = node.nowUs - (notifiedUs.get(key) ?? Number.NEGATIVE_INFINITY);
-      if (!owed.has(key)) obligations.fail(`notified ${name}, which has not changed or lacks its prefix`);
+      if (!pending.has(key)) obligations.fail(`notified ${name}, which has not changed or lacks its prefix`);
       else if (gapUs < flushUs / 2)
         obligations.fail(`notified ${name} again after ${gapUs} us, but changes are gathered for ${flushUs} us`);
       if (kind === "changed") notifiedUs.set(key, node.nowUs);
       if (!equalClocks(clock, node.held.get(key) ?? {})) continue;
       // Only a "changed" notification clears the key: a change just before the initial notification may be reported
       // again.
-      if (kind === "changed") owed.delete(key);
-      notify.settle(name);
+      if (kind === "changed") pending.delete(key);
+      notify.remove(name);
     }
   });
 

@@ -12,7 +12,7 @@ const SILENT_REPLIES_MAX = 2;
 export function swimNewsRules(node: NodeModel): void {
   /** The newest status of each peer that the node has received or concluded. */
   const held = new Map<string, News>();
-  demandAccusations(node, held);
+  demandSuspicionNotices(node, held);
   demandRefutations(node, held);
 
   node.onReceived("swim", (message, peer) => {
@@ -47,7 +47,7 @@ function newsIn(message: SwimWire, peer: string): News[] {
  * Checks that a node that keeps responding to a peer that it considers suspect or dead also sends that status to the
  * peer. Otherwise the peer could never refute it.
  */
-function demandAccusations(node: NodeModel, held: ReadonlyMap<string, News>): void {
+function demandSuspicionNotices(node: NodeModel, held: ReadonlyMap<string, News>): void {
   const obligations = node.obligations("membership-news");
   const silentReplies = new Map<string, number>();
   node.onSent("swim", ({ kind, news }, peer) => {
@@ -66,23 +66,23 @@ function demandAccusations(node: NodeModel, held: ReadonlyMap<string, News>): vo
  */
 function demandRefutations(node: NodeModel, held: ReadonlyMap<string, News>): void {
   const obligations = node.obligations("membership-news");
-  const refute = obligations.duties(() => "refute an accusation");
+  const refute = obligations.deadlines(() => "refute an accusation");
   let own = Number.POSITIVE_INFINITY;
   /** The highest incarnation in which the node has been reported suspect or dead, as far as it knows. */
-  let accusedIn = -1;
+  let suspectedIn = -1;
 
   node.onReceived("swim", (message, peer) => {
     for (const news of newsIn(message, peer)) {
       if (news.node !== node.self || news.condition === "alive" || news.incarnation < own) continue;
-      accusedIn = Math.max(accusedIn, news.incarnation);
-      refute.oweAfterDisk(0);
+      suspectedIn = Math.max(suspectedIn, news.incarnation);
+      refute.expectAfterDisk(0);
     }
   });
 
   node.on("fact", (fact) => {
     if (fact.kind === "own") {
       own = fact.version;
-      if (own > accusedIn) refute.settle();
+      if (own > suspectedIn) refute.remove();
     } else if (fact.kind === "concluded") {
       const newest = held.get(fact.peer);
       if (newest?.condition === "alive" && newest.incarnation > fact.version)
@@ -92,7 +92,7 @@ function demandRefutations(node: NodeModel, held: ReadonlyMap<string, News>): vo
 
   // If the disk refuses the new incarnation number, the node need not refute until it is suspected again.
   node.on("incarnationRefused", () => {
-    refute.settle();
-    accusedIn = -1;
+    refute.remove();
+    suspectedIn = -1;
   });
 }

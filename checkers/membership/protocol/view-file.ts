@@ -9,18 +9,18 @@ import { without } from "./values.ts";
 export type ViewFileLimits = Numbers<"saveUs">;
 
 export function viewFileRules(node: NodeModel, { saveUs }: ViewFileLimits): void {
-  const save = node.obligations("membership-saved-views").duties((peer) => `save its neighbour ${peer}`);
+  const save = node.obligations("membership-saved-views").deadlines((peer) => `save its neighbour ${peer}`);
   let saved: Names = [];
 
   node.on("view", ({ added, dropped }) => {
-    for (const peer of without(added, saved)) save.oweAfterDisk(saveUs, peer);
-    for (const peer of dropped) save.settle(peer);
+    for (const peer of without(added, saved)) save.expectAfterDisk(saveUs, peer);
+    for (const peer of dropped) save.remove(peer);
   });
 
   node.on("viewFile", ({ step, names }) => {
     if (step === "failed") save.open.clear();
     if (step !== "loaded" && step !== "saved") return;
     saved = names;
-    for (const peer of names) save.settle(peer);
+    for (const peer of names) save.remove(peer);
   });
 }

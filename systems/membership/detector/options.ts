@@ -1,5 +1,5 @@
 /** The options of the failure detectors. The defaults are lashup's. */
-import { PATIENCE_ONE, type PatienceStep } from "./patience.ts";
+import { TIMEOUTS_UNIFORM, type PatienceStep } from "./ping-timeouts.ts";
 
 /** The options that both failure detectors have. */
 export type RoundOptions = {
@@ -47,7 +47,7 @@ export type SwimOptions = RoundOptions & {
 
 const ROUND_DEFAULTS = { startUs: 60_000_000, roundUs: 100_000, lateUs: 300_000 };
 
-export const PING_DEFAULTS: PingOptions = { ...ROUND_DEFAULTS, port: 7101, patience: PATIENCE_ONE };
+export const PING_DEFAULTS: PingOptions = { ...ROUND_DEFAULTS, port: 7101, patience: TIMEOUTS_UNIFORM };
 
 /**
  * SWIM's defaults. It probes at the rate of lashup's ping, so that the two detectors can be compared on the same seeds.

@@ -7,7 +7,7 @@
  */
 import type { HostRandom } from "../../../sim/host.ts";
 import type { PingOptions } from "./options.ts";
-import { Patience } from "./patience.ts";
+import { PingTimeouts } from "./ping-timeouts.ts";
 import { Rotation } from "./rotation.ts";
 
 type WatchedPeer = {
@@ -39,7 +39,7 @@ export class PingCore {
   readonly #options: PingOptions;
   readonly #random: HostRandom;
   readonly #output: PingOutput;
-  readonly #patience: Patience;
+  readonly #timeouts: PingTimeouts;
   readonly #startAtUs: number;
   readonly #rotation: Rotation<WatchedPeer> = new Rotation();
   #roundAtUs = Number.POSITIVE_INFINITY;
@@ -49,7 +49,7 @@ export class PingCore {
     this.#options = options;
     this.#random = random;
     this.#output = output;
-    this.#patience = new Patience(options.patience);
+    this.#timeouts = new PingTimeouts(options.patience);
     this.#startAtUs = nowUs + options.startUs * random.between(1, 2);
   }
 
@@ -128,7 +128,7 @@ export class PingCore {
     if (watched.deadlineUs === Number.POSITIVE_INFINITY) {
       watched.sequence = this.#sequence;
       watched.sinceUs = nowUs;
-      watched.deadlineUs = nowUs + this.#patience.expiryUs(watched.rttUs, this.#output.clusterSize());
+      watched.deadlineUs = nowUs + this.#timeouts.expiryUs(watched.rttUs, this.#output.clusterSize());
     }
     this.#output.ping(watched.peer, this.#sequence, nowUs);
   }

@@ -16,7 +16,7 @@ import type { SwimOptions } from "./options.ts";
 import type { DetectorFact } from "../../../checkers/membership/record.ts";
 import { Rotation } from "./rotation.ts";
 import type { News, SwimMessage } from "./swim-message.ts";
-import { NewsBoard } from "./swim-news.ts";
+import { NewsBuffer } from "./swim-news.ts";
 
 export type SwimOutput = {
   send(to: string, message: SwimMessage): void;
@@ -68,7 +68,7 @@ export class SwimCore {
   readonly #start: SwimStart;
   readonly #options: SwimOptions;
   readonly #output: SwimOutput;
-  readonly #board: NewsBoard;
+  readonly #news: NewsBuffer;
   readonly #rotation: Rotation<WatchedPeer> = new Rotation();
   readonly #relays: Map<number, Relay> = new Map();
   readonly #startAtUs: number;
@@ -83,7 +83,7 @@ export class SwimCore {
     this.#start = start;
     this.#options = start.options;
     this.#output = start.output;
-    this.#board = new NewsBoard(start.options);
+    this.#news = new NewsBuffer(start.options);
     this.#startAtUs = start.nowUs + start.options.startUs * start.random.between(1, 2);
     this.#incarnation = start.incarnation;
     this.#incarnationWanted = start.incarnation;
@@ -113,7 +113,7 @@ export class SwimCore {
     const watched: WatchedPeer = { peer, probe: null, refuteByUs: NEVER, silentSinceUs: nowUs };
     this.#rotation.add(watched);
     if (this.#rotation.size === 1) this.#roundAtUs = Math.max(this.#startAtUs, this.#nextRoundUs(nowUs));
-    const record = this.#board.recordOf(peer);
+    const record = this.#news.recordOf(peer);
     if (record === undefined || record.condition === "alive") return;
     // The new neighbour is recorded as suspect or dead, but may have restarted. Treat it as a suspect, so that it can
     // refute.
@@ -132,8 +132,8 @@ export class SwimCore {
   }
 
   receive(from: string, message: SwimMessage, nowUs: number): void {
-    this.#hear({ node: from, condition: "alive", incarnation: message.incarnation }, nowUs);
-    for (const news of message.news) this.#hear(news, nowUs);
+    this.#applyNews({ node: from, condition: "alive", incarnation: message.incarnation }, nowUs);
+    for (const news of message.news) this.#applyNews(news, nowUs);
     const { sequence } = message;
     switch (message.kind) {
       case "ping":
@@ -146,7 +146,7 @@ export class SwimCore {
         this.#onAck(from, message);
         break;
       case "relayed-ack":
-        this.#hear({ node: message.target, condition: "alive", incarnation: message.targetIncarnation }, nowUs);
+        this.#applyNews({ node: message.target, condition: "alive", incarnation: message.targetIncarnation }, nowUs);
         this.#clearProbe(message.target, sequence);
         break;
     }
@@ -179,8 +179,8 @@ export class SwimCore {
   /** Advances a peer whose deadline has passed: from direct ping to indirect pings, to suspect, to dead. */
   #checkTimes(watched: WatchedPeer, nowUs: number): void {
     if (watched.refuteByUs <= nowUs) {
-      const { incarnation } = this.#board.recordOf(watched.peer) ?? { incarnation: 0 };
-      this.#board.keep({ node: watched.peer, condition: "dead", incarnation }, this.#repeats());
+      const { incarnation } = this.#news.recordOf(watched.peer) ?? { incarnation: 0 };
+      this.#news.keep({ node: watched.peer, condition: "dead", incarnation }, this.#repeats());
       this.#output.fact(watched.peer, { kind: "concluded", condition: "dead", version: incarnation });
       this.#declareDown(watched);
       return;
@@ -191,8 +191,8 @@ export class SwimCore {
     else {
       watched.probe = null;
       watched.silentSinceUs = probe.sinceUs;
-      const { incarnation } = this.#board.recordOf(watched.peer) ?? { incarnation: 0 };
-      this.#hear({ node: watched.peer, condition: "suspect", incarnation }, nowUs);
+      const { incarnation } = this.#news.recordOf(watched.peer) ?? { incarnation: 0 };
+      this.#applyNews({ node: watched.peer, condition: "suspect", incarnation }, nowUs);
     }
   }
 
@@ -249,21 +249,21 @@ export class SwimCore {
   }
 
   /** Applies a status update about a node, whether received in a message or concluded here. */
-  #hear(news: News, nowUs: number): void {
+  #applyNews(news: News, nowUs: number): void {
     if (news.node === this.#start.self) {
-      this.#hearOfSelf(news);
+      this.#applyNewsOfSelf(news);
       return;
     }
-    const known = this.#board.recordOf(news.node);
-    if (!this.#board.isNewer(news)) {
+    const known = this.#news.recordOf(news.node);
+    if (!this.#news.isNewer(news)) {
       // The node has not refuted the suspicion, so spread it again, but only as "suspect". An old "dead" status would
       // make its current neighbours drop it before it can refute.
       if (news.condition === "alive" && known !== undefined && known.condition !== "alive")
-        this.#board.spread({ ...known, condition: "suspect" }, this.#repeats());
+        this.#news.spread({ ...known, condition: "suspect" }, this.#repeats());
       return;
     }
-    const wasAccused = known !== undefined && known.condition !== "alive";
-    this.#board.keep(news, news.condition !== "alive" || wasAccused ? this.#repeats() : 0);
+    const wasSuspectOrDead = known !== undefined && known.condition !== "alive";
+    this.#news.keep(news, news.condition !== "alive" || wasSuspectOrDead ? this.#repeats() : 0);
     this.#output.fact(news.node, { kind: "heard", condition: news.condition, version: news.incarnation });
     const watched = this.#rotation.find(news.node);
     if (watched === undefined) return;
@@ -273,13 +273,13 @@ export class SwimCore {
       // timeout.
       if (known !== undefined && news.incarnation > known.incarnation) watched.refuteByUs = NEVER;
       this.#suspect(watched, nowUs);
-    } else if (wasAccused) {
+    } else if (wasSuspectOrDead) {
       watched.refuteByUs = NEVER;
       this.#output.alive(news.node);
     }
   }
 
-  #hearOfSelf({ condition, incarnation }: News): void {
+  #applyNewsOfSelf({ condition, incarnation }: News): void {
     if (condition === "alive") return;
     if (incarnation < this.#incarnation) {
       this.#spreadOwn();
@@ -292,7 +292,7 @@ export class SwimCore {
 
   #spreadOwn(): void {
     const { self } = this.#start;
-    this.#board.spread({ node: self, condition: "alive", incarnation: this.#incarnation }, this.#repeats());
+    this.#news.spread({ node: self, condition: "alive", incarnation: this.#incarnation }, this.#repeats());
   }
 
   #suspect(watched: WatchedPeer, nowUs: number): void {
@@ -315,7 +315,7 @@ export class SwimCore {
   }
 
   #send(to: string, fields: Fields): void {
-    this.#output.send(to, { ...fields, incarnation: this.#incarnation, news: this.#board.take(to) });
+    this.#output.send(to, { ...fields, incarnation: this.#incarnation, news: this.#news.take(to) });
   }
 }
 

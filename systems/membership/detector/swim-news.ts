@@ -11,7 +11,7 @@ const RANK: { readonly [condition in Condition]: number } = { alive: 0, suspect:
 
 export type NewsOptions = { readonly newsMax: number; readonly recordsMax: number };
 
-export class NewsBoard {
+export class NewsBuffer {
   readonly #options: NewsOptions;
   /** The newest status of each node, ordered from least to most recently changed. */
   readonly #records: Map<string, News> = new Map();
@@ -63,18 +63,18 @@ export class NewsBoard {
     if (this.#queue.size === 0) return NONE;
     const taken: News[] = [];
     const own = this.#queue.get(peer);
-    if (own !== undefined) taken.push(this.#tell(peer, own));
+    if (own !== undefined) taken.push(this.#dequeue(peer, own));
     // Select the nodes before taking any update, because taking an update moves it to the end of the queue.
     const others: string[] = [];
     for (const node of this.#queue.keys()) {
       if (taken.length + others.length >= this.#options.newsMax) break;
       if (node !== peer) others.push(node);
     }
-    for (const node of others) taken.push(this.#tell(node, this.#queue.get(node)!)); // `others` came from the queue
+    for (const node of others) taken.push(this.#dequeue(node, this.#queue.get(node)!)); // `others` came from the queue
     return taken;
   }
 
-  #tell(node: string, entry: { readonly news: News; left: number }): News {
+  #dequeue(node: string, entry: { readonly news: News; left: number }): News {
     this.#queue.delete(node);
     entry.left -= 1;
     if (entry.left > 0) this.#queue.set(node, entry);

@@ -26,11 +26,11 @@ export async function startSwim(host: Host, options: SwimOptions, callbacks: Det
   const incarnation = (await load(host, folder)) + 1;
   while (!(await store(host, folder, incarnation))) await host.timers.sleep(RETRY_US);
   const now = (): number => host.clock.monotonicUs();
-  const keeper = new IncarnationKeeper(host, folder, (stored) => core.onStored(stored));
+  const writer = new IncarnationWriter(host, folder, (stored) => core.onStored(stored));
   const end = suspicionEnds(host);
   const output: SwimOutput = {
     send: (to, message) => socket.send({ host: to, port }, message),
-    store: (wanted) => keeper.store(wanted),
+    store: (wanted) => writer.store(wanted),
     down: (peer, sinceUs) => {
       end.dead();
       callbacks.onDown(peer, "suspect", sinceUs);
@@ -89,7 +89,7 @@ function suspicionEnds(host: Host): { readonly dead: () => void; readonly refute
  * Writes incarnation numbers to disk one at a time. Of those requested during a write, only the highest is written
  * next.
  */
-class IncarnationKeeper {
+class IncarnationWriter {
   readonly #host: Host;
   readonly #folder: string;
   readonly #onStored: (incarnation: number | null) => void;

@@ -10,7 +10,7 @@ import type { MemberRecord } from "../membership.ts";
 import type { TableMessage } from "./message.ts";
 import { compareVersions } from "./record.ts";
 
-type Waiting = { readonly record: MemberRecord; ttl: number; readonly heardFrom: string[] };
+type Waiting = { readonly record: MemberRecord; ttl: number; readonly receivedFrom: string[] };
 
 export type FloodOptions = { readonly floodUs: number; readonly recordsPerMessageMax: number };
 
@@ -42,17 +42,17 @@ export class Flood {
   add(record: MemberRecord, ttl: number, from: string | null): void {
     if (ttl <= 0) return;
     this.#waiting.delete(record.node);
-    this.#waiting.set(record.node, { record, ttl, heardFrom: from === null ? [] : [from] });
+    this.#waiting.set(record.node, { record, ttl, receivedFrom: from === null ? [] : [from] });
   }
 
   /**
    * Call when a neighbour sends a record that was already known. If the record is still queued, that neighbour is
    * skipped.
    */
-  heardAgain(record: MemberRecord, ttl: number, from: string): void {
+  receivedAgain(record: MemberRecord, ttl: number, from: string): void {
     const waiting = this.#waiting.get(record.node);
     if (waiting === undefined || compareVersions(waiting.record, record) !== 0) return;
-    waiting.heardFrom.push(from);
+    waiting.receivedFrom.push(from);
     waiting.ttl = Math.max(waiting.ttl, ttl);
   }
 
@@ -82,10 +82,10 @@ export class Flood {
     // Most neighbours get the same records, so their messages are built once and shared.
     const toAll = pagesOf(waiting, this.#options.recordsPerMessageMax);
     for (const peer of this.#neighbours()) {
-      const hasAny = waiting.some(({ heardFrom }) => heardFrom.includes(peer));
+      const hasAny = waiting.some(({ receivedFrom }) => receivedFrom.includes(peer));
       const pages = hasAny
         ? pagesOf(
-            waiting.filter(({ heardFrom }) => !heardFrom.includes(peer)),
+            waiting.filter(({ receivedFrom }) => !receivedFrom.includes(peer)),
             this.#options.recordsPerMessageMax,
           )
         : toAll;

@@ -18,7 +18,7 @@ import type { Overlay } from "../overlay/overlay.ts";
 import { Throttle } from "../throttle.ts";
 import { Ages } from "./ages.ts";
 import { loadEpoch, raiseEpoch } from "./epoch.ts";
-import { Farewell } from "./farewell.ts";
+import { LeaveProtocol } from "./leave-protocol.ts";
 import { Flood } from "./flood.ts";
 import { type GmMessage, gmCodec, type TableMessage } from "./message.ts";
 import type { GmOptions } from "./options.ts";
@@ -54,11 +54,11 @@ class Members implements GlobalMembership {
    * The epoch that this node must exceed, because other nodes hold a record of it with that epoch. Null unless the
    * epoch is being raised.
    */
-  #lostTo: number | null = null;
+  #epochToExceed: number | null = null;
   readonly #throttle: Throttle;
-  #isTellTimed = false;
+  #isPublishTimed = false;
   /** The state of this node's leave protocol. Null until `leave` is called. */
-  #farewell: Farewell | null = null;
+  #leaveProtocol: LeaveProtocol | null = null;
   onTags: (message: TableMessage, from: string) => void = () => {};
 
   constructor(host: Host, overlay: Overlay, options: GmOptions, epoch: number) {
@@ -82,10 +82,10 @@ class Members implements GlobalMembership {
     this.#parts = parts;
     this.#sync = new Sync(parts);
     this.#ages = new Ages(parts);
-    this.#own = this.#tell();
+    this.#own = this.#publish();
     overlay.onChange(({ kind, peer }) => {
       if (kind === "up") this.#linkUp(peer);
-      this.#tellSoon();
+      this.#publishSoon();
     });
     overlay.setSizeSource(() => this.#table.size);
     for (const peer of neighbours()) this.#linkUp(peer);
@@ -121,10 +121,10 @@ class Members implements GlobalMembership {
    * Starts leaving: from now on, each record of this node marks it as left. Returns the object that obtains the
    * confirmation.
    */
-  leave(): Farewell {
-    this.#farewell ??= new Farewell(this.#parts);
-    if (this.#lostTo === null) this.#tell();
-    return this.#farewell;
+  leave(): LeaveProtocol {
+    this.#leaveProtocol ??= new LeaveProtocol(this.#parts);
+    if (this.#epochToExceed === null) this.#publish();
+    return this.#leaveProtocol;
   }
 
   /** Marks another node as left for the epoch of `version`, and floods that record. */
@@ -139,10 +139,10 @@ class Members implements GlobalMembership {
   }
 
   /** Creates this node's next membership record, and floods it. */
-  #tell(): MemberRecord {
+  #publish(): MemberRecord {
     this.#clock += 1;
     const version = { node: this.self, epoch: this.#epoch, clock: this.#clock };
-    const record = this.#farewell === null ? makeRecord(version, this.#overlay.activeView()) : leftRecord(version);
+    const record = this.#leaveProtocol === null ? makeRecord(version, this.#overlay.activeView()) : leftRecord(version);
     this.#own = record;
     this.#accept(record, this.#options.ttl, null);
     this.#flood.flush();
@@ -150,16 +150,17 @@ class Members implements GlobalMembership {
   }
 
   /** Call when the active view changes. Publishes a new record of this node as soon as the rate limit allows. */
-  #tellSoon(): void {
-    if (this.#isTellTimed || this.#lostTo !== null) return;
+  #publishSoon(): void {
+    if (this.#isPublishTimed || this.#epochToExceed !== null) return;
     const delayUs = this.#throttle.take(this.#host.clock.monotonicUs());
     // Use a timer even if the delay is 0, so that all view changes of the current event go into one record.
-    this.#isTellTimed = true;
+    this.#isPublishTimed = true;
     this.#host.timers.after(
       delayUs,
       () => {
-        this.#isTellTimed = false;
-        if (this.#lostTo === null && !equalViews(this.#own.activeView, this.#overlay.activeView())) this.#tell();
+        this.#isPublishTimed = false;
+        if (this.#epochToExceed === null && !equalViews(this.#own.activeView, this.#overlay.activeView()))
+          this.#publish();
       },
       { sync: true },
     );
@@ -171,7 +172,7 @@ class Members implements GlobalMembership {
     this.#host.timers.after(
       delayUs,
       () => {
-        if (this.#lostTo === null) this.#tell();
+        if (this.#epochToExceed === null) this.#publish();
         this.#scheduleRefresh();
       },
       { sync: true },
@@ -182,37 +183,37 @@ class Members implements GlobalMembership {
    * Handles a received record about this node. If it is newer than this node's own, or conflicts with it, the node
    * moves to a higher epoch.
    */
-  #hearOfSelf(record: MemberRecord): void {
+  #receiveOwnRecord(record: MemberRecord): void {
     const order = compareVersions(record, this.#own);
     if (order < 0 || (order === 0 && equalViews(record.activeView, this.#own.activeView))) return;
-    const isRaising = this.#lostTo !== null;
-    this.#lostTo = Math.max(this.#lostTo ?? 0, record.epoch);
-    if (!isRaising) this.#host.spawn("gm", () => orExit(this.#host, () => this.#exceed()));
+    const isRaising = this.#epochToExceed !== null;
+    this.#epochToExceed = Math.max(this.#epochToExceed ?? 0, record.epoch);
+    if (!isRaising) this.#host.spawn("gm", () => orExit(this.#host, () => this.#exceedEpoch()));
   }
 
-  async #exceed(): Promise<void> {
+  async #exceedEpoch(): Promise<void> {
     this.#host.mark("gm.epoch-lost");
-    while (this.#lostTo !== null && this.#lostTo >= this.#epoch) {
-      this.#epoch = await raiseEpoch(this.#host, this.#options.folder, Math.max(this.#lostTo, this.#epoch));
+    while (this.#epochToExceed !== null && this.#epochToExceed >= this.#epoch) {
+      this.#epoch = await raiseEpoch(this.#host, this.#options.folder, Math.max(this.#epochToExceed, this.#epoch));
       this.#clock = 0;
     }
-    this.#lostTo = null;
-    this.#tell();
+    this.#epochToExceed = null;
+    this.#publish();
   }
 
   #receive(message: GmMessage, from: string): void {
     if (message.type === "records") {
       const { records, ttls } = message;
-      for (let i = 0; i < records.length; i++) this.#hear(records[i]!, ttls[i]!, from);
-      this.#farewell?.receive(records, from);
+      for (let i = 0; i < records.length; i++) this.#receiveRecord(records[i]!, ttls[i]!, from);
+      this.#leaveProtocol?.receive(records, from);
       this.#flood.flush();
     } else if (message.type === "ages") this.#ages.receive(message);
     else if (message.type === "tags") this.onTags(message.message, from);
     else this.#sync.receive(message, from);
   }
 
-  #hear(record: MemberRecord, ttl: number, from: string): void {
-    if (record.node === this.self) this.#hearOfSelf(record);
+  #receiveRecord(record: MemberRecord, ttl: number, from: string): void {
+    if (record.node === this.self) this.#receiveOwnRecord(record);
     else this.#accept(record, ttl - 1, from);
   }
 
@@ -222,7 +223,7 @@ class Members implements GlobalMembership {
       this.#flood.add(record, ttl, from);
       this.#announce({ before: accepted.before, after: record });
     } else if (accepted.kind === "full") this.#host.mark("gm.table-full");
-    else if (from !== null && accepted.kind === "same") this.#flood.heardAgain(record, ttl, from);
+    else if (from !== null && accepted.kind === "same") this.#flood.receivedAgain(record, ttl, from);
     else if (from === record.node) this.#sendKnown(accepted.known);
   }
 

@@ -10,8 +10,8 @@ import type { MemberRecord, RecordVersion } from "../membership.ts";
 import type { RecordAge, Summary } from "./message.ts";
 import { compareVersions } from "./record.ts";
 
-type Entry = { record: MemberRecord; heardUs: number };
-type TrimmedVersion = { readonly version: RecordVersion; readonly heardUs: number; readonly atUs: number };
+type Entry = { record: MemberRecord; receivedUs: number };
+type TrimmedVersion = { readonly version: RecordVersion; readonly receivedUs: number; readonly atUs: number };
 
 export type AcceptResult =
   | { readonly kind: "new"; readonly before: MemberRecord | null }
@@ -79,7 +79,7 @@ export class RecordTable {
       this.#toggle(before);
       this.#toggle(record);
       entry.record = record;
-      entry.heardUs = nowUs;
+      entry.receivedUs = nowUs;
       return { kind: "new", before };
     }
     const trimmed = this.#trimmed.get(record.node);
@@ -89,7 +89,7 @@ export class RecordTable {
       this.#trimmed.delete(record.node);
     }
     if (this.#entries.size >= this.#sizeMax) return { kind: "full" };
-    this.#entries.set(record.node, { record, heardUs: nowUs });
+    this.#entries.set(record.node, { record, receivedUs: nowUs });
     this.#names.splice(this.#positionAfter(record.node), 0, record.node);
     this.#toggle(record);
     return { kind: "new", before: null };
@@ -97,17 +97,17 @@ export class RecordTable {
 
   /** The ages of all records, and of the versions that were trimmed. */
   ages(nowUs: number): RecordAge[] {
-    const held = [...this.#entries.values()].map(({ record, heardUs }) => ({ version: record, heardUs }));
-    return [...held, ...this.#trimmed.values()].map(({ version: { node, epoch, clock }, heardUs }) => {
-      return { node, epoch, clock, ageUs: Math.floor(nowUs - heardUs) };
+    const held = [...this.#entries.values()].map(({ record, receivedUs }) => ({ version: record, receivedUs }));
+    return [...held, ...this.#trimmed.values()].map(({ version: { node, epoch, clock }, receivedUs }) => {
+      return { node, epoch, clock, ageUs: Math.floor(nowUs - receivedUs) };
     });
   }
 
-  /** Records that another node already had this version at `heardUs`, so that it expires correspondingly earlier. */
-  backdate(version: RecordVersion, heardUs: number): void {
+  /** Records that another node already had this version at `receivedUs`, so that it expires correspondingly earlier. */
+  backdate(version: RecordVersion, receivedUs: number): void {
     const entry = this.#entries.get(version.node);
     if (entry === undefined || compareVersions(entry.record, version) !== 0) return;
-    entry.heardUs = Math.min(entry.heardUs, heardUs);
+    entry.receivedUs = Math.min(entry.receivedUs, receivedUs);
   }
 
   /**
@@ -117,10 +117,10 @@ export class RecordTable {
   trim(self: string, { beforeUs, nowUs }: { readonly beforeUs: number; readonly nowUs: number }): MemberRecord[] {
     for (const [node, { atUs }] of this.#trimmed) if (atUs < beforeUs) this.#trimmed.delete(node);
     const gone: MemberRecord[] = [];
-    for (const [node, { record, heardUs }] of this.#entries) {
-      if (heardUs >= beforeUs || node === self) continue;
+    for (const [node, { record, receivedUs }] of this.#entries) {
+      if (receivedUs >= beforeUs || node === self) continue;
       this.remove(node);
-      this.#trimmed.set(node, { version: record, heardUs, atUs: nowUs });
+      this.#trimmed.set(node, { version: record, receivedUs, atUs: nowUs });
       gone.push(record);
     }
     return gone;

@@ -119,7 +119,7 @@ export class TagTable {
       return;
     }
     for (const [i, record] of message.records.entries()) {
-      if (record.node === this.#parts.gm.self) this.#hearOfSelf(record);
+      if (record.node === this.#parts.gm.self) this.#receiveOwnRecord(record);
       else this.#accept(record, message.ttls[i]! - 1, from); // there is one ttl per record
     }
     this.#flood.flush();
@@ -129,7 +129,7 @@ export class TagTable {
    * Handles a received tag record about this node. If it is newer and comes from an earlier boot with the same epoch,
    * the node republishes its tags above that version.
    */
-  #hearOfSelf(record: MemberRecord): void {
+  #receiveOwnRecord(record: MemberRecord): void {
     const { node, epoch, clock } = record;
     if (epoch !== this.#parts.gm.record(node)?.epoch || clock <= (this.#table.get(node)?.clock ?? 0)) return;
     this.#clock = clock;
@@ -143,7 +143,7 @@ export class TagTable {
     const tags = record.epoch === epoch ? tagsIn(record) : null;
     if (tags === null) return;
     const { kind } = this.#table.accept(record, host.clock.monotonicUs());
-    if (kind === "same" && from !== null) this.#flood.heardAgain(record, ttl, from);
+    if (kind === "same" && from !== null) this.#flood.receivedAgain(record, ttl, from);
     if (kind !== "new") return;
     this.#flood.add(record, ttl, from);
     if (JSON.stringify(tags) === JSON.stringify(this.of(record.node))) return;

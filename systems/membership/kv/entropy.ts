@@ -95,7 +95,7 @@ export class Entropy {
    */
   passOn(from: string): void {
     for (const [peer, neighbour] of this.#neighbours) {
-      if (peer !== from) this.#hurry(peer, neighbour);
+      if (peer !== from) this.#walkSoon(peer, neighbour);
     }
   }
 
@@ -164,7 +164,7 @@ export class Entropy {
    * Brings the next anti-entropy exchange with the peer forward. If an exchange is in progress, the next starts soon
    * after it ends.
    */
-  #hurry(peer: string, neighbour: Neighbour): void {
+  #walkSoon(peer: string, neighbour: Neighbour): void {
     const { host, options } = this.#parts;
     if (neighbour.walk !== null) neighbour.hasNews = true;
     else if (neighbour.dueUs > host.clock.monotonicUs() + options.passOnUs) {
@@ -225,7 +225,7 @@ export class Entropy {
     const lacks = message.keys.filter(({ key, clock }) => table.get(key)?.clock.covers(clock) !== true);
     this.#send(from, { type: "answer", boot: this.#boot, walk, page, wanted: lacks.map(({ key }) => key) });
     const neighbour = this.#neighbours.get(from);
-    if (this.#hasBooted(from, message.boot) && neighbour !== undefined) this.#hurry(from, neighbour);
+    if (this.#hasBooted(from, message.boot) && neighbour !== undefined) this.#walkSoon(from, neighbour);
   }
 
   #receiveAnswer(message: EntropyMessage & { readonly type: "answer" }, from: string): void {
@@ -254,11 +254,11 @@ export class Entropy {
       this.#schedule(peer, neighbour, host.random.between(options.pageUsMin, options.pageUsMax));
       return;
     }
-    this.#know(peer, { boot: walk.boot!, through: walk.through }); // a response has set `boot`
+    this.#setWatermark(peer, { boot: walk.boot!, through: walk.through }); // a response has set `boot`
     this.#finish(peer, neighbour);
   }
 
-  #know(peer: string, watermark: Watermark): void {
+  #setWatermark(peer: string, watermark: Watermark): void {
     this.#watermarks.set(peer, watermark);
     const { host, table } = this.#parts;
     host.observe("membership.kv-known", (): KvKnown => {

@@ -12,9 +12,9 @@ type Subscription = {
   readonly prefix: string;
   readonly listener: (notice: KvNotice) => void;
   readonly changed: Set<string>;
-  isTold: boolean;
+  hasNotified: boolean;
   isTimed: boolean;
-  isOver: boolean;
+  isCancelled: boolean;
 };
 
 export type SubscriptionsParts = {
@@ -37,14 +37,14 @@ export class Subscriptions {
       prefix,
       listener,
       changed: new Set(),
-      isTold: false,
+      hasNotified: false,
       isTimed: true,
-      isOver: false,
+      isCancelled: false,
     };
     this.#subscriptions.push(subscription);
     this.#parts.host.timers.after(0, () => this.#flush(subscription));
     return () => {
-      subscription.isOver = true;
+      subscription.isCancelled = true;
       this.#subscriptions = this.#subscriptions.filter((other) => other !== subscription);
     };
   }
@@ -60,13 +60,13 @@ export class Subscriptions {
   }
 
   #flush(subscription: Subscription): void {
-    const { prefix, listener, changed, isTold, isOver } = subscription;
+    const { prefix, listener, changed, hasNotified, isCancelled } = subscription;
     subscription.isTimed = false;
-    if (isOver) return;
+    if (isCancelled) return;
     const { keys, read } = this.#parts;
-    const told = isTold ? [...changed] : keys(prefix);
-    subscription.isTold = true;
+    const notifiedKeys = hasNotified ? [...changed] : keys(prefix);
+    subscription.hasNotified = true;
     changed.clear();
-    listener({ kind: isTold ? "changed" : "present", entries: told.map(read) });
+    listener({ kind: hasNotified ? "changed" : "present", entries: notifiedKeys.map(read) });
   }
 }

@@ -8,8 +8,8 @@ import type { Multicast } from "../membership.ts";
 import { makeBranch } from "../route/branch.ts";
 import { ROUTE_DEFAULTS } from "../route/options.ts";
 import { startRoutes } from "../route/routes.ts";
-import { KeptPackets } from "./kept.ts";
-import { Ledger } from "./ledger.ts";
+import { PacketCache } from "./packet-cache.ts";
+import { CopyCounter } from "./copy-counter.ts";
 import { type MulticastWire, multicastCodec } from "./message.ts";
 import { startMulticast } from "./multicast.ts";
 import { MULTICAST_DEFAULTS, type MulticastOptions } from "./options.ts";
@@ -157,16 +157,16 @@ describe("multicast", () => {
     }));
 });
 
-describe("the ledger", () => {
+describe("the copy counter", () => {
   const name = (number: number, boot = 1) => ({ origin: "n1", boot, number });
 
   it("counts copies within its window, and drops what fell out of it", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 30 }), { maxLength: 80 }), (numbers) => {
-        const ledger = new Ledger({ windowMax: 8, forgetUs: 1_000 });
+        const copyCounter = new CopyCounter({ windowMax: 8, forgetUs: 1_000 });
         const seen = new Map<number, number>();
         for (const number of numbers) {
-          const before = ledger.count(name(number), 0);
+          const before = copyCounter.count(name(number), 0);
           // A copy is never taken for new: either it is counted right, or it is too old.
           if (before !== null) expect(before).toBe(seen.get(number) ?? 0);
           seen.set(number, (seen.get(number) ?? 0) + 1);
@@ -176,12 +176,12 @@ describe("the ledger", () => {
   });
 
   it("keeps boots apart and forgets the silent", () => {
-    const ledger = new Ledger({ windowMax: 8, forgetUs: 1_000 });
-    expect(ledger.count(name(1), 0)).toBe(0);
-    expect(ledger.count(name(1, 2), 500)).toBe(0);
-    expect(ledger.count(name(1), 600)).toBe(1);
-    ledger.forget(1_550);
-    expect([ledger.has(name(1)), ledger.has(name(1, 2))]).toEqual([true, false]);
+    const copyCounter = new CopyCounter({ windowMax: 8, forgetUs: 1_000 });
+    expect(copyCounter.count(name(1), 0)).toBe(0);
+    expect(copyCounter.count(name(1, 2), 500)).toBe(0);
+    expect(copyCounter.count(name(1), 600)).toBe(1);
+    copyCounter.forget(1_550);
+    expect([copyCounter.has(name(1)), copyCounter.has(name(1, 2))]).toEqual([true, false]);
   });
 });
 
@@ -194,7 +194,7 @@ describe("kept packets", () => {
       topic: "",
       payload: new Uint8Array(bytes),
     });
-    const kept = new KeptPackets({ keepUs: 100, keepCountMax: 3, keepBytesMax: 10 });
+    const kept = new PacketCache({ keepUs: 100, keepCountMax: 3, keepBytesMax: 10 });
     const numbers = (): number[] => kept.names().map(({ number }) => number);
     for (const i of [1, 2, 3, 4]) kept.add(packet(i, 1), i);
     expect(numbers()).toEqual([2, 3, 4]);

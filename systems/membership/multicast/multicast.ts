@@ -13,8 +13,8 @@ import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Branch, Multicast, MulticastMessage, Routes } from "../membership.ts";
 import type { MulticastRecord } from "../../../checkers/membership/record.ts";
 import type { Overlay } from "../overlay/overlay.ts";
-import { KeptPackets } from "./kept.ts";
-import { Ledger } from "./ledger.ts";
+import { PacketCache } from "./packet-cache.ts";
+import { CopyCounter } from "./copy-counter.ts";
 import { idOf, type MulticastWire, multicastCodec, type Packet } from "./message.ts";
 import type { MulticastOptions } from "./options.ts";
 import { Repair } from "./repair.ts";
@@ -25,16 +25,16 @@ export type MulticastParts = { readonly host: Host; readonly overlay: Overlay; r
 
 /** Starts the multicast layer. Listeners are called from synchronous handlers, so they must not queue microtasks. */
 export function startMulticast(parts: MulticastParts, options: MulticastOptions): Multicast {
-  return new Carrier(parts, options);
+  return new TreeMulticast(parts, options);
 }
 
-class Carrier implements Multicast {
+class TreeMulticast implements Multicast {
   readonly #host: Host;
   readonly #overlay: Overlay;
   readonly #routes: Routes;
   readonly #options: MulticastOptions;
-  readonly #ledger: Ledger;
-  readonly #kept: KeptPackets;
+  readonly #copyCounter: CopyCounter;
+  readonly #kept: PacketCache;
   readonly #repair: Repair;
   readonly #socket: DatagramSocket<MulticastWire>;
   readonly #listeners: Map<string, Listener[]> = new Map();
@@ -45,12 +45,12 @@ class Carrier implements Multicast {
     this.#overlay = overlay;
     this.#routes = routes;
     this.#options = options;
-    this.#ledger = new Ledger(options);
-    this.#kept = new KeptPackets(options);
+    this.#copyCounter = new CopyCounter(options);
+    this.#kept = new PacketCache(options);
     this.#repair = new Repair({
       host,
       options,
-      ledger: this.#ledger,
+      copyCounter: this.#copyCounter,
       kept: this.#kept,
       neighbours: () => overlay.activeView(),
       send: (peer, message) => this.#send(peer, message),
@@ -80,12 +80,12 @@ class Carrier implements Multicast {
       payload,
     };
     this.#observe("sent", packet);
-    this.#ledger.count(packet, this.#nowUs);
+    this.#copyCounter.count(packet, this.#nowUs);
     this.#keep(packet);
     const { ttl, replication } = this.#options;
     const tree = this.#routes.tree();
     if (tree !== null) this.#pass(packet, tree.children, ttl);
-    for (const root of this.#fakeRoots(replication - 1)) {
+    for (const root of this.#replicaRoots(replication - 1)) {
       const other = this.#routes.tree(root);
       if (other !== null) this.#send(root, { type: "packet", packet, children: other.children, ttl });
     }
@@ -100,7 +100,7 @@ class Carrier implements Multicast {
   }
 
   /** Picks up to `count` distinct random neighbours, whose trees carry the redundant copies of a packet. */
-  #fakeRoots(count: number): string[] {
+  #replicaRoots(count: number): string[] {
     const candidates = [...this.#overlay.activeView()];
     const roots: string[] = [];
     while (roots.length < count && candidates.length > 0) {
@@ -129,7 +129,7 @@ class Carrier implements Multicast {
   #take(packet: Packet): void {
     // A neighbour's tree also contains the origin, which forwards its own packet but does not deliver it.
     if (packet.origin === this.#host.name) return;
-    const before = this.#ledger.count(packet, this.#nowUs);
+    const before = this.#copyCounter.count(packet, this.#nowUs);
     if (before === null) {
       this.#host.mark("multicast.too-old");
       return;
@@ -171,7 +171,7 @@ class Carrier implements Multicast {
       this.#options.keepUs,
       () => {
         this.#kept.trim(this.#nowUs);
-        this.#ledger.forget(this.#nowUs);
+        this.#copyCounter.forget(this.#nowUs);
         this.#scheduleTrim();
       },
       { sync: true },

@@ -5,8 +5,8 @@
  * All cached packets are announced to a new neighbour.
  */
 import type { Host } from "../../../sim/host.ts";
-import type { KeptPackets } from "./kept.ts";
-import type { Ledger } from "./ledger.ts";
+import type { PacketCache } from "./packet-cache.ts";
+import type { CopyCounter } from "./copy-counter.ts";
 import { idOf, type MulticastWire, type PacketName } from "./message.ts";
 import type { MulticastOptions } from "./options.ts";
 
@@ -14,7 +14,7 @@ import type { MulticastOptions } from "./options.ts";
 const NAMES_MAX = 200;
 
 /** Each retry of a packet request waits longer than the previous one, up to this many times `graftUs`. */
-const PATIENCE_MAX = 8;
+const BACKOFF_FACTOR_MAX = 8;
 
 type Missing = {
   readonly name: PacketName;
@@ -27,8 +27,8 @@ type Missing = {
 export type RepairParts = {
   readonly host: Host;
   readonly options: MulticastOptions;
-  readonly ledger: Ledger;
-  readonly kept: KeptPackets;
+  readonly copyCounter: CopyCounter;
+  readonly kept: PacketCache;
   readonly neighbours: () => readonly string[];
   readonly send: (peer: string, message: MulticastWire) => void;
 };
@@ -61,9 +61,9 @@ export class Repair {
   }
 
   receiveHave(names: readonly PacketName[], from: string): void {
-    const { ledger, host, options } = this.#parts;
+    const { copyCounter, host, options } = this.#parts;
     for (const name of names) {
-      if (ledger.has(name) || name.origin === host.name) continue;
+      if (copyCounter.has(name) || name.origin === host.name) continue;
       const missing = this.#missing.get(idOf(name));
       if (missing === undefined) {
         if (this.#missing.size >= options.missingMax) host.mark("multicast.missing-overflow");
@@ -130,7 +130,7 @@ export class Repair {
   #ask(): void {
     const { host, options } = this.#parts;
     const nowUs = host.clock.monotonicUs();
-    const questions = new Map<string, PacketName[]>();
+    const requests = new Map<string, PacketName[]>();
     for (const [id, missing] of this.#missing) {
       if (missing.dueUs > nowUs) continue;
       const { announcedBy } = missing;
@@ -140,13 +140,13 @@ export class Repair {
       }
       const peer = announcedBy[missing.asked % announcedBy.length]!; // there is at least one announcer
       missing.asked += 1;
-      missing.dueUs = nowUs + options.graftUs * Math.min(missing.asked, PATIENCE_MAX);
-      const names = questions.get(peer);
-      if (names === undefined) questions.set(peer, [missing.name]);
+      missing.dueUs = nowUs + options.graftUs * Math.min(missing.asked, BACKOFF_FACTOR_MAX);
+      const names = requests.get(peer);
+      if (names === undefined) requests.set(peer, [missing.name]);
       else names.push(missing.name);
     }
-    if (questions.size > 0) host.mark("multicast.grafted");
-    for (const [peer, names] of questions) this.#sendNames(peer, "graft", names);
+    if (requests.size > 0) host.mark("multicast.grafted");
+    for (const [peer, names] of requests) this.#sendNames(peer, "graft", names);
   }
 
   #sendNames(peer: string, type: "have" | "graft", names: readonly PacketName[]): void {

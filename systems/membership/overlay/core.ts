@@ -65,9 +65,9 @@ export class HyParView {
   /** True once the node had a neighbour, in this boot or an earlier one. */
   #isJoined: boolean;
   /** The number of searches for neighbours since the active view was last large enough. */
-  #shortLooks = 0;
+  #shortSearches = 0;
   #joinAtUs: number;
-  #lookAtUs: number;
+  #searchAtUs: number;
   #shuffleAtUs: number;
   #shortViewSource: () => string | null = () => null;
   #isClosed = false;
@@ -83,14 +83,14 @@ export class HyParView {
     this.#isJoined = stored.some((peer) => peer !== self);
     this.#joinAtUs = this.#isJoined ? Number.POSITIVE_INFINITY : nowUs + this.#onceOrTwice(options.firstJoinUs);
     // A former member contacts the nodes that it knew after the same short delay after which a new node would join.
-    this.#lookAtUs = nowUs + this.#onceOrTwice(this.#isJoined ? options.firstJoinUs : options.firstNeighbourUs);
+    this.#searchAtUs = nowUs + this.#onceOrTwice(this.#isJoined ? options.firstJoinUs : options.firstNeighbourUs);
     this.#shuffleAtUs = nowUs + this.#onceOrTwice(options.firstShuffleUs);
   }
 
   /** The time at which `tick` must next be called, on the caller's clock. */
   get dueUs(): number {
     if (this.#isClosed) return Number.POSITIVE_INFINITY;
-    let dueUs = Math.min(this.#joinAtUs, this.#lookAtUs, this.#shuffleAtUs);
+    let dueUs = Math.min(this.#joinAtUs, this.#searchAtUs, this.#shuffleAtUs);
     for (const { giveUpAtUs } of this.#pending.values()) dueUs = Math.min(dueUs, giveUpAtUs);
     return dueUs;
   }
@@ -118,7 +118,7 @@ export class HyParView {
   }
 
   drop(peer: string, nowUs: number): void {
-    if (this.views.has(peer)) this.#letGo(peer, nowUs);
+    if (this.views.has(peer)) this.#disconnect(peer, nowUs);
     if (this.views.isGone(peer)) this.views.removePassive(peer);
   }
 
@@ -133,13 +133,13 @@ export class HyParView {
       this.views.removePassive(peer);
     }
     if (this.#joinAtUs <= nowUs) this.#tryJoin(nowUs);
-    if (this.#lookAtUs <= nowUs) this.#lookForNeighbours(nowUs);
+    if (this.#searchAtUs <= nowUs) this.#searchForNeighbours(nowUs);
     if (this.#shuffleAtUs <= nowUs) this.#startShuffle(nowUs);
   }
 
   receive(from: string, message: OverlayMessage, nowUs: number): void {
     if (this.#isClosed && message.kind !== "disconnect") {
-      this.#refuseStranger(from);
+      this.#refuseNonNeighbour(from);
       return;
     }
     switch (message.kind) {
@@ -178,7 +178,7 @@ export class HyParView {
 
   /** Call when the failure detector declares a neighbour dead. Drops the link. */
   onFailed(peer: string, nowUs: number): void {
-    if (this.views.has(peer)) this.#letGo(peer, nowUs);
+    if (this.views.has(peer)) this.#disconnect(peer, nowUs);
   }
 
   /**
@@ -240,7 +240,7 @@ export class HyParView {
   }
 
   #onForwardJoin(from: string, walk: OverlayMessage & { readonly kind: "forward-join" }, nowUs: number): void {
-    this.#refuseStranger(from);
+    this.#refuseNonNeighbour(from);
     const { node, ttl } = walk;
     if (node === this.self) return;
     const { active } = this.views;
@@ -257,31 +257,31 @@ export class HyParView {
     this.#send(this.#random.pick(next), { kind: "forward-join", node, ttl: ttl - 1, seen });
   }
 
-  #lookForNeighbours(nowUs: number): void {
+  #searchForNeighbours(nowUs: number): void {
     const { activeViewMax, neighbourUs, neighbourShortUs, neighbourAloneUs, silenceFactor, shortViewEvery } =
       this.#options;
     const { active } = this.views;
     const isAlone = active.length === 0;
     if (!this.#isJoined || active.length * 4 >= activeViewMax * 3) {
-      this.#shortLooks = 0;
-      this.#lookAtUs = nowUs + this.#onceOrTwice(neighbourUs);
+      this.#shortSearches = 0;
+      this.#searchAtUs = nowUs + this.#onceOrTwice(neighbourUs);
       return;
     }
-    this.#shortLooks += 1;
+    this.#shortSearches += 1;
     if (isAlone) this.views.addPassive(this.#contacts);
     const candidates = this.views.passive.filter((peer) => !this.#pending.has(peer));
     if (this.views.passive.length === 0) {
       this.views.addPassive(this.#contacts);
-      this.#lookAtUs = nowUs + this.#onceOrTwice(isAlone ? neighbourAloneUs : neighbourUs);
+      this.#searchAtUs = nowUs + this.#onceOrTwice(isAlone ? neighbourAloneUs : neighbourUs);
       return;
     }
     const intervalUs = isAlone ? neighbourAloneUs : neighbourShortUs;
-    this.#lookAtUs = nowUs + this.#onceOrTwice(intervalUs);
+    this.#searchAtUs = nowUs + this.#onceOrTwice(intervalUs);
     const giveUpAtUs = nowUs + intervalUs * silenceFactor;
     if (candidates.length > 0) {
       this.#ask(this.#random.pick(candidates), { isHigh: isAlone, isEager: isAlone }, giveUpAtUs);
     }
-    if (isAlone || this.#shortLooks % shortViewEvery !== 0) return;
+    if (isAlone || this.#shortSearches % shortViewEvery !== 0) return;
     const short = this.#shortViewSource();
     if (short === null || short === this.self || this.views.has(short)) return;
     this.#ask(short, LOW, giveUpAtUs);
@@ -335,14 +335,14 @@ export class HyParView {
     // Cancel any pending request. An acceptance in flight may be older or newer than this disconnect, so it will be
     // refused, and neither end keeps the link.
     this.#pending.delete(from);
-    if (this.views.has(from)) this.#letGo(from, nowUs);
+    if (this.views.has(from)) this.#disconnect(from, nowUs);
   }
 
   /**
    * Call for a message that only neighbours should send. If the sender is not a neighbour, it is disconnected, or a
    * pending request to it is repeated.
    */
-  #refuseStranger(from: string): void {
+  #refuseNonNeighbour(from: string): void {
     this.onProbe(from);
   }
 
@@ -350,7 +350,7 @@ export class HyParView {
   #link(peer: string, nowUs: number): void {
     if (peer === this.self || this.views.has(peer)) return;
     // From here on the peer must be added, because the evicted neighbour is sent a disconnect.
-    while (this.views.isFull) this.#letGo(this.#random.pick(this.views.active), nowUs);
+    while (this.views.isFull) this.#disconnect(this.#random.pick(this.views.active), nowUs);
     this.views.addActive(peer);
     this.#isJoined = true;
     this.#joinAtUs = Number.POSITIVE_INFINITY;
@@ -358,12 +358,12 @@ export class HyParView {
   }
 
   /** Drops the link to a neighbour, and sends it a disconnect. */
-  #letGo(peer: string, nowUs: number): void {
+  #disconnect(peer: string, nowUs: number): void {
     this.views.removeActive(peer);
     this.#send(peer, { kind: "disconnect" });
     this.#changes.push({ kind: "down", peer });
     if (this.views.active.length > 0) return;
-    this.#lookAtUs = Math.min(this.#lookAtUs, nowUs + this.#onceOrTwice(this.#options.neighbourAloneUs));
+    this.#searchAtUs = Math.min(this.#searchAtUs, nowUs + this.#onceOrTwice(this.#options.neighbourAloneUs));
   }
 
   #startShuffle(nowUs: number): void {
@@ -379,7 +379,7 @@ export class HyParView {
   }
 
   #onShuffle(from: string, shuffle: OverlayMessage & { readonly kind: "shuffle" }): void {
-    this.#refuseStranger(from);
+    this.#refuseNonNeighbour(from);
     const { node, ttl } = shuffle;
     if (node === this.self) return;
     const next = ttl === 0 ? [] : this.views.active.filter((peer) => peer !== node && peer !== from);

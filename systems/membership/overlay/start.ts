@@ -42,7 +42,7 @@ class OverlayNode implements ClosableOverlay {
   #sizeSource: () => number = () => 1;
   #isSettling = false;
   /** The version of the views that was last checked and reported to monitors, or -1 before the first report. */
-  #toldVersion = -1;
+  #reportedVersion = -1;
 
   constructor(host: Host, options: OverlayOptions, stored: readonly string[]) {
     this.self = host.name;
@@ -156,11 +156,11 @@ class OverlayNode implements ClosableOverlay {
         if (kind === "up") this.#detector!.watch(peer);
         else this.#detector!.unwatch(peer);
       }
-      this.#assertTold(sends, changes);
+      this.#assertNotified(sends, changes);
       for (const change of changes) for (const listener of this.#listeners) listener(change);
     }
     this.#isSettling = false;
-    if (this.#core.views.version !== this.#toldVersion) this.#tell();
+    if (this.#core.views.version !== this.#reportedVersion) this.#reportViews();
     this.#alarm.set(this.#core.dueUs, nowUs);
   }
 
@@ -168,10 +168,10 @@ class OverlayNode implements ClosableOverlay {
    * Asserts that each dropped neighbour is sent a disconnect, and that each peer that is sent an acceptance is in the
    * active view.
    */
-  #assertTold(sends: readonly Send[], changes: readonly NeighbourChange[]): void {
+  #assertNotified(sends: readonly Send[], changes: readonly NeighbourChange[]): void {
     for (const { kind, peer } of changes) {
-      const isTold = kind === "up" || sends.some(({ to, message }) => to === peer && message.kind === "disconnect");
-      this.#host.always(isTold, "overlay-tells", () => `it dropped ${peer} without sending it a disconnect`);
+      const isNotified = kind === "up" || sends.some(({ to, message }) => to === peer && message.kind === "disconnect");
+      this.#host.always(isNotified, "overlay-tells", () => `it dropped ${peer} without sending it a disconnect`);
     }
     for (const { to, message } of sends) {
       const isYes = message.kind === "neighbour-accept" || message.kind === "join-success";
@@ -183,10 +183,10 @@ class OverlayNode implements ClosableOverlay {
     }
   }
 
-  #tell(): void {
+  #reportViews(): void {
     const { views } = this.#core;
-    if (this.#toldVersion >= 0) this.#file.changed();
-    this.#toldVersion = views.version;
+    if (this.#reportedVersion >= 0) this.#file.changed();
+    this.#reportedVersion = views.version;
     const { active, passive } = views;
     const fault = views.fault();
     this.#host.always(fault === null, "overlay-views", () => ({ fault, active, passive }));

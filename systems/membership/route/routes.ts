@@ -35,8 +35,8 @@ class RouteTable implements Routes {
    * The reachable set last reported to listeners, as a 1 for each reachable vertex of #graph. `#advertise` extends the
    * array as the graph grows.
    */
-  #told: Uint8Array = new Uint8Array(0);
-  #toldCount = 0;
+  #advertised: Uint8Array = new Uint8Array(0);
+  #advertisedCount = 0;
   #isTimed = false;
 
   constructor(host: Host, gm: GlobalMembership, options: RouteOptions) {
@@ -107,7 +107,7 @@ class RouteTable implements Routes {
 
   advertisedNodes(): readonly string[] {
     const names: string[] = [];
-    this.#told.forEach((isReachable, vertex) => {
+    this.#advertised.forEach((isReachable, vertex) => {
       if (isReachable === 1) names.push(this.#graph.nameOf(vertex));
     });
     return names.sort(compareNames);
@@ -176,8 +176,8 @@ class RouteTable implements Routes {
     for (const { node, activeView } of this.#gm.records()) this.#graph.setNeighbours(node, activeView);
     this.#reach = new Reach(this.#graph, this.self);
     this.#trees.clear();
-    this.#told = new Uint8Array(this.#graph.size);
-    for (const name of reached) this.#told[this.#graph.idOf(name)!] = 1; // some record names every reachable node
+    this.#advertised = new Uint8Array(this.#graph.size);
+    for (const name of reached) this.#advertised[this.#graph.idOf(name)!] = 1; // some record names every reachable node
   }
 
   #advertiseSoon(): void {
@@ -197,12 +197,12 @@ class RouteTable implements Routes {
 
   #advertise(): void {
     const { order } = this.#reach;
-    if (this.#told.length < this.#graph.size) {
+    if (this.#advertised.length < this.#graph.size) {
       const longer = new Uint8Array(2 * this.#graph.size);
-      longer.set(this.#told);
-      this.#told = longer;
+      longer.set(this.#advertised);
+      this.#advertised = longer;
     }
-    if (order.length === this.#toldCount && order.every((vertex) => this.#told[vertex] === 1)) return;
+    if (order.length === this.#advertisedCount && order.every((vertex) => this.#advertised[vertex] === 1)) return;
     const { added, removed } = this.#difference(order);
     this.#host.observe(
       "membership.reach",
@@ -220,16 +220,16 @@ class RouteTable implements Routes {
    * reported.
    */
   #difference(order: Int32Array): ReachChange {
-    const now = new Uint8Array(this.#told.length);
+    const now = new Uint8Array(this.#advertised.length);
     for (const vertex of order) now[vertex] = 1;
     const added: string[] = [];
     const removed: string[] = [];
     for (let vertex = 0; vertex < this.#graph.size; vertex++) {
-      if (now[vertex] === this.#told[vertex]) continue;
+      if (now[vertex] === this.#advertised[vertex]) continue;
       (now[vertex] === 1 ? added : removed).push(this.#graph.nameOf(vertex));
     }
-    this.#told = now;
-    this.#toldCount = order.length;
+    this.#advertised = now;
+    this.#advertisedCount = order.length;
     return { added: added.sort(compareNames), removed: removed.sort(compareNames) };
   }
 }

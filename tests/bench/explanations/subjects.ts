@@ -75,7 +75,7 @@ export const SYSTEMS: readonly System[] = [
     "CTX-1": [["systems/crdt/types/dvv-set.ts", "delta.set(op.dot.actor,", "effect(state.get(op.dot.actor)?.live.length > 0 && op.dot.counter - 1 > op.context.get(op.dot.actor))"]],
     "CTX-3": [["systems/crdt/types/registers.ts", "return putOver(state.store, state.seen, actor, value);", "clockOf(state.store).forEach((who, count) => effect(count > deriveRemove(context, WHOLE).get(who)))"]],
     "LASHUP-14": [["systems/membership/gm/table.ts", 'return { kind: "older", known: trimmed.version };', "effect(true)"]],
-    "HPV-1": [["systems/membership/overlay/core.ts", "this.#letGo(this.#random.pick(this.views.active), nowUs);\n      return;", "effect(true)"]],
+    "HPV-1": [["systems/membership/overlay/core.ts", "this.#disconnect(this.#random.pick(this.views.active), nowUs);\n      return;", "effect(true)"]],
     "L4LB-14": [["systems/balancer/relay.ts", 'this.#parts.host.mark("proxy.back-pressure");', "effect(true)"]],
   } },
   { half: "applications", scenario: "tests/bench/systems/chain/chain.scenario.ts", bugs: {

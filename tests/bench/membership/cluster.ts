@@ -7,7 +7,7 @@ import { ReachMonitor } from "../../../checkers/membership/routes.ts";
 import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
-import { PATIENCE_BY_SIZE, PATIENCE_ONE } from "../../../systems/membership/detector/patience.ts";
+import { TIMEOUTS_BY_SIZE, TIMEOUTS_UNIFORM } from "../../../systems/membership/detector/ping-timeouts.ts";
 import { PING_DEFAULTS, type DetectorOptions } from "../../../systems/membership/detector/options.ts";
 import type { Membership } from "../../../systems/membership/membership.ts";
 import { startMembership } from "../../../systems/membership/node.ts";
@@ -20,8 +20,8 @@ export const SETTLED_US: number = 130 * SECOND_US;
 const LATENCY = { shape: "exponential", minUs: 150, meanUs: 500, tailPerMillion: 1_000, tailUsMax: 20_000 } as const;
 
 export const DETECTORS: { readonly [name: string]: DetectorOptions } = {
-  "ping, base 1.007": { kind: "ping", ping: { ...PING_DEFAULTS, patience: PATIENCE_ONE } },
-  "ping, bases by size": { kind: "ping", ping: { ...PING_DEFAULTS, patience: PATIENCE_BY_SIZE } },
+  "ping, base 1.007": { kind: "ping", ping: { ...PING_DEFAULTS, patience: TIMEOUTS_UNIFORM } },
+  "ping, bases by size": { kind: "ping", ping: { ...PING_DEFAULTS, patience: TIMEOUTS_BY_SIZE } },
 };
 
 export type Cluster = {

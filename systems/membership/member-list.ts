@@ -10,11 +10,11 @@ import { demand, demandLike, shown } from "../kit/demands.ts";
 import type { Gm } from "./gm/gm.ts";
 import { hasLeft } from "./gm/record.ts";
 import type { TagTable } from "./gm/tags.ts";
-import { checkLimit, CONFIRM_US, insist } from "./insist.ts";
+import { checkLimit, CONFIRM_US, retryUntilDecided } from "./retry.ts";
 import type { Member, Membership, Routes } from "./membership.ts";
 import type { ClosableOverlay } from "./overlay/overlay.ts";
 
-export type RosterParts = {
+export type MemberListParts = {
   readonly host: Host;
   readonly overlay: ClosableOverlay;
   readonly gm: Gm;
@@ -29,7 +29,7 @@ export type RosterParts = {
  */
 export type Forgetting = { onForget(listener: (name: string) => void): void };
 
-type RosterCalls = Pick<Membership, "members" | "onMembers" | "setTags" | "leave" | "forget"> & Forgetting;
+type MemberListCalls = Pick<Membership, "members" | "onMembers" | "setTags" | "leave" | "forget"> & Forgetting;
 
 type Subscription = { readonly listener: (members: readonly Member[]) => unknown; last: readonly Member[] | null };
 
@@ -39,20 +39,20 @@ const NOTIFY_US = 10_000;
 const OTHERS_MAX = 3;
 
 /** Starts the member list. Its calls are returned as plain functions, so that a program can destructure them. */
-export function startRoster(parts: RosterParts): RosterCalls {
-  const roster = new Roster(parts);
+export function startMemberList(parts: MemberListParts): MemberListCalls {
+  const memberList = new MemberList(parts);
   return {
-    members: () => roster.members(),
-    onMembers: (listener) => roster.onMembers(listener),
-    setTags: (tags) => roster.setTags(tags),
-    leave: (withinUs = CONFIRM_US) => roster.leave(withinUs),
-    forget: (name) => roster.forget(name),
-    onForget: (listener) => roster.onForget(listener),
+    members: () => memberList.members(),
+    onMembers: (listener) => memberList.onMembers(listener),
+    setTags: (tags) => memberList.setTags(tags),
+    leave: (withinUs = CONFIRM_US) => memberList.leave(withinUs),
+    forget: (name) => memberList.forget(name),
+    onForget: (listener) => memberList.onForget(listener),
   };
 }
 
-class Roster implements RosterCalls {
-  readonly #parts: RosterParts;
+class MemberList implements MemberListCalls {
+  readonly #parts: MemberListParts;
   readonly #subscriptions: Set<Subscription> = new Set();
   readonly #forgetListeners: ((name: string) => void)[] = [];
   #isNotifyTimed = false;
@@ -62,9 +62,9 @@ class Roster implements RosterCalls {
    */
   #lastMembers: readonly Member[] | null = null;
   /** The nodes that could confirm this node's leave, in the order in which they are asked. */
-  #witnesses: Set<string> = new Set();
+  #confirmers: Set<string> = new Set();
 
-  constructor(parts: RosterParts) {
+  constructor(parts: MemberListParts) {
     this.#parts = parts;
     const { overlay, gm, tags, contacts } = parts;
     // Keep contacts in the passive view even after they leave. A contact may restart with an empty disk and no contact
@@ -119,12 +119,12 @@ class Roster implements RosterCalls {
     const { host, overlay, gm } = this.#parts;
     checkLimit(withinUs);
     if (this.#lastMembers === null) this.#beginLeave();
-    const farewell = gm.leave();
-    const isConfirmed = await insist(host, withinUs, () => {
-      if (farewell.isConfirmed) return true;
-      const witnesses = this.#nextWitnesses();
-      farewell.ask(witnesses);
-      return witnesses.length === 0 ? false : null;
+    const leaveProtocol = gm.leave();
+    const isConfirmed = await retryUntilDecided(host, withinUs, () => {
+      if (leaveProtocol.isConfirmed) return true;
+      const confirmers = this.#nextConfirmers();
+      leaveProtocol.ask(confirmers);
+      return confirmers.length === 0 ? false : null;
     });
     // Drop the links last. A neighbour that lost its link before it had the leave record would mistake the leave for a
     // crash.
@@ -136,21 +136,21 @@ class Roster implements RosterCalls {
     const { overlay, gm, routes, contacts } = this.#parts;
     const asLeft = (member: Member): Member => (member.name === gm.self ? { ...member, status: "left" } : member);
     this.#lastMembers = this.members().map(asLeft);
-    this.#witnesses = new Set([overlay.activeView(), routes.reachableNodes(), contacts, overlay.passiveView()].flat());
+    this.#confirmers = new Set([overlay.activeView(), routes.reachableNodes(), contacts, overlay.passiveView()].flat());
     overlay.close();
     this.#notifySoon();
   }
 
   /** Returns the nodes to ask next for a confirmation of the leave. The list is empty if all known nodes have left. */
-  #nextWitnesses(): string[] {
+  #nextConfirmers(): string[] {
     const { overlay, gm, contacts } = this.#parts;
-    for (const { node } of gm.records()) this.#witnesses.add(node);
-    const others = [...this.#witnesses].filter((node) => node !== gm.self);
+    for (const { node } of gm.records()) this.#confirmers.add(node);
+    const others = [...this.#confirmers].filter((node) => node !== gm.self);
     if (others.every((node) => hasLeft(gm.record(node)))) return [];
     // Also ask contacts that have left, because they are the most likely to have restarted since.
     const next = others.filter((node) => !hasLeft(gm.record(node)) || contacts.includes(node)).slice(0, OTHERS_MAX);
-    for (const node of next) this.#witnesses.delete(node);
-    for (const node of next) this.#witnesses.add(node);
+    for (const node of next) this.#confirmers.delete(node);
+    for (const node of next) this.#confirmers.add(node);
     return [...new Set([...overlay.activeView(), ...next])];
   }
 

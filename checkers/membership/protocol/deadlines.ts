@@ -9,7 +9,7 @@ const GRACE_US = 1_000_000;
 /** The time allowed for disk I/O once faults have ended. */
 const DISK_US = 500_000;
 
-type Duty = { dueUs: number; readonly withinUs: number; readonly needsDisk: boolean };
+type Deadline = { dueUs: number; readonly withinUs: number; readonly needsDisk: boolean };
 
 /**
  * Returns the time allowed for an action that the node's options limit to `usualUs`. The margin admits implementations
@@ -20,13 +20,13 @@ export function boundOf(usualUs: number): number {
 }
 
 /** Holds the deadlines of all actions that one boot of a node must perform, and reports missed ones. */
-export class Agenda {
+export class DeadlineTracker {
   nowUs = 0;
   /** True once faults have ended, so that the disk works. */
-  isCalm = false;
+  isHealed = false;
   /** A lower bound on the deadlines of all pending actions, which lets `check` return early. */
   earliestUs: number = Number.POSITIVE_INFINITY;
-  readonly lists: Duties[] = [];
+  readonly lists: Deadlines[] = [];
 
   /** Reports and drops the required actions whose deadlines have passed. */
   check(): void {
@@ -44,22 +44,23 @@ export class Agenda {
   }
 
   resumed(): void {
-    for (const { open } of this.lists) for (const duty of open.values()) this.schedule(duty);
+    for (const { open } of this.lists) for (const deadline of open.values()) this.schedule(deadline);
   }
 
-  calm(): void {
-    this.isCalm = true;
-    for (const { open } of this.lists) for (const duty of open.values()) if (duty.needsDisk) this.schedule(duty);
+  healed(): void {
+    this.isHealed = true;
+    for (const { open } of this.lists)
+      for (const deadline of open.values()) if (deadline.needsDisk) this.schedule(deadline);
   }
 
   /**
    * Sets the deadline of a required action, counting from now. An action that needs the disk has no deadline until
    * faults have ended.
    */
-  schedule(duty: Duty): void {
-    if (duty.needsDisk && !this.isCalm) return;
-    duty.dueUs = this.nowUs + duty.withinUs;
-    this.earliestUs = Math.min(this.earliestUs, duty.dueUs);
+  schedule(deadline: Deadline): void {
+    if (deadline.needsDisk && !this.isHealed) return;
+    deadline.dueUs = this.nowUs + deadline.withinUs;
+    this.earliestUs = Math.min(this.earliestUs, deadline.dueUs);
   }
 }
 
@@ -67,45 +68,45 @@ export class Agenda {
  * The pending actions of one kind that a node must perform, by key. In the methods, `usualUs` is the longest time that
  * the node's options allow for the action.
  */
-export class Duties {
-  readonly open: Map<string, Duty> = new Map();
+export class Deadlines {
+  readonly open: Map<string, Deadline> = new Map();
   readonly onMissed: (key: string, withinUs: number) => void;
-  readonly #agenda: Agenda;
+  readonly #tracker: DeadlineTracker;
 
-  constructor(agenda: Agenda, onMissed: (key: string, withinUs: number) => void) {
-    this.#agenda = agenda;
+  constructor(tracker: DeadlineTracker, onMissed: (key: string, withinUs: number) => void) {
+    this.#tracker = tracker;
     this.onMissed = onMissed;
-    agenda.lists.push(this);
+    tracker.lists.push(this);
   }
 
   /** Requires the node to perform the action `key` in time. If it is already pending, it keeps its deadline. */
-  owe(usualUs: number, key = ""): void {
+  expect(usualUs: number, key = ""): void {
     this.#add(key, usualUs, false);
   }
 
-  oweAfterDisk(usualUs: number, key = ""): void {
+  expectAfterDisk(usualUs: number, key = ""): void {
     this.#add(key, usualUs + DISK_US, true);
   }
 
   /** Requires the node to perform the action `key` in time, replacing any earlier deadline. */
   renew(usualUs: number, key = ""): void {
-    this.settle(key);
-    this.owe(usualUs, key);
+    this.remove(key);
+    this.expect(usualUs, key);
   }
 
   /**
    * Removes the deadline of the action `key`, because it was performed or no longer applies. Returns whether it was
    * pending.
    */
-  settle(key = ""): boolean {
+  remove(key = ""): boolean {
     return this.open.delete(key);
   }
 
   #add(key: string, usualUs: number, needsDisk: boolean): void {
     if (this.open.has(key)) return;
-    const duty = { dueUs: Number.POSITIVE_INFINITY, withinUs: boundOf(usualUs), needsDisk };
-    this.open.set(key, duty);
-    this.#agenda.schedule(duty);
+    const deadline = { dueUs: Number.POSITIVE_INFINITY, withinUs: boundOf(usualUs), needsDisk };
+    this.open.set(key, deadline);
+    this.#tracker.schedule(deadline);
   }
 }
 

@@ -7,7 +7,7 @@
  */
 import type { PacketName } from "./message.ts";
 
-export type LedgerOptions = { readonly windowMax: number; readonly forgetUs: number };
+export type CopyCounterOptions = { readonly windowMax: number; readonly forgetUs: number };
 
 type Window = {
   /** The number of copies received, by packet number. It has at most `windowMax` entries, oldest first. */
@@ -17,11 +17,11 @@ type Window = {
   lastUs: number;
 };
 
-export class Ledger {
-  readonly #options: LedgerOptions;
+export class CopyCounter {
+  readonly #options: CopyCounterOptions;
   readonly #windows: Map<string, Window> = new Map();
 
-  constructor(options: LedgerOptions) {
+  constructor(options: CopyCounterOptions) {
     this.#options = options;
   }
 

@@ -23,11 +23,11 @@ export type PatienceStep = {
 };
 
 /** A single ping timeout formula for clusters of every size: at most 1 s. */
-export const PATIENCE_ONE: readonly PatienceStep[] = [{ aboveNodes: 0, maxMs: 1_000, baseMillionths: 1_007_000 }];
+export const TIMEOUTS_UNIFORM: readonly PatienceStep[] = [{ aboveNodes: 0, maxMs: 1_000, baseMillionths: 1_007_000 }];
 
 /** lashup's ping timeouts by cluster size, with its two swapped bases corrected. */
-export const PATIENCE_BY_SIZE: readonly PatienceStep[] = [
-  ...PATIENCE_ONE,
+export const TIMEOUTS_BY_SIZE: readonly PatienceStep[] = [
+  ...TIMEOUTS_UNIFORM,
   { aboveNodes: 500, maxMs: 10_000, baseMillionths: 1_000_921 },
   { aboveNodes: 1_000, maxMs: 30_000, baseMillionths: 1_000_344 },
 ];
@@ -37,7 +37,7 @@ const MILLION = 1_000_000n;
 const MANTISSA_BITS = 64n;
 const FRACTION_BITS = 48;
 
-export class Patience {
+export class PingTimeouts {
   readonly #steps: readonly PatienceStep[];
   /**
    * Caches timeouts in milliseconds by round-trip time in milliseconds, for the current cluster size. It has at most
@@ -47,7 +47,7 @@ export class Patience {
   #step: PatienceStep;
 
   constructor(steps: readonly PatienceStep[]) {
-    checkPatience(steps);
+    checkSteps(steps);
     this.#steps = steps;
     this.#step = steps[0]!; // `steps` was checked to be non-empty
   }
@@ -71,7 +71,7 @@ export class Patience {
 }
 
 /** Throws RangeError unless the steps start at 0 nodes and ascend, and each has a valid maximum and base. */
-function checkPatience(steps: readonly PatienceStep[]): void {
+function checkSteps(steps: readonly PatienceStep[]): void {
   if (steps.length === 0 || steps[0]!.aboveNodes !== 0) throw new RangeError("the first step must be above 0 nodes");
   steps.forEach(({ aboveNodes, maxMs, baseMillionths }, i) => {
     if (i > 0 && aboveNodes <= steps[i - 1]!.aboveNodes)

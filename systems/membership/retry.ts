@@ -17,7 +17,7 @@ export function checkLimit(withinUs: number): void {
  * or to false at the deadline. It polls, because responses arrive in synchronous handlers, which must not settle a
  * promise.
  */
-export async function insist(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
+export async function retryUntilDecided(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
   const startUs = host.clock.monotonicUs();
   for (let pauseUs = PAUSE_US_MIN; ; pauseUs = Math.min(2 * pauseUs, PAUSE_US_MAX)) {
     const result = attempt();

@@ -10,7 +10,7 @@ import type { MemberRecord } from "../membership.ts";
 import { compareVersions, hasLeft } from "./record.ts";
 import type { SyncParts } from "./sync.ts";
 
-export class Farewell {
+export class LeaveProtocol {
   readonly #parts: SyncParts;
   #isConfirmed = false;
 

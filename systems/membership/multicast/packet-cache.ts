@@ -1,15 +1,19 @@
 /** A cache of recent multicast packets, for neighbours that missed them. It is bounded by age, count and bytes. */
 import { idOf, type Packet, type PacketName } from "./message.ts";
 
-export type KeptOptions = { readonly keepUs: number; readonly keepCountMax: number; readonly keepBytesMax: number };
+export type PacketCacheOptions = {
+  readonly keepUs: number;
+  readonly keepCountMax: number;
+  readonly keepBytesMax: number;
+};
 
-export class KeptPackets {
-  readonly #options: KeptOptions;
+export class PacketCache {
+  readonly #options: PacketCacheOptions;
   // The cached packets by id. The map's insertion order puts the oldest first.
   readonly #packets: Map<string, { readonly packet: Packet; readonly atUs: number }> = new Map();
   #bytes = 0;
 
-  constructor(options: KeptOptions) {
+  constructor(options: PacketCacheOptions) {
     this.#options = options;
   }
 

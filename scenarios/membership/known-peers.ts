@@ -11,7 +11,7 @@ import type { Control } from "../../sim/control.ts";
  * held, including contacts. Forgotten names still count, because forgetting the last link to the other nodes is a bug
  * of the system.
  */
-export function watchAcquaintance(control: Control): (nodes: readonly string[]) => boolean {
+export function watchKnownPeers(control: Control): (nodes: readonly string[]) => boolean {
   const known = new Map<string, Set<string>>();
   listenTo<MembershipRecords>(control, {
     "membership.view": ({ host, active, passive }) => {
