@@ -4,7 +4,7 @@ export { EVERY_KIND, FAULT_KINDS, type FaultKind, familyOf, harmOf, isFaultKind 
 export { type DeclaredPoints, type PlanContext, PlanError, parsePlan, undeclaredTriggers } from "./parse-plan.ts";
 export type * from "./plan.ts";
 export type { CommonFields as Shared, StrikePoint as Struck } from "./plan.ts";
-export type { MissCode } from "./execute/strike.ts";
+export type { MissCode } from "./execute/fault-execution.ts";
 export { planSchema } from "./plan-schema.ts";
 export { BUILT_IN_TARGETS, type TargetResolvers } from "./execute/targets.ts";
 export { type FaultStats, type FaultWindow, Nemesis, type NemesisOptions, type Unstruck } from "./execute/nemesis.ts";

@@ -5,7 +5,7 @@ import type { Output } from "./loops.ts";
  * A program that has run for this long counts as recovered. A later crash does not continue the earlier series of
  * crashes.
  */
-const SOUND_US = 10_000_000;
+const RECOVERED_US = 10_000_000;
 const LOOP_CRASHES = 3;
 /**
  * Number of consecutive crashes after which a program is still restarted without back-off. Each further crash doubles
@@ -75,7 +75,10 @@ export class Crashes {
 
   booted(nowUs: number, isBySupervisor: boolean): void {
     this.#bootedUs = nowUs;
-    if (!isBySupervisor) [this.#whileLoading, this.#sinceFault] = [0, 0];
+    if (!isBySupervisor) {
+      this.#whileLoading = 0;
+      this.#sinceFault = 0;
+    }
   }
 
   /** Called at healing. Resets the restart back-off of a service. */
@@ -85,7 +88,11 @@ export class Crashes {
 
   /** Called whenever a boot ends, by a fault or by the program's own exit. */
   ended(nowUs: number): void {
-    if (this.#hasComeBack(nowUs)) [this.count, this.#sinceFault, this.#livedUsMax] = [0, 0, 0];
+    if (this.#hasRecovered(nowUs)) {
+      this.count = 0;
+      this.#sinceFault = 0;
+      this.#livedUsMax = 0;
+    }
     this.#livedUs = nowUs - (this.#bootedUs ?? nowUs);
     this.#firstLivedUs ??= this.#livedUs;
     this.#bootedUs = null;
@@ -104,7 +111,7 @@ export class Crashes {
     const isEarly = this.guest === "service" && this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0);
     if (this.isClean && !isEarly) this.#firstLivedUs = 0;
     const isRefusal = this.refusesByAnyExit && this.mayRefuse();
-    const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < SOUND_US;
+    const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < RECOVERED_US;
     if (this.count === 0) this.firstUs = this.#endedUs;
     this.lastOutput = output ?? null;
     this.#sinceFault = isCrash ? this.#sinceFault + 1 : 0;
@@ -130,7 +137,7 @@ export class Crashes {
    * clearly longer than those boots did.
    */
   isLooping(nowUs: number, countMin: number = LOOP_CRASHES): boolean {
-    return this.count >= countMin && !this.#hasComeBack(nowUs);
+    return this.count >= countMin && !this.#hasRecovered(nowUs);
   }
 
   /** True if the program is in a crash loop while it is allowed to refuse to run. */
@@ -138,7 +145,9 @@ export class Crashes {
     return this.mayRefuse() && this.isLooping(nowUs);
   }
 
-  #hasComeBack(nowUs: number): boolean {
-    return this.#bootedUs !== null && nowUs - this.#bootedUs >= Math.min(2 * this.#livedUsMax + 1_000_000, SOUND_US);
+  #hasRecovered(nowUs: number): boolean {
+    return (
+      this.#bootedUs !== null && nowUs - this.#bootedUs >= Math.min(2 * this.#livedUsMax + 1_000_000, RECOVERED_US)
+    );
   }
 }

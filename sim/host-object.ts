@@ -87,7 +87,7 @@ export class SimulatedHost {
    * Creates the `Host` object that the program receives. The object has no getters, because V8 would then store it as a
    * slow dictionary.
    */
-  face(net: Net, disk: Disk, exit: (reason: string) => void): Host {
+  createApi(net: Net, disk: Disk, exit: (reason: string) => void): Host {
     const world = this.#world;
     const { name, offsetUsMax } = this.#parts;
     const clock: Clock & { fineUs(): number } = {

@@ -144,7 +144,7 @@ export class Machine {
     return this.disk.openFiles().flatMap(({ path, isDeleted }) => (isDeleted || resource === "files" ? path : []));
   }
 
-  /** Selects the version for later boots; a running process is not affected. Throws RangeError without an old program. */
+  /** Selects the version for later boots, not for a running process. Throws RangeError without an old program. */
   install(version: ProgramVersion): void {
     if (this.#installed === null) throw new RangeError(`the host ${JSON.stringify(this.name)} has only one version`);
     this.#installed = version;
@@ -169,14 +169,14 @@ export class Machine {
     // must not run before that time.
     incarnation.busyUntilUs = this.#suspendedUntilUs;
     this.#host = host;
-    const face = host.face(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
+    const api = host.createApi(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
       this.end("kill", reason);
       this.#parts.onExit(reason, this.#askedBoot === number);
     });
-    this.#handle = handleOf(face);
+    this.#handle = handleOf(api);
     world.trace("host.boot", this.name, { incarnation: number, isClusterFirst, ...(version && { version }) });
     this.#parts.onChange("up");
-    world.at(world.nowUs, { owner: incarnation, kind: BOOT, a: () => program(face) });
+    world.at(world.nowUs, { owner: incarnation, kind: BOOT, a: () => program(api) });
   }
 
   /**

@@ -11,10 +11,10 @@ import { PURPOSE } from "./kernel.ts";
 
 /**
  * The recorded draws for one subject, such as a packet or a disk operation. `shiftUs` is added to its latency if it
- * begins earlier or later than in the original run, so that it still ends at the original time. `print` is a hash of
- * its contents. `draws` holds pairs of a purpose and its 32 random bits.
+ * begins earlier or later than in the original run, so that it still ends at the original time. `fingerprint` is a hash
+ * of its contents. `draws` holds pairs of a purpose and its 32 random bits.
  */
-export type TapeEntry = readonly [timeUs: number, shiftUs: number, print: number, ...draws: number[]];
+export type TapeEntry = readonly [timeUs: number, shiftUs: number, fingerprint: number, ...draws: number[]];
 
 /** The random outcomes that a shrunk run depends on (docs/reference/store.md). */
 export type TapeData = {
@@ -116,15 +116,15 @@ export class Tape {
   }
 
   /** Calls `draw` with one tape entry open, so that all its outcomes are read from and recorded in that entry. */
-  within<T>(kind: string, print: number, nowUs: number, draw: () => T): T {
+  within<T>(kind: string, fingerprint: number, nowUs: number, draw: () => T): T {
     const outer = this.#open;
     // Copy all of the entry's draws, even those of a fault that is now absent. That fault may affect this packet in a
     // later shrinking attempt.
-    const [timeUs = nowUs, shiftUs = 0, , ...draws] = this.#take(kind, print, nowUs) ?? [];
+    const [timeUs = nowUs, shiftUs = 0, , ...draws] = this.#take(kind, fingerprint, nowUs) ?? [];
     const dueUs = timeUs + shiftUs - nowUs;
     this.#isExact = timeUs === nowUs;
     this.#kind = kind;
-    this.#open = [nowUs, draws.length > 0 && Math.abs(dueUs) <= SHIFT_US_MAX ? dueUs : 0, print, ...draws];
+    this.#open = [nowUs, draws.length > 0 && Math.abs(dueUs) <= SHIFT_US_MAX ? dueUs : 0, fingerprint, ...draws];
     if (!this.#entries.has(kind)) this.#entries.set(kind, []);
     this.#entries.get(kind)!.push(this.#open);
     try {
@@ -186,7 +186,7 @@ export class Tape {
    * Takes the unused entry of this kind that best matches the time and contents, or returns null. Later entries are
    * allowed only in mode "near": a stored tape has gaps, so a draw there would take the entry of a later draw.
    */
-  #take(kind: string, print: number, nowUs: number): TapeEntry | null {
+  #take(kind: string, fingerprint: number, nowUs: number): TapeEntry | null {
     const entries = this.#given !== undefined && Object.hasOwn(this.#given, kind) ? this.#given[kind]! : [];
     const aheadUs = this.#data.recording === "near" ? REACH_US : 0;
     let low = 0;
@@ -201,7 +201,7 @@ export class Tape {
       const entry = entries[i]!;
       if (entry[0] > nowUs + Math.min(least, aheadUs)) break;
       const apartUs = Math.abs(entry[0] - nowUs);
-      const isLike = entry[2] === print;
+      const isLike = entry[2] === fingerprint;
       const distance = apartUs === 0 ? Number(!isLike) : 2 + apartUs + (isLike ? 0 : UNLIKE_US);
       if (distance >= least || this.#used.has(entry)) continue;
       best = entry;
@@ -252,13 +252,13 @@ export function isOnTape(purpose: number): boolean {
   return isOfEntry(purpose) || isMovable(purpose) || purpose === PURPOSE.tape;
 }
 
-const PRINTED_MAX = 400;
+const FINGERPRINT_LENGTH_MAX = 400;
 
 /** Returns a hash of the words in a message, ignoring counters. Digits count only as part of a word, such as "v17". */
-export function printOf(content: string | Uint8Array): number {
+export function fingerprintOf(content: string | Uint8Array): number {
   let hash = 0;
   let isInWord = false;
-  for (let i = 0; i < Math.min(content.length, PRINTED_MAX); i++) {
+  for (let i = 0; i < Math.min(content.length, FINGERPRINT_LENGTH_MAX); i++) {
     const code = typeof content === "string" ? content.charCodeAt(i) : content[i]!;
     const isLetter = (code | 32) >= 97 && (code | 32) <= 122;
     isInWord = isLetter || (isInWord && code >= 48 && code <= 57);

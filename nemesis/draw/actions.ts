@@ -10,7 +10,7 @@ import type { Stage } from "./stage.ts";
 const ENABLED_PER_MILLION = 800_000;
 /** Chance that a plan calls no action, because an action may repair what a fault has broken and so hide a bug. */
 const NONE_PER_MILLION = 100_000;
-const INSISTS_PER_MILLION = 333_000;
+const RETRIES_PER_MILLION = 333_000;
 const COUNT_MAX = { alone: 24, atFaults: 12 };
 /**
  * Time between an action and the fault that it accompanies: from less than a message's latency to a typical timeout.
@@ -30,8 +30,8 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
   };
   // Some plans act like a persistent operator, who calls actions often, on all hosts and with retries. A retry then
   // runs into the state that a failed attempt left behind.
-  const insists = random.fork("insists").chance(INSISTS_PER_MILLION);
-  const length = insists ? 2 * COUNT_MAX.alone : random.logarithmic(2, COUNT_MAX.alone);
+  const hasRetries = random.fork("insists").chance(RETRIES_PER_MILLION);
+  const length = hasRetries ? 2 * COUNT_MAX.alone : random.logarithmic(2, COUNT_MAX.alone);
   const alone = Array.from({ length }, () => ({ atUs: random.between(startUs, busyUntilUs - 1) }));
   const chosen = random.shuffle([...faults]).slice(0, random.between(1, COUNT_MAX.atFaults));
   return [...alone, ...chosen.map(near)].map((time) => {
@@ -40,7 +40,7 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
     const one = [random.pick(able)];
     // Many actions work only on the leader. In a fully connected cluster, the busiest node is taken to be the leader.
     const leader = isMesh(stage) && nodes.every((node) => able.includes(node)) ? [BUSIEST] : one;
-    const calls = insists ? { hosts: able, retries: 2 } : { hosts: random.pick([one, leader, able]) };
+    const calls = hasRetries ? { hosts: able, retries: 2 } : { hosts: random.pick([one, leader, able]) };
     return { kind: "action", name, ...calls, ...time, forUs: 1 };
   });
 }

@@ -5,7 +5,7 @@
 import { CLOCK_POINT } from "../../sim/engine.ts";
 import type { Fault } from "../plan.ts";
 import { profileOf } from "./fitted/hosts.ts";
-import { beats, HALF, hostsFor, type Layer, rounds, throughout } from "./storms/rounds.ts";
+import { drawScaledUs, HALF, hostsFor, type Layer, rounds, throughout } from "./storms/rounds.ts";
 
 /** Duration of the shortest pause: just enough for the next reading of `Date` to differ. */
 export const TICK_US = 1_000;
@@ -21,9 +21,11 @@ export const callbackPauses: Layer = (random, stage) => {
     const sort = names[0] !== CLOCK_POINT ? "goroutines" : hasTicks ? "ticks" : "clock";
     const lengthUs = (): number => Math.ceil((throughout(stage).forUs * hosts.length) / ROUNDS[sort]);
     return rounds(stage, lengthUs, ({ atUs: afterUs, forUs: roundUs }): Fault[] => {
-      const timeoutUs = random.pick([stage.beatUs, ...profileOf(stage, target).timeoutsUs]);
+      const timeoutUs = random.pick([stage.timeScaleUs, ...profileOf(stage, target).timeoutsUs]);
       const forUs =
-        sort === "ticks" ? TICK_US : Math.min(beats(random, { ...stage, beatUs: timeoutUs }, 1.5, 4), roundUs);
+        sort === "ticks"
+          ? TICK_US
+          : Math.min(drawScaledUs(random, { ...stage, timeScaleUs: timeoutUs }, 1.5, 4), roundUs);
       // Healing cannot end a pause inside a callback, so the pause must start early enough to end within the chaos
       // phase.
       const beforeUs = Math.min(afterUs + roundUs, stage.endUs - forUs);

@@ -102,11 +102,11 @@ function forgottenPromises({ random, atUs, lasting, nodes, kinds, points }: Roun
   return [
     ...amnesia,
     isolate(BUSIEST, failover),
-    hurry(bystander, failover),
+    speedUpClock(bystander, failover),
     isolate(bystander, away),
     // Without the pause, the isolated bystander would notice that it is alone, and give up its role.
     { kind: "pause", hosts: [bystander], ...away },
-    makeWay(endOf(away), lasting(1000, 2000)),
+    isolateBusiest(endOf(away), lasting(1000, 2000)),
   ];
 }
 
@@ -123,9 +123,9 @@ function lateReplies({ random, atUs, lasting, nodes }: Round): readonly Fault[] 
   return [
     isolate(BUSIEST, failover),
     { kind: "hold", links: [`all>${host}`], ...both },
-    hurry(host, both),
+    speedUpClock(host, both),
     { kind: "partition", shape: "one-way", direction: "out", hosts: [host], ...away },
-    makeWay(endOf(away), lasting(1000, 2000)),
+    isolateBusiest(endOf(away), lasting(1000, 2000)),
   ];
 }
 
@@ -162,7 +162,7 @@ function isolate(host: string, span: Span): Fault {
 }
 
 /** Returns a fault that speeds up the host's clock, so that its timeouts expire first and it acts before its peers. */
-function hurry(host: string, span: Span): Fault {
+function speedUpClock(host: string, span: Span): Fault {
   return { kind: "clock-rho", hosts: [host], driftPpm: FAST_CLOCK_PPM, ...span };
 }
 
@@ -170,7 +170,7 @@ function hurry(host: string, span: Span): Fault {
  * Returns a partition that cuts the busiest node off from peers and clients just before `returnUs`, when another node
  * returns. Clients must then use the returning node.
  */
-function makeWay(returnUs: number, forUs: number): Fault {
+function isolateBusiest(returnUs: number, forUs: number): Fault {
   return { kind: "partition", shape: "isolate", hosts: [BUSIEST], cutClients: true, atUs: returnUs - 1, forUs };
 }
 

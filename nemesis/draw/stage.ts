@@ -97,7 +97,7 @@ export function stageOf(random: Random, options: GenerateOptions): Stage {
     points,
     driftPpmMax,
     busyUntilUs: Math.max(startUs + 1, Math.min(endUs, fitting?.busyUntilUs ?? endUs)),
-    harmed: null,
+    damaged: null,
     isLearned: fitting !== undefined,
     isCalm: fitting === undefined && timing === undefined && random.fork("calm").chance(CALM_PER_MILLION),
   };

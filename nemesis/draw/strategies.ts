@@ -74,7 +74,7 @@ const JEPSEN_KINDS: readonly FaultKind[] = ["partition", "kill", "pause", "clock
  * Number of equal intervals in the chaos phase, which alternate between no fault and one fault. This scales down a
  * Jepsen test of 60 s with intervals of 5 s.
  */
-const BEATS = 12;
+const INTERVALS = 12;
 
 const JEPSEN: readonly Pattern[] = [
   { name: "jepsen", draw: drawJepsen, stream: null },
@@ -84,13 +84,13 @@ const JEPSEN: readonly Pattern[] = [
 
 function drawJepsen(random: Random, stage: Stage): Fault[] {
   const { startUs, endUs } = stage;
-  const beatUs = Math.max(1, Math.floor((endUs - startUs) / BEATS));
+  const intervalUs = Math.max(1, Math.floor((endUs - startUs) / INTERVALS));
   const usual = JEPSEN_KINDS.filter((kind) => stage.kinds.includes(kind));
   const kinds = usual.length > 0 ? usual : stage.kinds.filter((kind) => kind !== "upgrade");
   if (kinds.length === 0) return [];
-  const faults = Array.from({ length: BEATS / 2 }, (_, i): Fault => {
+  const faults = Array.from({ length: INTERVALS / 2 }, (_, i): Fault => {
     const draws = random.fork(`jepsen/${i}`);
-    const time = { atUs: startUs + (2 * i + 1) * beatUs, forUs: beatUs };
+    const time = { atUs: startUs + (2 * i + 1) * intervalUs, forUs: intervalUs };
     return drawFault(draws.pick(kinds), draws.fork("fault"), stage, time);
   });
   return faults.filter(({ atUs }) => atUs! < endUs);

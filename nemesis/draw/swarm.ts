@@ -68,11 +68,11 @@ export function drawSwarm(random: Random, stage: Stage): Fault[] {
   const faults = kinds.flatMap((kind) => drawKind(random.fork(kind), kind, stage));
   // All paired faults that cause permanent damage target this one node. Otherwise the fault budget would refuse most of
   // them.
-  const harmedHost = random.fork("harmed").pick(stage.nodes);
+  const damagedHost = random.fork("harmed").pick(stage.nodes);
   for (const compound of COMPOUNDS) {
     if (!kinds.includes(compound.first) || !kinds.includes(compound.second)) continue;
     const draws = random.fork(`compound/${compound.first}+${compound.second}`);
-    faults.push(...drawCompound(draws, compound, harmedHost, stage));
+    faults.push(...drawCompound(draws, compound, damagedHost, stage));
   }
   if (kinds.includes("hold")) faults.push(...drawSwizzle(random.fork("swizzle"), stage));
   if (kinds.includes("partition")) {
@@ -142,13 +142,13 @@ function drawForUs(random: Random, kind: FaultKind, { endUs }: Stage, atUs: numb
   return Math.max(1, Math.min(times * random.logarithmic(minUs, maxUs), endUs - atUs));
 }
 
-function drawCompound(random: Random, compound: Compound, harmedHost: string, stage: Stage): Fault[] {
+function drawCompound(random: Random, compound: Compound, damagedHost: string, stage: Stage): Fault[] {
   const count = drawCount(random, compound.perMille, stage);
-  return Array.from({ length: count }, (_, i) => drawPair(random.fork(String(i)), compound, harmedHost, stage)).flat();
+  return Array.from({ length: count }, (_, i) => drawPair(random.fork(String(i)), compound, damagedHost, stage)).flat();
 }
 
-function drawPair(random: Random, { first, second }: Compound, harmedHost: string, stage: Stage): Fault[] {
-  const host = harmOf({ kind: first }) === "passing" ? random.pick(stage.nodes) : harmedHost;
+function drawPair(random: Random, { first, second }: Compound, damagedHost: string, stage: Stage): Fault[] {
+  const host = harmOf({ kind: first }) === "passing" ? random.pick(stage.nodes) : damagedHost;
   const atUs = drawAtUs(random, stage);
   const firstForUs = drawForUs(random, first, stage, atUs);
   // The second fault starts while the first is active, or just after the first is healed.

@@ -12,7 +12,7 @@ import { type FaultKind, harmOf } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import { isSpared, type Spared } from "../reach.ts";
 
-export type HarmOptions = {
+export type BudgetOptions = {
   /** How many nodes may suffer permanent damage. With 0, such faults are never injected. */
   readonly lastingHarmMax: number;
   /**
@@ -26,17 +26,17 @@ export type HarmOptions = {
   readonly spared?: Spared | undefined;
 };
 
-export class HarmBudget {
-  readonly #options: HarmOptions;
-  readonly #harmed: Set<string> = new Set();
+export class FaultBudget {
+  readonly #options: BudgetOptions;
+  readonly #damaged: Set<string> = new Set();
 
-  constructor(options: HarmOptions) {
+  constructor(options: BudgetOptions) {
     this.#options = options;
   }
 
   /** The nodes that have suffered permanent damage so far, in the order of their first damage. */
-  get harmed(): readonly string[] {
-    return [...this.#harmed];
+  get damaged(): readonly string[] {
+    return [...this.#damaged];
   }
 
   get downMax(): number {
@@ -54,7 +54,7 @@ export class HarmBudget {
   allows(fault: Fault, node: string): boolean {
     if (this.spares(fault, node)) return false;
     if (harmOf(fault) === "passing") return true;
-    return this.#harmed.has(node) || this.#harmed.size < this.#options.lastingHarmMax;
+    return this.#damaged.has(node) || this.#damaged.size < this.#options.lastingHarmMax;
   }
 
   needsQuarantine(fault: Fault): boolean {
@@ -69,8 +69,8 @@ export class HarmBudget {
     return nodes.filter((node) => {
       if (!this.allows(fault, node)) return false;
       if (harmOf(fault) === "passing") return true;
-      this.#harmed.add(node);
-      assertInvariant(this.#harmed.size - 1 < this.#options.lastingHarmMax, "lasting harm stays within its budget");
+      this.#damaged.add(node);
+      assertInvariant(this.#damaged.size - 1 < this.#options.lastingHarmMax, "lasting harm stays within its budget");
       return true;
     });
   }

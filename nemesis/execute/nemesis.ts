@@ -8,7 +8,7 @@
 import type { Control } from "../../sim/control.ts";
 import { assertInvariant } from "../../sim/invariant.ts";
 import { TargetSelector } from "./target-selector.ts";
-import type { HarmOptions } from "./budget.ts";
+import type { BudgetOptions } from "./budget.ts";
 import { BUSIEST, namesBusiest } from "./busiest.ts";
 import type { Hosts, Where } from "../kinds/record.ts";
 import type { FaultKind } from "../kinds/registry.ts";
@@ -16,8 +16,8 @@ import type { Fault, Plan } from "../plan.ts";
 import { type FaultStage, type PointListener, type StartFault, simulatedStage } from "./stage.ts";
 import { hostsOf } from "../reach.ts";
 import { delayed, recorded } from "./scripted.ts";
-import { advance, makeStrike, statsOf, struckAt, whyNotFired, whyNotInjected } from "./strike.ts";
-import type { FaultStats, Miss, MissCode, Strike } from "./strike.ts";
+import { advance, makeExecution, statsOf, injectionRecord, whyNotFired, whyNotInjected } from "./fault-execution.ts";
+import type { FaultStats, Miss, MissCode, FaultExecution } from "./fault-execution.ts";
 import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
 
@@ -29,7 +29,7 @@ export type NemesisOptions = {
   readonly targets?: TargetResolvers;
   /** How long to retry a fault whose target matches no host. Default: 1 s. */
   readonly waitUsMax?: number;
-} & Partial<HarmOptions>;
+} & Partial<BudgetOptions>;
 
 export type FaultWindow = Readonly<{ kind: FaultKind; hosts?: readonly string[]; startUs: number; endUs: number }>;
 
@@ -55,7 +55,7 @@ const WAIT_US_MAX = 1_000_000;
  * Mixed into the run's digest, together with the fault's index, when a fault is injected. The digest thus covers
  * injections.
  */
-const STRIKE_NOTE = 0x5712_0000;
+const INJECT_NOTE = 0x5712_0000;
 const HEAL_NOTE = 0x4ea1_0000;
 
 export class Nemesis {
@@ -63,13 +63,13 @@ export class Nemesis {
   readonly #hosts: Hosts;
   readonly #selector: TargetSelector;
   readonly #waitUsMax: number;
-  readonly #strikes: Strike[];
+  readonly #executions: FaultExecution[];
   readonly #plannedCount: number;
   readonly #triggers: Triggers = new Triggers();
   readonly #quarantined: Set<string> = new Set();
   /** For each triggered fault, a function that returns how many points have counted towards its trigger. */
-  readonly #counted: Map<Strike, () => number> = new Map();
-  readonly #fired: Set<Strike> = new Set();
+  readonly #counted: Map<FaultExecution, () => number> = new Map();
+  readonly #fired: Set<FaultExecution> = new Set();
   #hasStarted = false;
   #isOver = false;
 
@@ -83,7 +83,7 @@ export class Nemesis {
       downMax: options.downMax ?? options.nodes.length,
       spared: options.spared,
     });
-    this.#strikes = plan.faults.map(makeStrike);
+    this.#executions = plan.faults.map(makeExecution);
     this.#plannedCount = plan.faults.length;
   }
 
@@ -95,11 +95,11 @@ export class Nemesis {
   start(onPoint?: PointListener, delayUs = 0): void {
     const stage = this.#stage;
     this.#hasStarted = true;
-    for (const strike of this.#strikes.filter(({ fault }) => fault.step === undefined)) {
-      if (delayUs !== 0) strike.fault = delayed(strike.fault, delayUs);
-      this.#schedule(strike);
+    for (const execution of this.#executions.filter(({ fault }) => fault.step === undefined)) {
+      if (delayUs !== 0) execution.fault = delayed(execution.fault, delayUs);
+      this.#schedule(execution);
     }
-    const countsTraffic = this.#strikes.some(({ fault }) => namesBusiest(fault));
+    const countsTraffic = this.#executions.some(({ fault }) => namesBusiest(fault));
     if (this.#triggers.isEmpty && onPoint === undefined && !countsTraffic) return;
     stage.onPoint((on, name, incarnation, sender) => {
       if (this.#isOver) return;
@@ -123,10 +123,10 @@ export class Nemesis {
 
   /** Appends a fault to the plan after the start, and returns its index. */
   add(fault: Fault): number {
-    const strike = makeStrike(fault, this.#strikes.length);
-    this.#strikes.push(strike);
-    this.#schedule(strike);
-    return strike.index;
+    const execution = makeExecution(fault, this.#executions.length);
+    this.#executions.push(execution);
+    this.#schedule(execution);
+    return execution.index;
   }
 
   /**
@@ -134,17 +134,18 @@ export class Nemesis {
    * that entry. Throws RangeError if the fault cannot be injected.
    */
   inject(fault: Fault, start?: StartFault): Injected {
-    const known = this.#strikes.find((each) => each.fault.step === fault.step);
-    const index = known?.index ?? this.#strikes.length;
-    const strike = { ...makeStrike(known?.fault.isDummy ? { ...fault, isDummy: true } : fault, index), start };
-    this.#strikes[index] = strike;
-    this.#attempt(strike, null, this.#stage.nowUs());
-    const why = strike.state === "refused" ? strike.miss!.reason : "its target is absent, down, or has it already";
-    if (strike.struck === null) throw new RangeError(`${fault.kind} cannot be injected: ${why}`);
+    const known = this.#executions.find((each) => each.fault.step === fault.step);
+    const index = known?.index ?? this.#executions.length;
+    const execution = { ...makeExecution(known?.fault.isDummy ? { ...fault, isDummy: true } : fault, index), start };
+    this.#executions[index] = execution;
+    this.#attempt(execution, null, this.#stage.nowUs());
+    const why =
+      execution.state === "refused" ? execution.miss!.reason : "its target is absent, down, or has it already";
+    if (execution.struck === null) throw new RangeError(`${fault.kind} cannot be injected: ${why}`);
     return {
       kind: fault.kind,
-      hosts: [...(hostsOf(fault) ?? []), ...strike.struck.hosts],
-      end: () => this.#heal(strike),
+      hosts: [...(hostsOf(fault) ?? []), ...execution.struck.hosts],
+      end: () => this.#heal(execution),
     };
   }
 
@@ -155,22 +156,22 @@ export class Nemesis {
   healAll(options: { readonly keepDown?: readonly string[] } = {}): void {
     this.#isOver = true;
     for (const name of options.keepDown ?? []) this.#stage.keepDown(name);
-    for (const strike of this.#strikes) {
-      if (strike.state === "active") this.#heal(strike);
-      else if (strike.state === "waiting") this.#miss(strike, this.#whyWaiting(strike));
+    for (const execution of this.#executions) {
+      if (execution.state === "active") this.#heal(execution);
+      else if (execution.state === "waiting") this.#miss(execution, this.#whyWaiting(execution));
     }
-    assertInvariant(!this.#strikes.some(({ state }) => state === "active"), "no fault is active after healing");
+    assertInvariant(!this.#executions.some(({ state }) => state === "active"), "no fault is active after healing");
     for (const name of [...this.#hosts.nodes, ...this.#hosts.clients]) this.#stage.revive(name);
   }
 
   /** Returns the plan with where and when each fault was injected. With the same seed, it reproduces the run. */
   resolved(): Plan {
-    return { format: 1, faults: this.#strikes.map((strike) => recorded(strike, this.#stage.nowUs())) };
+    return { format: 1, faults: this.#executions.map((execution) => recorded(execution, this.#stage.nowUs())) };
   }
 
   /** Counts the injected and the effective faults of each kind, in plan order. */
   stats(): FaultStats {
-    return statsOf(this.#strikes);
+    return statsOf(this.#executions);
   }
 
   /**
@@ -179,7 +180,7 @@ export class Nemesis {
    */
   windows(wish: { isEffective?: boolean; hasActions?: boolean; marksIdle?: boolean } = {}): readonly FaultWindow[] {
     const { isEffective, hasActions, marksIdle } = wish;
-    return this.#strikes.flatMap(({ fault, struck, state, endUs, active }) => {
+    return this.#executions.flatMap(({ fault, struck, state, endUs, active }) => {
       if (struck === null || (isEffective && active.effects === 0)) return [];
       const { hosts = [], timeUs: startUs } = struck;
       const window = { kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs };
@@ -190,115 +191,119 @@ export class Nemesis {
 
   /** Returns the nodes with permanent damage, including quarantined ones. */
   harmedNodes(): readonly string[] {
-    return this.#selector.budget.harmed;
+    return this.#selector.budget.damaged;
   }
 
   /** Returns the faults that have not been injected, including those still waiting, with the reasons. */
   notInjected(): readonly Unstruck[] {
-    return this.#strikes.flatMap((strike) => {
-      const { index, fault, struck } = strike;
+    return this.#executions.flatMap((execution) => {
+      const { index, fault, struck } = execution;
       if (struck !== null) return [];
-      const { code, reason } = strike.miss ?? this.#whyWaiting(strike);
+      const { code, reason } = execution.miss ?? this.#whyWaiting(execution);
       return [{ index, kind: fault.kind, code, reason }];
     });
   }
 
-  #whyWaiting(strike: Strike): Miss {
-    const { when } = strike.fault;
-    if (when === undefined || this.#fired.has(strike))
-      return whyNotInjected(strike, this.#stage.nowUs(), this.#hasStarted);
-    return whyNotFired(strike, when, this.#triggers.reached(when.on), this.#counted.get(strike)?.() ?? 0);
+  #whyWaiting(execution: FaultExecution): Miss {
+    const { when } = execution.fault;
+    if (when === undefined || this.#fired.has(execution))
+      return whyNotInjected(execution, this.#stage.nowUs(), this.#hasStarted);
+    return whyNotFired(execution, when, this.#triggers.reached(when.on), this.#counted.get(execution)?.() ?? 0);
   }
 
   // ---- Injection ----
 
-  #schedule(strike: Strike): void {
+  #schedule(execution: FaultExecution): void {
     const stage = this.#stage;
-    const { atUs, when, struck } = strike.fault;
+    const { atUs, when, struck } = execution.fault;
     if (when === undefined) {
-      stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(strike, null, null));
+      stage.schedule(Math.max(atUs ?? 0, stage.nowUs()), () => this.#attempt(execution, null, null));
       return;
     }
     const matches = (host: string): boolean => this.#selector.watched(when.target).includes(host);
     const counted = this.#triggers.add(when, struck?.at ?? null, matches, (at, sender) => {
-      strike.sender = sender;
-      strike.connection = stage.connectionAtPoint?.();
-      this.#fired.add(strike);
-      if (when.delayUs === undefined) this.#attempt(strike, at, null);
-      else stage.schedule(stage.nowUs() + when.delayUs, () => this.#attempt(strike, at, null));
+      execution.sender = sender;
+      execution.connection = stage.connectionAtPoint?.();
+      this.#fired.add(execution);
+      if (when.delayUs === undefined) this.#attempt(execution, at, null);
+      else stage.schedule(stage.nowUs() + when.delayUs, () => this.#attempt(execution, at, null));
     });
-    this.#counted.set(strike, counted);
+    this.#counted.set(execution, counted);
   }
 
-  #attempt(strike: Strike, at: TriggerPoint | null, deadlineUs: number | null): void {
-    if (this.#isOver || strike.state !== "waiting") return;
+  #attempt(execution: FaultExecution, at: TriggerPoint | null, deadlineUs: number | null): void {
+    if (this.#isOver || execution.state !== "waiting") return;
     const stage = this.#stage;
-    const where = this.#selector.at(strike, at?.host ?? null);
+    const where = this.#selector.at(execution, at?.host ?? null);
     if (where !== null) {
-      this.#execute(strike, where, at);
+      this.#execute(execution, where, at);
       return;
     }
     const untilUs = deadlineUs ?? stage.nowUs() + this.#waitUsMax;
     if (stage.nowUs() + RETRY_US > untilUs) {
       const able =
-        strike.fault.kind === "action" ? ` that has an action "${strike.fault.name}" and is in no other` : "";
+        execution.fault.kind === "action" ? ` that has an action "${execution.fault.name}" and is in no other` : "";
       const reason = `its target matched no host${able} for ${this.#waitUsMax / 1000} ms`;
-      this.#miss(strike, { code: "no-target", reason });
+      this.#miss(execution, { code: "no-target", reason });
       return;
     }
-    stage.schedule(stage.nowUs() + RETRY_US, () => this.#attempt(strike, at, untilUs));
+    stage.schedule(stage.nowUs() + RETRY_US, () => this.#attempt(execution, at, untilUs));
   }
 
-  #execute(strike: Strike, found: Where, at: TriggerPoint | null): void {
+  #execute(execution: FaultExecution, found: Where, at: TriggerPoint | null): void {
     const stage = this.#stage;
-    const { fault } = strike;
+    const { fault } = execution;
     const hosts = this.#selector.cover(fault, found.hosts);
     if (hosts.length === 0 && found.hosts.length > 0) {
-      this.#refuse(strike, found.hosts);
+      this.#refuse(execution, found.hosts);
       return;
     }
-    const where = { ...found, hosts, connection: strike.connection };
+    const where = { ...found, hosts, connection: execution.connection };
     const isDummy = fault.isDummy === true;
     if (!isDummy && this.#selector.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
-    this.#selector.occupy(strike, hosts);
-    advance(strike, "active");
+    this.#selector.occupy(execution, hosts);
+    advance(execution, "active");
     // For a fault added during the run, occurrences of its point were not counted from the start, so the ordinal in
     // `at` is not recorded. The fault's trigger identifies the point instead.
-    strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
-    stage.note(STRIKE_NOTE ^ strike.index);
-    stage.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
-    strike.heal = isDummy ? () => {} : stage.strike(fault, where, strike.active, strike.start);
+    execution.struck = injectionRecord(stage.nowUs(), where, execution.index < this.#plannedCount ? at : null);
+    stage.note(INJECT_NOTE ^ execution.index);
+    stage.trace("nemesis.strike", null, { fault: execution.index, kind: fault.kind, hosts, links: where.links });
+    execution.heal = isDummy ? () => {} : stage.strike(fault, where, execution.active, execution.start);
     stage.schedule(stage.nowUs() + fault.forUs, () => {
-      if (strike.state === "active") this.#heal(strike);
+      if (execution.state === "active") this.#heal(execution);
     });
   }
 
-  #heal(strike: Strike): void {
+  #heal(execution: FaultExecution): void {
     const stage = this.#stage;
-    advance(strike, "healed");
-    strike.endUs = stage.nowUs();
-    this.#selector.release(strike);
-    stage.note(HEAL_NOTE ^ strike.index);
-    stage.trace("nemesis.heal", null, { fault: strike.index, kind: strike.fault.kind, effects: strike.active.effects });
-    strike.heal();
+    advance(execution, "healed");
+    execution.endUs = stage.nowUs();
+    this.#selector.release(execution);
+    stage.note(HEAL_NOTE ^ execution.index);
+    stage.trace("nemesis.heal", null, {
+      fault: execution.index,
+      kind: execution.fault.kind,
+      effects: execution.active.effects,
+    });
+    execution.heal();
   }
 
-  #miss(strike: Strike, miss: Miss): void {
-    advance(strike, "missed");
-    strike.miss = miss;
-    const { index, fault } = strike;
+  #miss(execution: FaultExecution, miss: Miss): void {
+    advance(execution, "missed");
+    execution.miss = miss;
+    const { index, fault } = execution;
     this.#stage.trace("nemesis.miss", null, { fault: index, kind: fault.kind, reason: miss.reason });
   }
 
-  #refuse(strike: Strike, hosts: readonly string[]): void {
-    const isHarm = hosts.every((host) => !this.#selector.budget.allows(strike.fault, host));
-    const what = isHarm ? "damaged" : "down";
-    advance(strike, "refused");
-    const reason = hosts.every((host) => this.#selector.budget.spares(strike.fault, host))
+  #refuse(execution: FaultExecution, hosts: readonly string[]): void {
+    const isDamageLimit = hosts.every((host) => !this.#selector.budget.allows(execution.fault, host));
+    const what = isDamageLimit ? "damaged" : "down";
+    advance(execution, "refused");
+    const reason = hosts.every((host) => this.#selector.budget.spares(execution.fault, host))
       ? `the scenario spares its target (${hosts.join(", ")})`
       : `the limit on nodes that are ${what} was reached (target: ${hosts.join(", ")})`;
-    strike.miss = { code: "over-budget", reason };
-    const { index, fault } = strike;
+    execution.miss = { code: "over-budget", reason };
+    const { index, fault } = execution;
     this.#stage.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });
   }
 

@@ -1,6 +1,6 @@
 /** Helpers for the plans of runs in which a script injects faults. */
 import type { Fault, Plan } from "../plan.ts";
-import type { Strike } from "./strike.ts";
+import type { FaultExecution } from "./fault-execution.ts";
 
 /**
  * Returns the plan without the faults that `isRemoved` selects. A script's fault becomes a dummy instead, because the
@@ -35,7 +35,7 @@ export function delayed(fault: Fault, byUs: number): Fault {
  * Returns the fault as it appears in the resolved plan: with where and when it was injected, and for a script's fault,
  * with its actual duration.
  */
-export function recorded({ fault, struck, state, endUs }: Strike, nowUs: number): Fault {
+export function recorded({ fault, struck, state, endUs }: FaultExecution, nowUs: number): Fault {
   if (struck === null) return fault;
   if (fault.step === undefined) return { ...fault, struck };
   return { ...fault, struck, forUs: Math.max(1, (state === "active" ? nowUs : endUs) - struck.timeUs) };

@@ -8,8 +8,8 @@ import type { PlainData } from "../../sim/host.ts";
 import { type ActiveFault, type Incarnation, PURPOSE } from "../../sim/kernel.ts";
 import type { MachineState, ProgramVersion } from "../../sim/machine.ts";
 import { injectedFaults } from "./injected.ts";
-import type { Field, Hosts, Where } from "../kinds/record.ts";
-import { strikeFault } from "../kinds/registry.ts";
+import type { SimulatedCluster, Hosts, Where } from "../kinds/record.ts";
+import { injectFault } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import { type Pick, pairsBetween } from "./targets.ts";
 import { actionsOf, runningActions } from "../kinds/action.ts";
@@ -65,7 +65,7 @@ export type FaultStage = {
 
 export function simulatedStage(control: Control, { nodes, clients }: Hosts): FaultStage {
   const { world } = control;
-  const field: Field = { control, nodes, clients, keptDown: new Set() };
+  const cluster: SimulatedCluster = { control, nodes, clients, keptDown: new Set() };
   return {
     nowUs: () => world.nowUs,
     schedule: (atUs, callback) => void world.schedule(atUs, callback),
@@ -84,7 +84,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       const injected = { kind: fault.kind, planned: fault, hosts: where.hosts, ...time };
       // Actions are not recorded, because calling an action cannot excuse a failure.
       if (fault.kind !== "action") injectedFaults(control).push(injected);
-      const heal = start?.(active) ?? strikeFault(fault.kind, fault, where, active, field);
+      const heal = start?.(active) ?? injectFault(fault.kind, fault, where, active, cluster);
       return () => {
         injected.endUs = fault.kind === "pause" && fault.when?.on === "code" ? time.startUs + fault.forUs : world.nowUs;
         // The delayed messages are still in flight when the fault ends, so extend the recorded window by their delay.
@@ -93,14 +93,14 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       };
     },
     revive: (host) => {
-      if (field.keptDown.has(host)) return;
+      if (cluster.keptDown.has(host)) return;
       const machine = control.host(host);
       machine.isHeldDown = false;
       if (machine.state === "paused") machine.resume();
       else machine.boot(false);
     },
     keepDown: (host) => {
-      field.keptDown.add(host);
+      cluster.keptDown.add(host);
       control.host(host).isHeldDown = true;
       control.kill(host, KEPT_DOWN);
     },

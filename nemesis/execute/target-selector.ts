@@ -3,25 +3,25 @@
  * hosts whose state permits the fault, and then keeps those that the fault budget allows.
  */
 import { shuffled } from "../../sim/random.ts";
-import { HarmBudget, type HarmOptions } from "./budget.ts";
+import { FaultBudget, type BudgetOptions } from "./budget.ts";
 import { Traffic } from "./busiest.ts";
 import type { Hosts, Where } from "../kinds/record.ts";
-import { familyOf, KINDS, laneOf } from "../kinds/registry.ts";
+import { familyOf, KINDS, resourceKeyOf } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import { hostsOf } from "../reach.ts";
 import type { FaultStage } from "./stage.ts";
-import type { Strike } from "./strike.ts";
+import type { FaultExecution } from "./fault-execution.ts";
 import {
   type Pick,
   resolveEntry,
   resolveHosts,
   resolveLinks,
-  type Surroundings,
+  type TargetContext,
   type TargetResolvers,
 } from "./targets.ts";
 
 export class TargetSelector {
-  readonly budget: HarmBudget;
+  readonly budget: FaultBudget;
   readonly traffic: Traffic;
   readonly #stage: FaultStage;
   readonly #hosts: Hosts;
@@ -30,13 +30,13 @@ export class TargetSelector {
    * The active fault that holds each exclusive per-host resource, by a key such as "n1/drift". A second fault that
    * needs the same resource must wait.
    */
-  readonly #lanes: Map<string, Strike> = new Map();
+  readonly #resourceHolders: Map<string, FaultExecution> = new Map();
 
-  constructor(stage: FaultStage, hosts: Hosts, targets: TargetResolvers, harm: HarmOptions) {
+  constructor(stage: FaultStage, hosts: Hosts, targets: TargetResolvers, limits: BudgetOptions) {
     this.#stage = stage;
     this.#hosts = hosts;
     this.#targets = targets;
-    this.budget = new HarmBudget(harm);
+    this.budget = new FaultBudget(limits);
     this.traffic = new Traffic(hosts.nodes);
   }
 
@@ -52,7 +52,7 @@ export class TargetSelector {
       target,
       [],
       null,
-      this.#surroundings(() => true),
+      this.#targetContext(() => true),
       () => 0,
     );
   }
@@ -61,10 +61,10 @@ export class TargetSelector {
    * Returns the hosts and links on which the fault can be injected now. Returns null if the fault must wait: a target
    * matches no host, no host's state permits the fault, or its recorded injection time has not come.
    */
-  at(strike: Strike, triggerHost: string | null): Where | null {
-    const where = this.#resolve(strike, triggerHost);
+  at(execution: FaultExecution, triggerHost: string | null): Where | null {
+    const where = this.#resolve(execution, triggerHost);
     if (where === null || where.hosts.length === 0) return where;
-    const hosts = where.hosts.filter((host) => this.#canStrike(strike.fault, host));
+    const hosts = where.hosts.filter((host) => this.#canInject(execution.fault, host));
     return hosts.length === 0 ? null : { ...where, hosts };
   }
 
@@ -88,41 +88,42 @@ export class TargetSelector {
     return covered;
   }
 
-  occupy(strike: Strike, hosts: readonly string[]): void {
+  occupy(execution: FaultExecution, hosts: readonly string[]): void {
     for (const host of hosts) {
-      const lane = laneOf(strike.fault.kind, host);
-      if (lane !== null) this.#lanes.set(lane, strike);
+      const resource = resourceKeyOf(execution.fault.kind, host);
+      if (resource !== null) this.#resourceHolders.set(resource, execution);
     }
   }
 
-  release(strike: Strike): void {
-    for (const [lane, holder] of this.#lanes) if (holder === strike) this.#lanes.delete(lane);
+  release(execution: FaultExecution): void {
+    for (const [resource, holder] of this.#resourceHolders)
+      if (holder === execution) this.#resourceHolders.delete(resource);
   }
 
-  #resolve({ fault, index, sender }: Strike, triggerHost: string | null): Where | null {
+  #resolve({ fault, index, sender }: FaultExecution, triggerHost: string | null): Where | null {
     const { struck } = fault;
     if (struck !== undefined) {
       if (this.#stage.nowUs() < struck.timeUs) return null;
       return { hosts: struck.hosts, order: struck.order ?? [], links: struck.links ?? [] };
     }
     const pick = this.#stage.picker(index);
-    const around = { ...this.#surroundings((host) => this.#isPickable(fault, host)), sender };
+    const context = { ...this.#targetContext((host) => this.#isPickable(fault, host)), sender };
     const entries = hostsOf(fault) ?? [];
-    const hosts = resolveHosts(entries, fault.groups ?? [], triggerHost, around, pick);
+    const hosts = resolveHosts(entries, fault.groups ?? [], triggerHost, context, pick);
     const named = "links" in fault ? fault.links : undefined;
-    const links = resolveLinks(named ?? [], triggerHost, around, pick);
+    const links = resolveLinks(named ?? [], triggerHost, context, pick);
     if (hosts === null || links === null) return null;
     const order = fault.kind === "partition" ? orderOf(fault, hosts, this.#hosts.nodes, pick) : [];
     return { hosts, order, links };
   }
 
-  #canStrike(fault: Fault, host: string): boolean {
-    const { strikesWhen } = KINDS[fault.kind];
-    if (strikesWhen !== undefined && !strikesWhen.includes(this.#stage.stateOf(host))) return false;
+  #canInject(fault: Fault, host: string): boolean {
+    const { hostStates } = KINDS[fault.kind];
+    if (hostStates !== undefined && !hostStates.includes(this.#stage.stateOf(host))) return false;
     if (fault.kind === "action" && this.#stage.canAct?.(host, fault.name) !== true) return false;
     if (fault.kind === "upgrade") return this.#stage.versionOf?.(host) === (fault.to === "old" ? "new" : "old");
-    const lane = laneOf(fault.kind, host);
-    return lane === null || !this.#lanes.has(lane);
+    const resource = resourceKeyOf(fault.kind, host);
+    return resource === null || !this.#resourceHolders.has(resource);
   }
 
   /**
@@ -131,10 +132,10 @@ export class TargetSelector {
    */
   #isPickable(fault: Fault, host: string): boolean {
     const isRunning = this.#stage.stateOf(host) !== "down";
-    return isRunning && this.#canStrike(fault, host) && this.budget.allows(fault, host);
+    return isRunning && this.#canInject(fault, host) && this.budget.allows(fault, host);
   }
 
-  #surroundings(isUp: (host: string) => boolean): Surroundings {
+  #targetContext(isUp: (host: string) => boolean): TargetContext {
     return {
       ...this.#hosts,
       targets: this.#targets,

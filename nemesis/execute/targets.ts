@@ -24,7 +24,7 @@ export const BUILT_IN_TARGETS: readonly string[] = ["all", "clients", ...RANDOM_
 
 export type TargetResolvers = Readonly<Record<string, () => readonly string[]>>;
 
-export type Surroundings = {
+export type TargetContext = {
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
   readonly targets: TargetResolvers;
@@ -52,12 +52,12 @@ export function resolveEntry(
   entry: string,
   named: readonly string[],
   triggerHost: string | null,
-  around: Surroundings,
+  context: TargetContext,
   pick: Pick,
 ): readonly string[] {
-  const { nodes, clients } = around;
+  const { nodes, clients } = context;
   if (nodes.includes(entry) || clients.includes(entry)) return [entry];
-  const own = Object.hasOwn(around.targets, entry) ? around.targets[entry] : undefined;
+  const own = Object.hasOwn(context.targets, entry) ? context.targets[entry] : undefined;
   if (own !== undefined) return own();
   switch (entry) {
     case "all":
@@ -67,20 +67,20 @@ export function resolveEntry(
     case "minority":
       return shuffled(nodes, pick).slice(0, minorityOf(nodes.length));
     case "one":
-      return pickOne(nodes.filter(around.isUp), pick);
+      return pickOne(nodes.filter(context.isUp), pick);
     case "another":
       return pickOne(
-        nodes.filter((node) => around.isUp(node) && !named.includes(node)),
+        nodes.filter((node) => context.isUp(node) && !named.includes(node)),
         pick,
       );
     case "clients":
       return clients;
     case BUSIEST:
-      return around.busiest?.() ?? [];
+      return context.busiest?.() ?? [];
     case "trigger":
       return triggerHost === null ? [] : [triggerHost];
     case "sender":
-      return typeof around.sender === "string" ? [around.sender] : [];
+      return typeof context.sender === "string" ? [context.sender] : [];
     default:
       return [];
   }
@@ -93,7 +93,7 @@ export function resolveHosts(
   entries: readonly string[],
   groups: readonly string[],
   triggerHost: string | null,
-  around: Surroundings,
+  context: TargetContext,
   pick: Pick,
 ): readonly string[] | null {
   const hosts: string[] = [];
@@ -101,8 +101,8 @@ export function resolveHosts(
     for (const host of more) if (!hosts.includes(host)) hosts.push(host);
     return more.length > 0;
   };
-  for (const entry of entries) if (!add(resolveEntry(entry, hosts, triggerHost, around, pick))) return null;
-  for (const group of groups) if (!add(around.groupMembers(group))) return null;
+  for (const entry of entries) if (!add(resolveEntry(entry, hosts, triggerHost, context, pick))) return null;
+  for (const group of groups) if (!add(context.groupMembers(group))) return null;
   return hosts;
 }
 
@@ -113,14 +113,14 @@ export function resolveHosts(
 export function resolveLinks(
   entries: readonly LinkEntry[],
   triggerHost: string | null,
-  around: Surroundings,
+  context: TargetContext,
   pick: Pick,
 ): readonly LinkEntry[] | null {
   const links: LinkEntry[] = [];
   for (const entry of entries) {
     const [left, right] = splitLink(entry);
-    const from = resolveEntry(left, [], triggerHost, around, pick);
-    const to = resolveEntry(right, from, triggerHost, around, pick);
+    const from = resolveEntry(left, [], triggerHost, context, pick);
+    const to = resolveEntry(right, from, triggerHost, context, pick);
     const found = pairsBetween(from, to).map(([a, b]) => `${a}>${b}`);
     if (found.length === 0) return null;
     for (const link of found) if (!links.includes(link)) links.push(link);

@@ -34,13 +34,13 @@ export const actionKind: RecordsOf<ActionFaults> = {
     effective: "never, since an action is counted as a call",
     harm: "passing",
     isOptIn: true,
-    lane: "own",
-    strikesWhen: ["up"],
+    resource: "own",
+    hostStates: ["up"],
     fields: () => ({ ...onHosts, name: z.string().min(1), retries: z.int().min(0).max(100).exactOptional() }),
     frequency: { perMille: 0, minUs: 1, maxUs: 1 },
     draw: needsName,
     directed: needsName,
-    strike: ({ name, retries = 0 }, { hosts }, active, { control }) => {
+    inject: ({ name, retries = 0 }, { hosts }, active, { control }) => {
       for (const host of hosts) begin(control, control.host(host), name, active, retries);
       return () => {};
     },

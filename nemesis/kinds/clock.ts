@@ -8,7 +8,7 @@ import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { drawHosts } from "./draw-targets.ts";
 import { count, type OnHosts, onHosts, type CommonFields } from "./fields.ts";
-import { type Complain, type Executor, type Field, type RecordsOf, usual, type Where } from "./record.ts";
+import { type Complain, type Executor, type SimulatedCluster, type RecordsOf, usual, type Where } from "./record.ts";
 
 export type ClockFaults = {
   "clock-step": OnHosts & { readonly byUs: number };
@@ -24,7 +24,7 @@ const ofWallClocks = {
   family: "clock",
   effective: "a program read a wrong time",
   harm: "passing",
-  lane: "wall",
+  resource: "wall",
   fields: () => onHosts,
   frequency: usual(300),
 } as const;
@@ -32,7 +32,7 @@ const ofWallClocks = {
 const ofOscillators = {
   ...ofWallClocks,
   effective: "a timer's deadline changed",
-  lane: "drift",
+  resource: "drift",
   fields: () => ({ ...onHosts, driftPpm: z.int().min(-900_000).max(900_000) }),
 } as const;
 
@@ -48,13 +48,13 @@ export const clockKinds: RecordsOf<ClockFaults> = {
     ...ofWallClocks,
     does: "Shifts the wall clock by `byUs`.",
     // Several steps may be active on one host, because their offsets add up.
-    lane: null,
+    resource: null,
     fields: () => ({ ...onHosts, byUs: stepUs() }),
     check: checkStep,
     frequency: usual(400),
     draw: (random, context) => ({ hosts: drawHosts(random, context, { all: 2 }), byUs: drawStepUs(random) }),
     directed: () => ({ hosts: ["all"], byUs: 7_000_000, forUs: 1_000_000 }),
-    strike: onWallClocks(({ byUs }, fault) => ({ kind: "step", byUs, fault })),
+    inject: onWallClocks(({ byUs }, fault) => ({ kind: "step", byUs, fault })),
   },
 
   "clock-drift": {
@@ -71,7 +71,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
       return { hosts: drawHosts(random, context, { all: 2 }), driftPpm };
     },
     directed: () => ({ hosts: ["all"], driftPpm: -150, forUs: 1_000_000 }),
-    strike: drift,
+    inject: drift,
   },
 
   "clock-strobe": {
@@ -85,7 +85,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
       periodUs: random.logarithmic(1_000, 1_000_000),
     }),
     directed: () => ({ hosts: ["all"], byUs: -2_000_000, periodUs: 30_000, forUs: 1_000_000 }),
-    strike: onWallClocks(({ byUs, periodUs }, fault) => ({ kind: "strobe", byUs, periodUs, fault })),
+    inject: onWallClocks(({ byUs, periodUs }, fault) => ({ kind: "strobe", byUs, periodUs, fault })),
   },
 
   "clock-freeze": {
@@ -93,7 +93,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
     does: "Stops the wall clock.",
     draw: (random, context) => ({ hosts: drawHosts(random, context, { all: 2 }) }),
     directed: () => ({ hosts: ["all"], forUs: 1_000_000 }),
-    strike: onWallClocks((_fault, fault) => ({ kind: "freeze", fault })),
+    inject: onWallClocks((_fault, fault) => ({ kind: "freeze", fault })),
   },
 
   "clock-backward": {
@@ -101,7 +101,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
     does: "Runs the wall clock backwards at its normal rate.",
     draw: (random, context) => ({ hosts: drawHosts(random, context, { all: 2 }) }),
     directed: () => ({ hosts: ["all"], forUs: 1_000_000 }),
-    strike: onWallClocks((_fault, fault) => ({ kind: "backward", fault })),
+    inject: onWallClocks((_fault, fault) => ({ kind: "backward", fault })),
   },
 
   "clock-rho": {
@@ -113,14 +113,14 @@ export const clockKinds: RecordsOf<ClockFaults> = {
       return { hosts: drawHosts(random, context, { all: 0 }), driftPpm: signed };
     },
     directed: ({ host }) => ({ hosts: [host], driftPpm: 300_000, forUs: 400_000 }),
-    strike: drift,
+    inject: drift,
   },
 
   "clock-offset": {
     ...ofWallClocks,
     does: "Puts the wall clock `byUs` beyond the declared bound on the offset.",
     isOptIn: true,
-    lane: "own",
+    resource: "own",
     fields: () => ({ ...onHosts, byUs: stepUs() }),
     check: checkStep,
     draw: (random, context) => {
@@ -128,7 +128,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
       return { hosts: drawHosts(random, context, { all: 0 }), byUs: random.chance(500_000) ? byUs : -byUs };
     },
     directed: ({ host }) => ({ hosts: [host], byUs: -1_000_000, forUs: 1_000_000 }),
-    strike: onWallClocks(({ byUs }, fault) => ({ kind: "offset", byUs, fault })),
+    inject: onWallClocks(({ byUs }, fault) => ({ kind: "offset", byUs, fault })),
   },
 };
 
@@ -157,7 +157,7 @@ function drift(
   { driftPpm }: { readonly driftPpm: number },
   { hosts }: Where,
   active: ActiveFault,
-  { control }: Field,
+  { control }: SimulatedCluster,
 ): () => void {
   for (const host of hosts) control.setDrift(host, driftPpm, active);
   return () => {

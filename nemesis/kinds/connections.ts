@@ -45,7 +45,7 @@ function draw(random: Random, context: DrawContext, allPerMillion: number): OnCo
 
 type AnyFault = CommonFields & ConnectionFaults["reset"] & ConnectionFaults["blackhole"];
 
-const strike: Executor<AnyFault & { readonly kind: keyof ConnectionFaults }> = (
+const inject: Executor<AnyFault & { readonly kind: keyof ConnectionFaults }> = (
   { kind, loses, pick, refuses, isSilent },
   where,
   active,
@@ -71,9 +71,9 @@ const ofConnections = {
   family: "network",
   harm: "passing",
   isOptIn: true,
-  lane: null,
+  resource: null,
   directed: () => ({ loses: "reply", forUs: 2_000_000 }) as const,
-  strike,
+  inject,
 } as const;
 
 export const CONNECTION_KINDS = ["reset", "blackhole"] as const;

@@ -13,7 +13,7 @@ export type DiskFaults = { [Spec in DiskFaultSpec as Spec["kind"]]: OnHosts & Om
 
 type DiskFault = { [Kind in keyof DiskFaults]: FaultFrom<Kind, DiskFaults[Kind]> }[keyof DiskFaults];
 
-const strike: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
+const inject: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
   // Remove the fields that give the fault's time and targets. The remaining fields specify the fault for the disk.
   const { atUs: _atUs, when: _when, forUs: _forUs, struck: _struck, isDummy: _isDummy, layer: _layer, ...what } = fault;
   const { hosts: _hosts, groups: _groups, step: _step, ...spec } = what;
@@ -23,7 +23,7 @@ const strike: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
   };
 };
 
-const ofDisks = { family: "disk", harm: "passing", lane: "own", strike } as const;
+const ofDisks = { family: "disk", harm: "passing", resource: "own", inject } as const;
 
 /**
  * The definitions of the disk fault kinds. Drawn failure rates reach TigerBeetle's 10% (per sector) and beyond. Faults

@@ -46,7 +46,7 @@ export type LinkFaults = {
   };
 };
 
-const ofLinks = { family: "network", harm: "passing", lane: null } as const;
+const ofLinks = { family: "network", harm: "passing", resource: null } as const;
 
 export const linkKinds: RecordsOf<LinkFaults> = {
   loss: {
@@ -58,7 +58,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     // For comparison, TigerBeetle drops up to 30% of messages, and Jepsen 20%.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 10_000, 400_000) }),
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
-    strike: byRule((fault) => ({ loss: oddsOf(fault) })),
+    inject: byRule((fault) => ({ loss: oddsOf(fault) })),
   },
 
   delay: {
@@ -91,7 +91,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     },
     pairs: [["pause", 300]],
     directed: () => ({ shape: "uniform", meanUs: 20_000, forUs: 1_000_000 }),
-    strike: byRule((fault, nowUs) => {
+    inject: byRule((fault, nowUs) => {
       const { shape, meanUs, minUs, type, messagesMax, perMillion, correlationPerMillion } = fault;
       const retries = fault.includesRetries && { withRetriesUntilUs: nowUs + fault.forUs };
       const only = { ...(type && { type }), ...(messagesMax && { messagesMax }) };
@@ -117,7 +117,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 20_000, 500_000) }),
     pairs: [["kill", 300]],
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
-    strike: byRule(({ delayUsMax, copiesMax, ...fault }) => ({
+    inject: byRule(({ delayUsMax, copiesMax, ...fault }) => ({
       duplicate: { ...oddsOf(fault), ...(delayUsMax && { delayUsMax }), ...(copiesMax && { copiesMax }) },
     })),
   },
@@ -135,7 +135,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       delayUsMax: random.logarithmic(2_000, 200_000),
     }),
     directed: () => ({ perMillion: 400_000, delayUsMax: 150_000, forUs: 1_000_000 }),
-    strike: byRule((fault) => ({ reorder: { ...oddsOf(fault), delayUsMax: fault.delayUsMax } })),
+    inject: byRule((fault) => ({ reorder: { ...oddsOf(fault), delayUsMax: fault.delayUsMax } })),
   },
 
   corrupt: {
@@ -147,7 +147,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     // For comparison, Jepsen corrupts 20% of packets, and FoundationDB usually flips only a few bits.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 2_000, 200_000) }),
     directed: () => ({ perMillion: 100_000, forUs: 1_000_000 }),
-    strike: byRule((fault) => {
+    inject: byRule((fault) => {
       const bits = fault.bitsMax === undefined ? {} : { bitsMax: fault.bitsMax };
       return { corrupt: { ...oddsOf(fault), ...bits } };
     }),
@@ -163,7 +163,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     draw: (random, context) => drawLinks(random, context),
     pairs: [["kill", 300]],
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
-    strike: byRule(() => ({ hold: true })),
+    inject: byRule(() => ({ hold: true })),
   },
 
   "slow-link": {
@@ -191,7 +191,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       return { ...links, capacityPackets: random.between(2, 20) };
     },
     directed: () => ({ latencyTimes: 20, forUs: 1_000_000 }),
-    strike: byRule(({ bytesPerSecond, latencyTimes, capacityPackets }) => ({
+    inject: byRule(({ bytesPerSecond, latencyTimes, capacityPackets }) => ({
       slow: {
         ...(bytesPerSecond === undefined ? {} : { bytesPerSecond }),
         ...(latencyTimes === undefined ? {} : { latencyTimes }),
@@ -220,10 +220,10 @@ function oddsOf({ perMillion, correlationPerMillion }: Rate): Rate {
 function byRule<Fault extends CommonFields & OnLinks>(
   properties: (fault: Fault, nowUs: number) => RuleProperties,
 ): Executor<Fault> {
-  return (fault, where, active, field) =>
-    field.control.network.addRule({
-      ...scopeOf(fault, where, field),
-      props: properties(fault, field.control.nowUs),
+  return (fault, where, active, cluster) =>
+    cluster.control.network.addRule({
+      ...scopeOf(fault, where, cluster),
+      props: properties(fault, cluster.control.nowUs),
       fault: active,
     });
 }

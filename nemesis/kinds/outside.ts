@@ -40,7 +40,7 @@ export function outsideFaults(control: Control): Set<OutsideFault> {
   return inForce.get(control)!;
 }
 
-const strike: Executor<Pick<OutsideFault, "kind" | "perMillion"> & { readonly delayUs?: number }> = (
+const inject: Executor<Pick<OutsideFault, "kind" | "perMillion"> & { readonly delayUs?: number }> = (
   { kind, perMillion, delayUs = 0 },
   { hosts },
   active,
@@ -59,13 +59,13 @@ const ofCalls = {
   effective: "a call was affected",
   harm: "passing",
   isOptIn: true,
-  lane: null,
+  resource: null,
   fields: () => ({ ...onHosts, perMillion: rate }),
   // The faults last for seconds, because calls to external services are seconds apart.
   frequency: { perMille: 1_500, minUs: 1_000_000, maxUs: 8_000_000 },
   draw,
   directed: () => DIRECTED,
-  strike,
+  inject,
 } as const;
 
 export const outsideKinds: RecordsOf<OutsideFaults> = {

@@ -27,7 +27,7 @@ export const partitionKind: RecordsOf<PartitionFaults> = {
     does: "Blocks all traffic on the selected links.",
     effective: "a deliverable packet was dropped",
     harm: "passing",
-    lane: null,
+    resource: null,
     fields: () => ({
       shape: z.enum(["halves", "ring", "bridge", "isolate", "one-way", "link"]),
       ...onHosts,
@@ -47,8 +47,12 @@ export const partitionKind: RecordsOf<PartitionFaults> = {
       ["wipe", 300],
     ],
     directed: ({ leader }) => ({ shape: "isolate", hosts: [leader], forUs: 400_000 }),
-    strike: (fault, where, active, field) =>
-      field.control.network.addRule({ pairs: cutLinks(fault, where, field), props: { block: true }, fault: active }),
+    inject: (fault, where, active, cluster) =>
+      cluster.control.network.addRule({
+        pairs: cutLinks(fault, where, cluster),
+        props: { block: true },
+        fault: active,
+      }),
   },
 };
 

@@ -7,7 +7,7 @@ import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Machine, ProgramVersion } from "../../sim/machine.ts";
 import { drawCrashed } from "./draw-targets.ts";
 import { names, type OnHosts, onHosts, shared, type CommonFields } from "./fields.ts";
-import type { Executor, Field, RecordsOf } from "./record.ts";
+import type { Executor, SimulatedCluster, RecordsOf } from "./record.ts";
 
 export type ProcessFaults = {
   kill: OnHosts;
@@ -24,8 +24,8 @@ const ofHosts = {
   family: "process",
   effective: "a running host was stopped or paused",
   harm: "passing",
-  lane: null,
-  strikesWhen: ["up", "paused"],
+  resource: null,
+  hostStates: ["up", "paused"],
   fields: () => onHosts,
 } as const;
 
@@ -36,7 +36,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 800_000, atPointsPerMillion: 400_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 4) }),
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
-    strike: takeDown("kill"),
+    inject: takeDown("kill"),
   },
 
   "power-loss": {
@@ -45,18 +45,18 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 800_000, atPointsPerMillion: 400_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 5) }),
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
-    strike: takeDown("power-loss"),
+    inject: takeDown("power-loss"),
   },
 
   pause: {
     ...ofHosts,
     does: "Suspends the process, like SIGSTOP or a long garbage collection. Incoming messages wait.",
-    strikesWhen: ["up"],
+    hostStates: ["up"],
     frequency: { perMille: 1_000, minUs: 20_000, maxUs: 1_000_000, atPointsPerMillion: 400_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 2) }),
     pairs: [["clock-step", 300]],
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
-    strike: ({ forUs }, { hosts }, active, field) => pause(hosts, forUs, active, field),
+    inject: ({ forUs }, { hosts }, active, cluster) => pause(hosts, forUs, active, cluster),
   },
 
   wipe: {
@@ -66,7 +66,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     frequency: { perMille: 300, minUs: 20_000, maxUs: 800_000 },
     draw: () => ({ hosts: ["one"] }),
     directed: ({ host }) => ({ hosts: [host], forUs: 400_000 }),
-    strike: takeDown("wipe"),
+    inject: takeDown("wipe"),
   },
 
   stop: {
@@ -74,11 +74,11 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     does: "Sends SIGTERM, and kills the program if it is still running when the fault ends.",
     effective: "a running program received the signal",
     isOptIn: true,
-    strikesWhen: ["up"],
+    hostStates: ["up"],
     frequency: { perMille: 1_500, minUs: 10_000, maxUs: 2_000_000 },
     draw: (random, context, time) => ({ hosts: drawCrashed(random, context, time, 4) }),
     directed: ({ leader }) => ({ hosts: [leader], forUs: 400_000 }),
-    strike: (_fault, { hosts }, active, field) => stop(hosts, active, field),
+    inject: (_fault, { hosts }, active, cluster) => stop(hosts, active, cluster),
   },
 
   "group-crash": {
@@ -92,7 +92,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
       how: random.chance(600_000) ? "power-loss" : "kill",
     }),
     directed: ({ group }) => ({ groups: [group()], how: "power-loss", forUs: 400_000 }),
-    strike: (fault, where, active, field) => takeDown(fault.how)(fault, where, active, field),
+    inject: (fault, where, active, cluster) => takeDown(fault.how)(fault, where, active, cluster),
   },
 
   "reader-stall": {
@@ -103,7 +103,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     frequency: { perMille: 800, minUs: 50_000, maxUs: 2_000_000 },
     draw: (random, { nodes, clients }) => ({ hosts: [random.pick([...nodes, ...clients])] }),
     directed: () => ({ hosts: ["all"], forUs: 400_000 }),
-    strike: (_fault, { hosts }, active, { control }) => {
+    inject: (_fault, { hosts }, active, { control }) => {
       const ends = hosts.map((name) => control.network.stallReaders(control.host(name), active));
       return () => {
         for (const end of ends) end();
@@ -116,7 +116,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     does: "Ends the process, and restarts the host on the other version of its program, with the same disk.",
     effective: "the host's version changed",
     isOptIn: true,
-    strikesWhen: ["up", "paused", "down"],
+    hostStates: ["up", "paused", "down"],
     fields: () => ({
       ...onHosts,
       to: z.enum(["new", "old"]).exactOptional(),
@@ -127,24 +127,24 @@ export const processKinds: RecordsOf<ProcessFaults> = {
     isPossible: () => false,
     draw: () => ({ hosts: ["one"] }),
     directed: () => ({ hosts: ["all"], forUs: 400_000 }),
-    strike: (fault, where, active, field) => {
+    inject: (fault, where, active, cluster) => {
       const { to = "new", how = "stop" } = fault;
-      for (const machine of where.hosts.map((name) => field.control.host(name))) {
+      for (const machine of where.hosts.map((name) => cluster.control.host(name))) {
         machine.install(to);
         // The host is already down, so the upgrade takes effect when whatever stopped the host reboots it.
-        if (machine.state === "down") field.control.world.effect(active);
+        if (machine.state === "down") cluster.control.world.effect(active);
       }
-      return how === "stop" ? stop(where.hosts, active, field) : takeDown(how)(fault, where, active, field);
+      return how === "stop" ? stop(where.hosts, active, cluster) : takeDown(how)(fault, where, active, cluster);
     },
   },
 };
 
 function takeDown(how: "kill" | "power-loss" | "wipe"): Executor<CommonFields> {
-  return (_fault, { hosts }, active, field) => {
-    const downed = hosts.map((name) => end(name, how, active, field)).filter((machine) => machine !== null);
+  return (_fault, { hosts }, active, cluster) => {
+    const downed = hosts.map((name) => end(name, how, active, cluster)).filter((machine) => machine !== null);
     return () => {
       for (const machine of downed) {
-        if (field.keptDown.has(machine.name)) continue;
+        if (cluster.keptDown.has(machine.name)) continue;
         machine.isHeldDown = false;
         machine.boot(false);
       }
@@ -156,7 +156,7 @@ function end(
   name: string,
   how: "kill" | "power-loss" | "wipe",
   active: ActiveFault,
-  { control }: Field,
+  { control }: SimulatedCluster,
 ): Machine | null {
   const machine = control.host(name);
   if (machine.state === "down") return null;
@@ -169,7 +169,7 @@ function end(
   return machine;
 }
 
-function stop(hosts: readonly string[], active: ActiveFault, { control, keptDown }: Field): () => void {
+function stop(hosts: readonly string[], active: ActiveFault, { control, keptDown }: SimulatedCluster): () => void {
   const stopped = hosts.flatMap((name) => {
     const machine = control.host(name);
     const { incarnation } = machine;
@@ -189,7 +189,12 @@ function stop(hosts: readonly string[], active: ActiveFault, { control, keptDown
   };
 }
 
-function pause(hosts: readonly string[], forUs: number, active: ActiveFault, { control }: Field): () => void {
+function pause(
+  hosts: readonly string[],
+  forUs: number,
+  active: ActiveFault,
+  { control }: SimulatedCluster,
+): () => void {
   const paused = hosts.flatMap((name) => {
     const machine = control.host(name);
     const peers = control.hosts.flatMap((each) => (each === machine ? [] : each.name));

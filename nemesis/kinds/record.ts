@@ -44,9 +44,9 @@ export type FaultRecord<Kind, Fields> = {
    * second fault waits until the first is healed. "own" allows one fault of this kind per host. Null allows any number,
    * for faults that add up or that the host's state already limits.
    */
-  readonly lane: string | null;
+  readonly resource: string | null;
   /** The host states in which the fault can be injected. Default: all states. */
-  readonly strikesWhen?: readonly MachineState[];
+  readonly hostStates?: readonly MachineState[];
   /**
    * Returns the schema of each field, in the order in which error messages list them. It is a function so that the
    * schemas are built only when a plan is parsed.
@@ -72,13 +72,13 @@ export type FaultRecord<Kind, Fields> = {
    * Returns the fields of a fault that is certain to have an effect on any system that keeps its disk and its links
    * busy.
    */
-  readonly directed: (direction: Direction) => Fields & { readonly forUs: number };
+  readonly directed: (targets: DirectedTargets) => Fields & { readonly forUs: number };
   /**
    * Set if the fault's effect is visible only after a crash. The directed plan then adds crashes, at fixed times
    * ("crash") or during a sync ("crash-in-sync").
    */
   readonly shownBy?: "crash" | "crash-in-sync";
-  readonly strike: Executor<FaultFrom<Kind, Fields>>;
+  readonly inject: Executor<FaultFrom<Kind, Fields>>;
 };
 
 // ---- Validation ----
@@ -141,7 +141,7 @@ export type Points = {
 };
 
 /** The targets available to the fault of a directed plan, which demonstrates one fault kind. */
-export type Direction = {
+export type DirectedTargets = {
   readonly host: string;
   /** The target "leader" if the scenario defines it. Otherwise the same as `host`. */
   readonly leader: string;
@@ -162,11 +162,16 @@ export type Where = {
 
 export type Hosts = { readonly nodes: readonly string[]; readonly clients: readonly string[] };
 
-export type Field = Hosts & {
+export type SimulatedCluster = Hosts & {
   readonly control: Control;
   /** The hosts that stay down for the rest of the run. Healing a fault does not reboot them. */
   readonly keptDown: Set<string>;
 };
 
 /** Starts a fault, and returns the function that heals it. */
-export type Executor<Fault> = (fault: Fault, where: Where, active: ActiveFault, field: Field) => () => void;
+export type Executor<Fault> = (
+  fault: Fault,
+  where: Where,
+  active: ActiveFault,
+  cluster: SimulatedCluster,
+) => () => void;

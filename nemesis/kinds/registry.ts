@@ -13,11 +13,11 @@ import { type ProcessFaults, processKinds } from "./process.ts";
 import type {
   Bounds,
   Complain,
-  Direction,
+  DirectedTargets,
   DrawContext,
   FaultFamily,
   FaultFrom,
-  Field,
+  SimulatedCluster,
   HarmClass,
   RecordsOf,
   Where,
@@ -90,7 +90,7 @@ export function kindsOfFamily(family: FaultFamily): readonly FaultKind[] {
  * monotonic clock and timers.
  */
 export const WALL_CLOCK_KINDS: readonly FaultKind[] = kindsOfFamily("clock").filter(
-  (kind) => KINDS[kind].lane !== "drift",
+  (kind) => KINDS[kind].resource !== "drift",
 );
 
 export function harmOf<Kind extends FaultKind>(
@@ -114,9 +114,9 @@ export const UNDETECTABLE_KINDS: readonly FaultKind[] = FAULT_KINDS.filter(
  * Returns the key of the per-host resource that a fault of this kind holds exclusively, such as "n1/drift". Returns
  * null if any number of such faults may be active on one host.
  */
-export function laneOf(kind: FaultKind, host: string): string | null {
-  const { lane } = KINDS[kind];
-  return lane === null ? null : `${host}/${lane === "own" ? kind : lane}`;
+export function resourceKeyOf(kind: FaultKind, host: string): string | null {
+  const { resource } = KINDS[kind];
+  return resource === null ? null : `${host}/${resource === "own" ? kind : resource}`;
 }
 
 // The functions below are generic in `Kind`, so that the compiler can match a fault with the definition of its kind.
@@ -141,20 +141,20 @@ export function drawFault<Kind extends FaultKind>(
   return fault;
 }
 
-export function directFault<Kind extends FaultKind>(kind: Kind, atUs: number, direction: Direction): FaultOf<Kind> {
-  const fault = { kind, atUs, ...KINDS[kind].directed(direction) };
+export function directFault<Kind extends FaultKind>(kind: Kind, atUs: number, targets: DirectedTargets): FaultOf<Kind> {
+  const fault = { kind, atUs, ...KINDS[kind].directed(targets) };
   return fault;
 }
 
 /** Starts a fault, and returns the function that heals it. */
-export function strikeFault<Kind extends FaultKind>(
+export function injectFault<Kind extends FaultKind>(
   kind: Kind,
   fault: FaultOf<Kind>,
   where: Where,
   active: ActiveFault,
-  field: Field,
+  cluster: SimulatedCluster,
 ): () => void {
-  return KINDS[kind].strike(fault, where, active, field);
+  return KINDS[kind].inject(fault, where, active, cluster);
 }
 
 const BREAKING_KINDS: readonly string[] = ["reset", "blackhole", "kill", "stop", "power-loss", "group-crash", "wipe"];

@@ -60,7 +60,7 @@ export function serverFaultsOn(machine: Machine): string[] {
  * Starts a fault on the emulated servers of the target hosts, or of all nodes if there is no target. The fault ends
  * early if a server restarts.
  */
-const strike: Executor<Fault> = (fault, { hosts }, active, { control, nodes }) => {
+const inject: Executor<Fault> = (fault, { hosts }, active, { control, nodes }) => {
   const { world } = control;
   const machines = (hosts.length === 0 ? nodes : hosts).map((name) => control.host(name));
   let isHealed = false;
@@ -81,12 +81,12 @@ const strike: Executor<Fault> = (fault, { hosts }, active, { control, nodes }) =
   };
 };
 
-const common = { family: "network", harm: "passing", isOptIn: true, strikesWhen: ["up"], strike } as const;
+const common = { family: "network", harm: "passing", isOptIn: true, hostStates: ["up"], inject } as const;
 
 const ofRequests = {
   ...common,
   effective: "a request was affected",
-  lane: null,
+  resource: null,
   fields: () => ({ ...onHosts, perMillion: rate }),
   frequency: { perMille: 1_500, minUs: 1_000_000, maxUs: 8_000_000 },
   draw: (random: Random) => ({ perMillion: random.pick([200_000, 500_000, 1_000_000]) }),
@@ -96,7 +96,7 @@ const ofRequests = {
 const ofPrimary = {
   ...common,
   effective: "the primary died or was demoted",
-  lane: "primary",
+  resource: "primary",
   frequency: { perMille: 3_000, minUs: 100_000, maxUs: 5_000_000 },
 } as const;
 

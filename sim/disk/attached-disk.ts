@@ -52,7 +52,7 @@ function attachFile(effects: DiskEffects, submit: Submit, file: OpenFile): File 
   return {
     path: file.path,
     read: ({ offset, length }) =>
-      submit(KINDS.read, file, sane(length), (operation) => effects.read(operation, file, offset, length)),
+      submit(KINDS.read, file, latencyLength(length), (operation) => effects.read(operation, file, offset, length)),
     write: (offset, bytes) =>
       submit(KINDS.write, file, bytes.length, (operation) => effects.write(operation, file, offset, bytes)),
     writeAndSync: (offset, bytes) =>
@@ -69,6 +69,6 @@ function attachFile(effects: DiskEffects, submit: Submit, file: OpenFile): File 
  * Returns the length to use for computing a read's latency: at most 1 MiB, and 0 if `length` is invalid. An invalid
  * read fails with EINVAL when it is served.
  */
-export function sane(length: number): number {
+export function latencyLength(length: number): number {
   return Number.isSafeInteger(length) && length > 0 ? Math.min(length, 1 << 20) : 0;
 }

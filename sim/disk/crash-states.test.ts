@@ -4,7 +4,7 @@ import { type Kernel, PURPOSE } from "../kernel.ts";
 import { sweep } from "../../tests/sweep.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
 import { CrashStates, type Fates, KEPT, LOST, tearOf } from "./crash-states.ts";
-import { judgeFile, partialLengths } from "./durability.ts";
+import { applyPowerLoss, partialLengths } from "./durability.ts";
 import { readCache } from "./file-data.ts";
 import { FileSystem } from "./file-system.ts";
 import { type DirectoryNode, eachFile } from "./names.ts";
@@ -119,7 +119,7 @@ test("every state of a simulated power loss is listed, up to the contents of tor
 function steeredPowerLoss(changes: readonly Change[], fates: Fates): DiskImage {
   const files = replayed(changes);
   const { unsynced } = new CrashStates(files);
-  files.names.judge(
+  files.names.powerLoss(
     (operation) => fates[unsynced.findIndex((item) => item.operation === operation)] === KEPT,
     () => {},
   );
@@ -153,7 +153,7 @@ function steeredPowerLoss(changes: readonly Change[], fates: Fates): DiskImage {
     const chance = (_odds, ...address) => outcome(...address) === KEPT;
     const kernel = { outcome, chance, mark: () => {}, note: () => {} } as unknown as Kernel;
     const tearRule = () => ({ basePerMillion: 100_000, perMillion: 100_000, fault: null, reach: "written" });
-    judgeFile({ kernel, lossNumber: 1, report: {}, tearRule }, path, data);
+    applyPowerLoss({ kernel, lossNumber: 1, report: {}, tearRule }, path, data);
   });
   return imageOf(files.names.root);
 }

@@ -1,7 +1,7 @@
 /**
  * Enumerates all states in which a power loss can leave a file system. The simulator draws one of these at random
- * (durability.ts and `NameTree.judge`). This file covers the same choices, but with only three representative contents
- * for each torn sector.
+ * (durability.ts and `NameTree.powerLoss`). This file covers the same choices, but with only three representative
+ * contents for each torn sector.
  */
 import { avalanche, type Hash64, hashText32 } from "../hash.ts";
 import { partialLengths } from "./durability.ts";

@@ -14,7 +14,7 @@ import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel
 import { copySector, dropPagesBeyond, type FileData, isClean, isSynced, type Page, stableOf } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { mixOrdinal } from "./paths.ts";
-import { settleHarm } from "./sector-harm.ts";
+import { persistDamage } from "./sector-damage.ts";
 import { applyTear, changedSpan, type Span } from "./tears.ts";
 
 export type TearRule = {
@@ -40,7 +40,7 @@ export type PowerLossReport = {
   namesLost: number;
 };
 
-export type Judgement = {
+export type PowerLossContext = {
   readonly kernel: Kernel;
   readonly consumer: Consumer;
   /** The number of this power loss on this disk, counted from 1. */
@@ -48,11 +48,11 @@ export type Judgement = {
   readonly report: PowerLossReport;
   tearRule(path: string): TearRule;
   /** Called when a fault destroys bytes that were durable, or that a sync had reported as durable. */
-  onHarm(fault: ActiveFault, path: string, what: string): void;
+  onDamage(fault: ActiveFault, path: string, what: string): void;
 };
 
-type FileJudgement = {
-  readonly judgement: Judgement;
+type FilePowerLoss = {
+  readonly context: PowerLossContext;
   readonly path: string;
   readonly data: FileData;
   readonly tear: TearRule;
@@ -69,25 +69,30 @@ type TornSector = {
   readonly isWhole: boolean;
 };
 
-const MOODS = [0, 250_000, 500_000, 750_000, 1_000_000] as const;
+const KEEP_RATES = [0, 250_000, 500_000, 750_000, 1_000_000] as const;
 
-export function judgeFile(judgement: Judgement, path: string, data: FileData): void {
+export function applyPowerLoss(context: PowerLossContext, path: string, data: FileData): void {
   if (isClean(data) && data.claims === null) return;
-  const { kernel, consumer, lossNumber } = judgement;
+  const { kernel, consumer, lossNumber } = context;
   const ordinal = mixOrdinal(lossNumber, data.key, 0);
-  const keepPerMillion = MOODS[scale(kernel.outcome(consumer, ordinal, PURPOSE.diskMood), MOODS.length)]!; // `scale` keeps the index in range.
-  const length = judgeLength(judgement, data, ordinal, keepPerMillion);
-  const file: FileJudgement = { judgement, path, data, tear: judgement.tearRule(path), keepPerMillion, length };
+  const keepPerMillion = KEEP_RATES[scale(kernel.outcome(consumer, ordinal, PURPOSE.diskMood), KEEP_RATES.length)]!;
+  const length = drawSurvivingLength(context, data, ordinal, keepPerMillion);
+  const file: FilePowerLoss = { context, path, data, tear: context.tearRule(path), keepPerMillion, length };
   // Give each page a separate copy of its durable bytes, because the cache and the device are modified independently
   // below.
   for (const page of data.pages.values()) stableOf(data, page);
-  for (const index of data.dirtyPages) judgePage(file, index, data.pages.get(index)!); // Every dirty page exists.
+  for (const index of data.dirtyPages) applyPowerLossToPage(file, index, data.pages.get(index)!);
   checkClaims(file);
   forgetCache(data, length);
 }
 
-function judgeLength(judgement: Judgement, data: FileData, ordinal: number, keepPerMillion: number): number {
-  const { kernel, consumer, report } = judgement;
+function drawSurvivingLength(
+  context: PowerLossContext,
+  data: FileData,
+  ordinal: number,
+  keepPerMillion: number,
+): number {
+  const { kernel, consumer, report } = context;
   if (data.size === data.stableSize || keepPerMillion === 1_000_000) return data.size;
   const bits = kernel.outcome(consumer, ordinal, PURPOSE.diskLengthFate);
   const fate = scale(bits, 4);
@@ -115,10 +120,10 @@ export function partialLengths({ size, stableSize, space }: FileData): { first: 
   return { first: boundary * space.sectorBytes, count };
 }
 
-function judgePage(file: FileJudgement, index: number, page: Page): void {
-  const { data, judgement } = file;
+function applyPowerLossToPage(file: FilePowerLoss, index: number, page: Page): void {
+  const { data, context } = file;
   const { sectorBytes } = data.space;
-  const { kernel, consumer, lossNumber, report } = judgement;
+  const { kernel, consumer, lossNumber, report } = context;
   for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
     if (((page.dirty >>> s) & 1) === 0) continue;
     const sector = index * SECTORS_PER_PAGE + s;
@@ -148,7 +153,7 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
       report.sectorsKept += 1;
       kernel.note(ordinal ^ 1);
       copySector(page.stable, page.cache, s, sectorBytes);
-      if (data.harm !== null || data.dirtyHarm !== null) settleHarm(data, index, 1 << s);
+      if (data.damage !== null || data.dirtyDamage !== null) persistDamage(data, index, 1 << s);
     } else {
       report.sectorsLost += 1;
       kernel.note(ordinal);
@@ -161,9 +166,9 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
  * Tears a sector. Its span becomes new bytes then old, old then new, new and old with garbage between them, or all
  * garbage. Returns false if the result happens to equal the old or the new contents.
  */
-function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: TornSector, ordinal: number): boolean {
-  const { data, judgement } = file;
-  const { kernel, consumer } = judgement;
+function tearSector(file: FilePowerLoss, { page, pageIndex, span, isWhole }: TornSector, ordinal: number): boolean {
+  const { data, context } = file;
+  const { kernel, consumer } = context;
   const stable = page.stable!; // The caller has allocated `page.stable`.
   const pageStart = pageIndex * data.space.pageBytes;
   const [from, to] = span;
@@ -179,20 +184,20 @@ function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: Tor
   const garbage = kernel.outcome(consumer, ordinal, PURPOSE.diskGarbage);
   const shape = { isNewFirst: form !== 1, first, last: form >= 2 ? last : first, bits: garbage };
   applyTear(stable, page.cache, span, shape, (i) => !isWhole && isSynced(data, pageStart + i));
-  let isDurableHurt = false;
+  let isDurableDamaged = false;
   let isOld = true;
   let isNew = true;
   for (let i = from; i < to; i += 1) {
     const isDurable = pageStart + i < data.stableSize && old[i - from] === page.cache[i];
     if (stable[i] !== old[i - from]) {
       isOld = false;
-      if (isDurable) isDurableHurt = true;
+      if (isDurable) isDurableDamaged = true;
     }
     if (stable[i] !== page.cache[i]) isNew = false;
   }
   const { tear } = file;
-  if (isDurableHurt && tear.reach === "sector" && tear.fault !== null) {
-    judgement.onHarm(tear.fault, file.path, "a tear reached durable bytes");
+  if (isDurableDamaged && tear.reach === "sector" && tear.fault !== null) {
+    context.onDamage(tear.fault, file.path, "a tear reached durable bytes");
   }
   return !isOld && !isNew;
 }
@@ -201,8 +206,8 @@ function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: Tor
  * Reports the data that a sync falsely reported as durable and that this power loss destroyed. Bytes that were
  * overwritten after that sync are ignored.
  */
-function checkClaims(file: FileJudgement): void {
-  const { data, judgement, path, length } = file;
+function checkClaims(file: FilePowerLoss): void {
+  const { data, context, path, length } = file;
   const { sectorBytes } = data.space;
   if (data.claims !== null) {
     for (const [sector, claim] of data.claims) {
@@ -214,19 +219,19 @@ function checkClaims(file: FileJudgement): void {
         const kept = sector * sectorBytes + i < length ? (page?.stable?.[start + i] ?? 0) : -1;
         if (isStillPromised && kept !== claim.bytes[i]) isLost = true;
       }
-      if (isLost) reportLoss(judgement, claim.fault, path, "bytes that a sync had claimed were lost");
+      if (isLost) reportLoss(context, claim.fault, path, "bytes that a sync had claimed were lost");
     }
   }
   const { claimedSize } = data;
   if (claimedSize !== null && claimedSize.size > length && data.size >= claimedSize.size) {
-    reportLoss(judgement, claimedSize.fault, path, "a length that a sync had claimed was lost");
+    reportLoss(context, claimedSize.fault, path, "a length that a sync had claimed was lost");
   }
 }
 
-function reportLoss(judgement: Judgement, fault: ActiveFault, path: string, what: string): void {
-  judgement.kernel.effect(fault);
-  judgement.kernel.mark("disk.claimed-bytes-lost");
-  judgement.onHarm(fault, path, what);
+function reportLoss(context: PowerLossContext, fault: ActiveFault, path: string, what: string): void {
+  context.kernel.effect(fault);
+  context.kernel.mark("disk.claimed-bytes-lost");
+  context.onDamage(fault, path, what);
 }
 
 /**
@@ -237,7 +242,7 @@ function forgetCache(data: FileData, length: number): void {
   const { pageBytes } = data.space;
   for (const index of data.dirtyPages) data.pages.get(index)!.dirty = 0; // Every index in `dirtyPages` has a page.
   data.dirtyPages.length = 0;
-  data.dirtyHarm = null;
+  data.dirtyDamage = null;
   data.orphans = null;
   data.claims = null;
   data.claimedSize = null;

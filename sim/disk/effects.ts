@@ -18,9 +18,9 @@ import {
 } from "./file-data.ts";
 import { type FileSystem, type OpenFile, PartialWriteError } from "./file-system.ts";
 import { type DirectoryNode, diskError, eachFile } from "./names.ts";
-import { firstLatent, latentUnderPartialWrite, showHarm } from "./sector-harm.ts";
+import { firstLatent, latentUnderPartialWrite, applyDamage } from "./sector-damage.ts";
 import type { Operation } from "./service-queue.ts";
-import { hideWrite, landWrite, misdirectTarget, type StoredFile } from "./strikes.ts";
+import { hideWrite, applyMisdirectedWrite, misdirectTarget, type StoredFile } from "./inject-damage.ts";
 
 export type EffectsContext = {
   readonly kernel: Kernel;
@@ -29,7 +29,7 @@ export type EffectsContext = {
   readonly faults: ActiveDiskFaults;
   readonly limits: { readonly capacityPages: number };
   readonly syncCommitsNames: boolean;
-  onHarm(fault: ActiveFault, path: string, what: string): void;
+  onDamage(fault: ActiveFault, path: string, what: string): void;
 };
 
 export class DiskEffects {
@@ -64,28 +64,28 @@ export class DiskEffects {
     this.#maybeFail(operation, file.path);
     const bytes = this.#files.read(file, offset, length);
     const { data } = file.node;
-    if (data.harm !== null || data.dirtyHarm !== null) this.#showHarm(file, offset, bytes);
+    if (data.damage !== null || data.dirtyDamage !== null) this.#applyDamage(file, offset, bytes);
     if (this.#faults.isEmpty || bytes.length < 2) return bytes;
-    const short = this.#faults.striking("disk-short-read", file.path, operation.ordinal, PURPOSE.diskShortRead);
+    const short = this.#faults.affecting("disk-short-read", file.path, operation.ordinal, PURPOSE.diskShortRead);
     if (short === null) return bytes;
-    this.#strike(short.fault, "disk.short-read");
+    this.#countEffect(short.fault, "disk.short-read");
     return bytes.slice(0, 1 + this.#draw(operation, PURPOSE.diskShortPrefix, bytes.length - 1));
   }
 
-  #showHarm(file: OpenFile, offset: number, bytes: Uint8Array): void {
+  #applyDamage(file: OpenFile, offset: number, bytes: Uint8Array): void {
     const { data } = file.node;
     const latent = firstLatent(data, offset, offset + bytes.length);
     if (latent !== null) {
-      this.#strike(latent, "disk.latent-read");
+      this.#countEffect(latent, "disk.latent-read");
       throw diskError("EIO", "read", file.path);
     }
-    for (const fault of showHarm(data, offset, bytes)) this.#strike(fault, "disk.wrong-bytes-read");
+    for (const fault of applyDamage(data, offset, bytes)) this.#countEffect(fault, "disk.wrong-bytes-read");
   }
 
   write(operation: Operation, file: OpenFile, offset: number, bytes: Uint8Array): void {
     const { data } = file.node;
     this.hasWritten = true;
-    if (this.#faults.isEmpty && data.harm === null) {
+    if (this.#faults.isEmpty && data.damage === null) {
       this.#files.write(file, offset, bytes);
       return;
     }
@@ -94,12 +94,12 @@ export class DiskEffects {
     const latent = latentUnderPartialWrite(data, offset, offset + bytes.length);
     if (latent !== null) {
       // A partial write to an unreadable sector fails, because the rest of the sector would have to be read first.
-      this.#strike(latent, "disk.latent-write");
+      this.#countEffect(latent, "disk.latent-write");
       throw diskError("EIO", operation.kind.name, file.path);
     }
     const { path } = file;
-    const phantom = this.#faults.striking("disk-phantom", path, operation.ordinal, PURPOSE.diskPhantom);
-    const misdirect = this.#faults.striking("disk-misdirect", path, operation.ordinal, PURPOSE.diskMisdirect);
+    const phantom = this.#faults.affecting("disk-phantom", path, operation.ordinal, PURPOSE.diskPhantom);
+    const misdirect = this.#faults.affecting("disk-misdirect", path, operation.ordinal, PURPOSE.diskMisdirect);
     if (phantom !== null) this.#hide(file, offset, bytes, phantom.fault, "a write was acknowledged and not done");
     else if (misdirect !== null) this.#misdirect(operation, file, offset, bytes, misdirect.fault);
     else
@@ -117,7 +117,7 @@ export class DiskEffects {
     if (fault === null) return;
     const prefix = this.#draw(operation, PURPOSE.diskShortPrefix, bytes.length + 1);
     if (prefix > 0) this.#files.write(file, offset, bytes.subarray(0, prefix));
-    this.#strike(fault, "disk.eio");
+    this.#countEffect(fault, "disk.eio");
     throw new PartialWriteError(file.path, prefix, "EIO", operation.kind.name);
   }
 
@@ -125,12 +125,12 @@ export class DiskEffects {
     const { data } = file.node;
     const before = new Uint8Array(bytes.length);
     const old = this.#files.read(file, offset, bytes.length);
-    showHarm(data, offset, old);
+    applyDamage(data, offset, old);
     before.set(old);
     this.#withRoom(missingPages(data, offset, offset + bytes.length), () => this.#files.write(file, offset, bytes));
     if (!hideWrite(data, offset, before, bytes, fault)) return;
     this.#context.kernel.mark(`${fault.kind.replace("disk-", "disk.")}`);
-    this.#context.onHarm(fault, file.path, what);
+    this.#context.onDamage(fault, file.path, what);
   }
 
   #misdirect(operation: Operation, file: OpenFile, offset: number, bytes: Uint8Array, fault: ActiveFault): void {
@@ -141,9 +141,9 @@ export class DiskEffects {
     const target = bytes.length === 0 ? null : misdirectTarget(this.#context, write, all);
     this.#hide(file, offset, bytes, fault, "a write went elsewhere");
     if (target === null) return;
-    landWrite(target.file.data, target.offset, bytes, fault);
+    applyMisdirectedWrite(target.file.data, target.offset, bytes, fault);
     this.durableVersion += 1;
-    this.#context.onHarm(fault, target.file.path, "a write for another place landed here");
+    this.#context.onDamage(fault, target.file.path, "a write for another place landed here");
   }
 
   truncate(operation: Operation, file: OpenFile, length: number): void {
@@ -152,7 +152,7 @@ export class DiskEffects {
     const { data } = file.node;
     const latent = length < data.size ? latentUnderPartialWrite(data, length, data.size) : null;
     if (latent !== null) {
-      this.#strike(latent, "disk.latent-write");
+      this.#countEffect(latent, "disk.latent-write");
       throw diskError("EIO", "truncate", file.path);
     }
     this.#files.truncate(file, length);
@@ -174,15 +174,15 @@ export class DiskEffects {
     this.#maybeFail(operation, file.path);
     if (isClean(file.node.data)) return false;
     this.#maybeFailSync(operation, file);
-    const liar = this.#liar(operation, file.path);
-    if (liar !== null) claimDirty(file.node.data, liar);
-    return liar !== null;
+    const lostSyncFault = this.#lostSyncFault(operation, file.path);
+    if (lostSyncFault !== null) claimDirty(file.node.data, lostSyncFault);
+    return lostSyncFault !== null;
   }
 
-  #liar(operation: Operation, path: string): ActiveFault | null {
-    const liar = this.#faults.striking("disk-lost-sync", path, operation.ordinal, PURPOSE.diskLostSync);
-    if (liar !== null) this.#context.kernel.mark("disk.lost-sync");
-    return liar?.fault ?? null;
+  #lostSyncFault(operation: Operation, path: string): ActiveFault | null {
+    const lostSyncFault = this.#faults.affecting("disk-lost-sync", path, operation.ordinal, PURPOSE.diskLostSync);
+    if (lostSyncFault !== null) this.#context.kernel.mark("disk.lost-sync");
+    return lostSyncFault?.fault ?? null;
   }
 
   #commitNames(): void {
@@ -192,12 +192,12 @@ export class DiskEffects {
   }
 
   #maybeFailSync(operation: Operation, file: OpenFile): void {
-    const failing = this.#faults.striking("disk-failed-sync", file.path, operation.ordinal, PURPOSE.diskFailedSync);
-    if (failing === null || failing.strikes >= failing.spec.times) return;
-    failing.strikes += 1;
-    this.#strike(failing.fault, "disk.failed-sync");
+    const failing = this.#faults.affecting("disk-failed-sync", file.path, operation.ordinal, PURPOSE.diskFailedSync);
+    if (failing === null || failing.failedSyncs >= failing.spec.times) return;
+    failing.failedSyncs += 1;
+    this.#countEffect(failing.fault, "disk.failed-sync");
     if (orphanDirty(file.node.data, failing.fault)) {
-      this.#context.onHarm(failing.fault, file.path, "a failed sync dropped unsynced bytes");
+      this.#context.onDamage(failing.fault, file.path, "a failed sync dropped unsynced bytes");
     }
     throw diskError("EIO", "sync", file.path);
   }
@@ -261,14 +261,14 @@ export class DiskEffects {
   losesSyncDir(operation: Operation, path: string, opened?: DirectoryNode): boolean {
     this.#maybeFail(operation, path);
     const directory = opened ?? this.#files.names.directory("syncDir", path);
-    const liar = directory.pending.length > 0 ? this.#liar(operation, path) : null;
-    if (liar !== null) this.#files.names.claim(directory, liar);
-    return liar !== null;
+    const lostSyncFault = directory.pending.length > 0 ? this.#lostSyncFault(operation, path) : null;
+    if (lostSyncFault !== null) this.#files.names.claim(directory, lostSyncFault);
+    return lostSyncFault !== null;
   }
 
   /** Returns the `disk-eio` fault that makes this operation fail, or null if there is none. */
   #failing(operation: Operation, path: string): ActiveFault | null {
-    const active = this.#faults.striking("disk-eio", path, operation.ordinal, PURPOSE.diskEio);
+    const active = this.#faults.affecting("disk-eio", path, operation.ordinal, PURPOSE.diskEio);
     if (active === null) return null;
     const { operations } = active.spec;
     return operations === undefined || operations.includes(operation.kind.name) ? active.fault : null;
@@ -278,7 +278,7 @@ export class DiskEffects {
     if (this.#faults.isEmpty) return;
     const fault = this.#failing(operation, path);
     if (fault === null) return;
-    this.#strike(fault, "disk.eio");
+    this.#countEffect(fault, "disk.eio");
     throw diskError("EIO", operation.kind.name, path);
   }
 
@@ -294,13 +294,13 @@ export class DiskEffects {
       const fault = this.#faults.of("disk-full", null)[0]?.fault;
       if (error instanceof DiskError && error.code === "ENOSPC" && fault !== undefined) {
         const free = this.capacityPages - usedBefore;
-        if (Math.max(1, pagesNeeded) <= free) this.#strike(fault, "disk.full");
+        if (Math.max(1, pagesNeeded) <= free) this.#countEffect(fault, "disk.full");
       }
       throw error;
     }
   }
 
-  #strike(fault: ActiveFault, mark: string): void {
+  #countEffect(fault: ActiveFault, mark: string): void {
     if (this.isUnseen) return;
     this.#context.kernel.effect(fault);
     this.#context.kernel.mark(mark);

@@ -9,9 +9,9 @@ import { type FileData, readCache, stableBytes } from "./file-data.ts";
 import type { FileSystem } from "./file-system.ts";
 import { contentsOf, copyImage, isSameContents, restoreFiles } from "./images.ts";
 import { type DirectoryNode, eachFile } from "./names.ts";
-import { showHarm } from "./sector-harm.ts";
+import { applyDamage } from "./sector-damage.ts";
 import type { ServiceQueue } from "./service-queue.ts";
-import { type StoredFile, strikeLatent, strikeRot } from "./strikes.ts";
+import { type StoredFile, injectLatentErrors, injectRot } from "./inject-damage.ts";
 
 /** A record of permanent data loss or corruption on a disk. */
 export type LastingHarm = {
@@ -23,7 +23,7 @@ export type LastingHarm = {
 };
 
 /** Maximum number of records of permanent damage per disk. More would add no information. */
-const HARM_MAX = 1_000;
+const DAMAGE_LOG_MAX = 1_000;
 
 type Parts = {
   readonly kernel: Kernel;
@@ -35,7 +35,7 @@ type Parts = {
 
 export class FaultLedger {
   readonly active: ActiveDiskFaults;
-  readonly harmDone: LastingHarm[] = [];
+  readonly damageLog: LastingHarm[] = [];
   readonly #parts: Parts;
   readonly #base: { readonly capacityPages: number; readonly tearPerMillion: number };
   /** For each active `disk-rollback` fault, a copy of the disk's durable state when the fault began. */
@@ -55,7 +55,7 @@ export class FaultLedger {
     if (spec.kind === "disk-stall") for (const queue of queues) queue.stall();
     else if (spec.kind === "disk-rollback") this.#images.set(fault, copyImage(files.names.root, files.space));
     else if (spec.kind === "disk-full") this.#usedAtStart.set(fault, files.space.usedPages);
-    else if (spec.kind === "disk-rot" || spec.kind === "disk-latent") this.#strike(spec, fault);
+    else if (spec.kind === "disk-rot" || spec.kind === "disk-latent") this.#damageSectors(spec, fault);
     let isActive = true;
     return () => {
       if (!isActive) return;
@@ -67,21 +67,24 @@ export class FaultLedger {
     };
   }
 
-  #strike(spec: Extract<DiskFaultSpec, { readonly kind: "disk-rot" | "disk-latent" }>, fault: ActiveFault): void {
+  #damageSectors(
+    spec: Extract<DiskFaultSpec, { readonly kind: "disk-rot" | "disk-latent" }>,
+    fault: ActiveFault,
+  ): void {
     const stored: StoredFile[] = [];
     eachFile(this.#parts.files.names.root, "stable", (path, file) => {
       if (reaches(spec, path)) stored.push({ path, data: file.data });
     });
     const isRot = spec.kind === "disk-rot";
     const hit = isRot
-      ? strikeRot(this.#parts, stored, { ...spec, fault })
-      : strikeLatent(this.#parts, stored, { ...spec, fault });
-    for (const path of hit) this.harm(spec.kind, path, isRot ? "bits flipped" : "a sector became unreadable");
+      ? injectRot(this.#parts, stored, { ...spec, fault })
+      : injectLatentErrors(this.#parts, stored, { ...spec, fault });
+    for (const path of hit) this.recordDamage(spec.kind, path, isRot ? "bits flipped" : "a sector became unreadable");
   }
 
-  harm(kind: string, path: string, what: string): void {
+  recordDamage(kind: string, path: string, what: string): void {
     const { kernel, hostName } = this.#parts;
-    if (this.harmDone.length < HARM_MAX) this.harmDone.push({ kind, path, atUs: kernel.nowUs, what });
+    if (this.damageLog.length < DAMAGE_LOG_MAX) this.damageLog.push({ kind, path, atUs: kernel.nowUs, what });
     if (kernel.isTracing) kernel.trace("disk.harm", hostName, { kind, path, what });
   }
 
@@ -149,7 +152,7 @@ export class FaultLedger {
       // Losing data that a sync falsely reported as durable is permanent damage too, even if the durable state is
       // unchanged.
       if (wasPromised || !isSameContents(durableBefore, contentsOf(files.names.root, "stable", stableBytes))) {
-        this.harm(fault.kind, spec.pathPrefix ?? "/", "went back to an older state");
+        this.recordDamage(fault.kind, spec.pathPrefix ?? "/", "went back to an older state");
       }
     }
   }
@@ -167,6 +170,6 @@ export function hasClaims(root: DirectoryNode): boolean {
 /** Returns the whole file as a program would read it, including damaged bytes. */
 function seenBytes(data: FileData): Uint8Array {
   const bytes = readCache(data, 0, data.size);
-  showHarm(data, 0, bytes);
+  applyDamage(data, 0, bytes);
   return bytes;
 }

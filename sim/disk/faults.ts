@@ -79,7 +79,7 @@ export type Active<K extends DiskFaultKind = DiskFaultKind> = {
   /**
    * The number of syncs that this fault has failed. Only `disk-failed-sync` counts them, to enforce its limit `times`.
    */
-  strikes: number;
+  failedSyncs: number;
 };
 
 export class ActiveDiskFaults {
@@ -98,8 +98,8 @@ export class ActiveDiskFaults {
 
   /** Activates a fault, and returns a function that removes it. Throws RangeError for an invalid parameter. */
   add(spec: DiskFaultSpec, fault: ActiveFault): () => void {
-    requireSane(spec);
-    const active: Active = { spec, fault, sinceUs: this.#kernel.nowUs, strikes: 0 };
+    validateSpec(spec);
+    const active: Active = { spec, fault, sinceUs: this.#kernel.nowUs, failedSyncs: 0 };
     this.#byKind.set(spec.kind, [...(this.#byKind.get(spec.kind) ?? []), active]);
     return () => {
       const rest = (this.#byKind.get(spec.kind) ?? []).filter((other) => other !== active);
@@ -123,7 +123,7 @@ export class ActiveDiskFaults {
    * Returns the first active fault of a kind whose random draw selects the operation with this ordinal, or null if none
    * does.
    */
-  striking<K extends ChanceKind>(kind: K, path: string, ordinal: number, purpose: number): Active<K> | null {
+  affecting<K extends ChanceKind>(kind: K, path: string, ordinal: number, purpose: number): Active<K> | null {
     for (const active of this.of(kind, path)) {
       const { perMillion } = active.spec as { readonly perMillion: number }; // Every `ChanceKind` has `perMillion`.
       if (this.#kernel.chance(perMillion, this.#consumer, ordinal, purpose)) return active;
@@ -136,7 +136,7 @@ export function reaches(spec: DiskFaultSpec, path: string): boolean {
   return !("pathPrefix" in spec) || spec.pathPrefix === undefined || path.startsWith(spec.pathPrefix);
 }
 
-function requireSane(spec: DiskFaultSpec): void {
+function validateSpec(spec: DiskFaultSpec): void {
   const numbers: readonly (readonly [string, number, number, number])[] = [
     ["perMillion" in spec ? "perMillion" : "", "perMillion" in spec ? spec.perMillion : 0, 0, 1_000_000],
     ["tearPerMillion", spec.kind === "disk-torn" ? spec.tearPerMillion : 0, 0, 1_000_000],

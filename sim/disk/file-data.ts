@@ -9,8 +9,8 @@ import type { ActiveFault } from "../kernel.ts";
 import type { Flush } from "./flush.ts";
 import type { Slab } from "./slab.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
-import type { SectorHarm } from "./sector-harm.ts";
-import { coverHarm, settleHarm, viewHarm } from "./sector-harm.ts";
+import type { SectorDamage } from "./sector-damage.ts";
+import { clearOverwrittenDamage, persistDamage, applySectorDamage } from "./sector-damage.ts";
 
 export type Page = {
   readonly cache: Uint8Array;
@@ -56,12 +56,12 @@ export type FileData = {
   /** The indexes of the pages that have a dirty sector, without duplicates, in the order in which they became dirty. */
   dirtyPages: number[];
   /** The damage to sectors on the device, by sector number. Null if there is none. */
-  harm: Map<number, SectorHarm> | null;
+  damage: Map<number, SectorDamage> | null;
   /**
    * The damage that reads of dirty sectors see, by sector number, such as what a partial overwrite left of earlier
    * damage. Null if there is none.
    */
-  dirtyHarm: Map<number, SectorHarm> | null;
+  dirtyDamage: Map<number, SectorDamage> | null;
   /**
    * The sectors that a failed sync marked clean without writing them, each with the responsible fault. The cache has
    * their new bytes, but no later sync writes them.
@@ -82,8 +82,8 @@ export function createFileData(space: Space, key: number): FileData {
     stableSize: 0,
     pages: new Map(),
     dirtyPages: [],
-    harm: null,
-    dirtyHarm: null,
+    damage: null,
+    dirtyDamage: null,
     orphans: null,
     claims: null,
     claimedSize: null,
@@ -187,7 +187,7 @@ export function writeBytes(data: FileData, offset: number, bytes: Uint8Array): v
   if (bytes.length === 0) return;
   const { pageBytes } = data.space;
   const end = offset + bytes.length;
-  if (data.harm !== null || data.dirtyHarm !== null) coverHarm(data, offset, end);
+  if (data.damage !== null || data.dirtyDamage !== null) clearOverwrittenDamage(data, offset, end);
   for (let position = offset; position < end; ) {
     const index = Math.floor(position / pageBytes);
     const from = position - index * pageBytes;
@@ -232,7 +232,7 @@ export function readCache(data: FileData, offset: number, length: number): Uint8
 export function truncateData(data: FileData, length: number): void {
   const { pageBytes } = data.space;
   if (length < data.size) {
-    if (data.harm !== null || data.dirtyHarm !== null) coverHarm(data, length, data.size);
+    if (data.damage !== null || data.dirtyDamage !== null) clearOverwrittenDamage(data, length, data.size);
     for (const [index, page] of data.pages) {
       const start = index * pageBytes;
       if (start + pageBytes <= length || start >= data.size) continue;
@@ -257,8 +257,8 @@ function forgetPage(data: FileData, index: number, page: Page): void {
   data.pages.delete(index);
   data.space.usedPages -= 1;
   for (let s = index * SECTORS_PER_PAGE; s < (index + 1) * SECTORS_PER_PAGE; s += 1) {
-    data.harm?.delete(s);
-    data.dirtyHarm?.delete(s);
+    data.damage?.delete(s);
+    data.dirtyDamage?.delete(s);
     data.orphans?.delete(s);
     data.claims?.delete(s);
   }
@@ -273,7 +273,7 @@ export function makeStable(data: FileData): void {
   for (const index of data.dirtyPages) {
     const page = data.pages.get(index)!; // Every index in `dirtyPages` has a page.
     page.shared |= page.dirty;
-    if (data.harm !== null || data.dirtyHarm !== null) settleHarm(data, index, page.dirty);
+    if (data.damage !== null || data.dirtyDamage !== null) persistDamage(data, index, page.dirty);
     page.dirty = 0;
     page.overwritten?.fill(0);
   }
@@ -309,8 +309,8 @@ export function stableBytes(data: FileData): Uint8Array {
     if (stable !== null) out.set(count === pageBytes ? stable : stable.subarray(0, count), start);
     copyShared(page, data.space.sectorBytes, out, start);
   }
-  if (data.harm !== null) {
-    for (const [sector, harm] of data.harm) viewHarm(harm, out, sector * data.space.sectorBytes, 0);
+  if (data.damage !== null) {
+    for (const [sector, damage] of data.damage) applySectorDamage(damage, out, sector * data.space.sectorBytes, 0);
   }
   return out;
 }
@@ -356,7 +356,7 @@ export function orphanDirty(data: FileData, fault: ActiveFault): boolean {
     const stable = stableOf(data, page);
     let isEqual = true;
     for (let i = start; i < start + sectorBytes && isEqual; i += 1) isEqual = page.cache[i] === (stable?.[i] ?? 0);
-    data.dirtyHarm?.delete(sector);
+    data.dirtyDamage?.delete(sector);
     if (isEqual) continue;
     isLacking = true;
     data.orphans ??= new Map();

@@ -263,8 +263,8 @@ export class FileSystem {
 }
 
 function requireRange(verb: string, path: string, offset: number, length: number): void {
-  const isSane = Number.isSafeInteger(offset) && offset >= 0 && Number.isSafeInteger(length) && length >= 0;
-  if (!isSane || !Number.isSafeInteger(offset + length)) {
+  const isValid = Number.isSafeInteger(offset) && offset >= 0 && Number.isSafeInteger(length) && length >= 0;
+  if (!isValid || !Number.isSafeInteger(offset + length)) {
     throw diskError("EINVAL", `${verb} at ${offset}, length ${length}`, path);
   }
 }

@@ -5,7 +5,7 @@
 import { copySector, dropPagesBeyond, type FileData, isOnDevice, stableOf } from "./file-data.ts";
 import type { NameTree, Node } from "./names.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
-import { settleHarm } from "./sector-harm.ts";
+import { persistDamage } from "./sector-damage.ts";
 
 export type SyncScope = {
   /**
@@ -84,7 +84,7 @@ function settlePage(data: FileData, index: number, dirty: number, bytes: Uint8Ar
   }
   page.shared |= unchanged;
   page.dirty &= ~unchanged;
-  if (data.harm !== null || data.dirtyHarm !== null) settleHarm(data, index, unchanged);
+  if (data.damage !== null || data.dirtyDamage !== null) persistDamage(data, index, unchanged);
 }
 
 /**

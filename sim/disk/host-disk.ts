@@ -13,7 +13,7 @@ import { type Disk, DiskError } from "../host.ts";
 import { type ActiveFault, type Consumer, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import { attachDisk, type Subject, type Submit } from "./attached-disk.ts";
 import type { ChangeRecorder } from "./changes.ts";
-import { type Judgement, judgeFile, type PowerLossReport } from "./durability.ts";
+import { type PowerLossContext, applyPowerLoss, type PowerLossReport } from "./durability.ts";
 import { type DurableFile, durableFiles, visibleFiles } from "./durable-files.ts";
 import { DiskEffects, type EffectsContext } from "./effects.ts";
 import { FaultLedger, hasClaims, type LastingHarm } from "./fault-ledger.ts";
@@ -46,7 +46,7 @@ export type HostDiskOptions = Partial<DiskOptions>;
 
 /** The chance that the operation in service takes effect when the host's process ends. */
 const IN_SERVICE_PER_MILLION = 500_000;
-const NAME_MOODS = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
+const NAME_KEEP_RATES = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
 /**
  * Default disk capacity for guest programs. It is large because servers refuse to start with little free space. Only
  * written data uses memory.
@@ -98,7 +98,7 @@ export class HostDisk {
       faults: this.#faults.active,
       limits: this.#limits,
       syncCommitsNames: this.options.syncCommitsNames === true,
-      onHarm: (fault, path, what) => this.#faults.harm(fault.kind, path, what),
+      onDamage: (fault, path, what) => this.#faults.recordDamage(fault.kind, path, what),
     };
     this.#effects = new DiskEffects(context);
     this.#linux = new LinuxFiles(context, this.#effects);
@@ -106,7 +106,7 @@ export class HostDisk {
 
   /** The permanent damage that faults have done to this disk, in order, including wipes. */
   get lastingHarm(): readonly LastingHarm[] {
-    return this.#faults.harmDone;
+    return this.#faults.damageLog;
   }
 
   /** True if a program has written a file, or has synced a file that it may have modified through a memory mapping. */
@@ -115,7 +115,7 @@ export class HostDisk {
   }
 
   get hasLastingHarm(): boolean {
-    return this.#faults.harmDone.length > 0;
+    return this.#faults.damageLog.length > 0;
   }
 
   /**
@@ -161,7 +161,7 @@ export class HostDisk {
     const submitter =
       (isOfGuest: boolean): Submit =>
       (kind, subject, length, effect, linkedSync) => {
-        if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
+        if (!this.#kernel.enter(incarnation)) return new Promise(noop);
         return new Promise((resolve, reject) => {
           const located = this.#files.recorder?.located(effect) ?? effect;
           const operation = this.#operation(incarnation, kind, subject, length, located, linkedSync);
@@ -200,7 +200,7 @@ export class HostDisk {
    * queue serves it.
    */
   #submitSync<T>(incarnation: Incarnation, { name, path, work }: SystemCall<T>): Promise<T> {
-    if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
+    if (!this.#kernel.enter(incarnation)) return new Promise(noop);
     return new Promise((resolve, reject) => {
       const finishes: (() => void)[] = [];
       let value: T | undefined;
@@ -237,7 +237,7 @@ export class HostDisk {
     if (!kernel.enter(incarnation)) return null;
     kernel.point("disk", name, incarnation);
     if (!incarnation.isAlive) return null;
-    const operation = this.#operation(incarnation, KINDS[name], { path, pathHash: hashPath(path) }, length, nobody);
+    const operation = this.#operation(incarnation, KINDS[name], { path, pathHash: hashPath(path) }, length, noop);
     kernel.block(incarnation, this.#latencyUs(operation));
     this.#files.recorder?.locate();
     let done: { readonly value: T } | DiskError;
@@ -266,17 +266,17 @@ export class HostDisk {
     this.#powerLosses += 1;
     this.#effects.durableVersion += 1;
     const report: PowerLossReport = { sectorsKept: 0, sectorsLost: 0, sectorsTorn: 0, lengthsLost: 0, namesLost: 0 };
-    const judgement: Judgement = {
+    const context: PowerLossContext = {
       kernel: this.#kernel,
       consumer: this.#consumer,
       lossNumber: this.#powerLosses,
       report,
       tearRule: (path) => this.#faults.tearRule(path),
-      onHarm: (fault, path, what) => this.#faults.harm(fault.kind, path, what),
+      onDamage: (fault, path, what) => this.#faults.recordDamage(fault.kind, path, what),
     };
-    this.#judgeNames(report);
+    this.#applyPowerLossToNames(report);
     const { root } = this.#files.names;
-    eachFile(root, "entries", (path, file) => judgeFile(judgement, path, file.data));
+    eachFile(root, "entries", (path, file) => applyPowerLoss(context, path, file.data));
     this.#files.recount(root);
     if (this.#kernel.isTracing) this.#kernel.trace("disk.power-loss", this.hostName, { ...report });
     return report;
@@ -291,7 +291,7 @@ export class HostDisk {
       isEmpty = false;
     });
     if (!isEmpty) {
-      this.#faults.harm("wipe", "/", "the disk was wiped");
+      this.#faults.recordDamage("wipe", "/", "the disk was wiped");
       if (fault !== null) this.#kernel.effect(fault);
     }
     this.#replaceRoot(createDirectory());
@@ -356,18 +356,18 @@ export class HostDisk {
     if (operation.claimedBy === null) return;
     this.#kernel.effect(operation.claimedBy);
     this.#kernel.mark("disk.claimed-name-lost");
-    this.#faults.harm(
+    this.#faults.recordDamage(
       "disk-lost-sync",
       operation.changes[0]?.name ?? "/",
       `a ${operation.verb} that a sync had claimed was lost`,
     );
   }
 
-  #judgeNames(report: PowerLossReport): void {
+  #applyPowerLossToNames(report: PowerLossReport): void {
     const kernel = this.#kernel;
-    const mood = kernel.outcome(this.#consumer, this.#powerLosses, PURPOSE.diskNameMood) % NAME_MOODS.length;
-    const keepPerMillion = NAME_MOODS[mood]!; // `mood` is a remainder of the array's length.
-    this.#files.names.judge(
+    const rateIndex = kernel.outcome(this.#consumer, this.#powerLosses, PURPOSE.diskNameMood) % NAME_KEEP_RATES.length;
+    const keepPerMillion = NAME_KEEP_RATES[rateIndex]!; // `rateIndex` is a remainder of the array's length.
+    this.#files.names.powerLoss(
       (operation) => kernel.chance(keepPerMillion, this.#consumer, operation.ordinal, PURPOSE.diskNameFate),
       (operation) => {
         report.namesLost += 1;
@@ -417,8 +417,8 @@ export class HostDisk {
       length,
       effect,
       linkedSync,
-      resolve: nobody,
-      reject: nobody,
+      resolve: noop,
+      reject: noop,
       next: null,
       isHeld: false,
     };
@@ -502,7 +502,7 @@ export class HostDisk {
   }
 }
 
-function nobody(): void {}
+function noop(): void {}
 
 const atOnce: Defer = (finish) => finish();
 

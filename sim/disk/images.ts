@@ -49,18 +49,18 @@ export function restoreFiles(root: DirectoryNode, image: DirectoryNode, reaches:
   });
   eachFile(root, "entries", (path, file) => {
     const from = old.get(path);
-    if (from !== undefined) become(file.data, copyStable(from, from.space));
+    if (from !== undefined) replaceContents(file.data, copyStable(from, from.space));
   });
 }
 
-function become(data: FileData, image: FileData): void {
+function replaceContents(data: FileData, image: FileData): void {
   data.size = image.size;
   data.stableSize = image.stableSize;
   data.pages.clear();
   for (const [index, page] of image.pages) data.pages.set(index, page);
   data.dirtyPages.length = 0;
-  data.harm = null;
-  data.dirtyHarm = null;
+  data.damage = null;
+  data.dirtyDamage = null;
   data.orphans = null;
   data.claims = null;
   data.claimedSize = null;

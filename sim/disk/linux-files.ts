@@ -51,7 +51,10 @@ export class LinuxFiles {
       if (this.#effects.losesSync(operation, file)) return;
       const isIdle = flush.pages.size === 0 && flush.size === data.stableSize && data.claimedSize === null;
       settleFlush(data, flush);
-      if (data.dirtyPages.length === 0) [data.claims, data.claimedSize] = [null, null];
+      if (data.dirtyPages.length === 0) {
+        data.claims = null;
+        data.claimedSize = null;
+      }
       addOrphanClaims(data);
       if (!isIdle) this.#effects.durableVersion += 1;
       commitNames();

@@ -261,7 +261,7 @@ export class NameTree {
    * Simulates a power loss. Each unsynced directory operation is kept or lost, and programs then see only the durable
    * entries. `onLost` is called for each lost operation.
    */
-  judge(isKept: (operation: NameOperation) => boolean, onLost: (operation: NameOperation) => void): void {
+  powerLoss(isKept: (operation: NameOperation) => boolean, onLost: (operation: NameOperation) => void): void {
     for (const operation of this.#waiting) {
       if (operation.state !== "waiting") continue;
       const canKeep = operation.needs.every((need) => need.state === "durable");

@@ -6,7 +6,7 @@
  * threads. The program's thread is then blocked for the call's latency, starting when the current event ends.
  */
 import type { Disk } from "../host.ts";
-import { sane } from "./attached-disk.ts";
+import { latencyLength } from "./attached-disk.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
 import type { SyncScope } from "./flush.ts";
@@ -130,7 +130,7 @@ export function readSyncBy(block: SystemCalls["block"]): NonNullable<Disk["readS
         files.close(file);
       }
     };
-    const done = block({ name: "read", path, length: sane(length), work });
+    const done = block({ name: "read", path, length: latencyLength(length), work });
     if (done === null) throw diskError("EIO", "read", path);
     return done.value;
   };

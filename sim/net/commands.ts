@@ -26,10 +26,14 @@ export class Commands {
    * Records a write. Returns a trigger point name such as "SETNX > EXPIRE" if the write occurs at the same instant as
    * the previous write or as the last segment from the peer. Otherwise, and for the first write, returns null.
    */
-  next(bytes: Uint8Array, { nowUs, heardUs }: { readonly nowUs: number; readonly heardUs: number }): string | null {
+  next(
+    bytes: Uint8Array,
+    { nowUs, lastReceivedUs }: { readonly nowUs: number; readonly lastReceivedUs: number },
+  ): string | null {
     const before = this.#verb;
-    const isImmediate = nowUs === heardUs || nowUs === this.#writtenUs;
-    [this.#verb, this.#writtenUs] = [verbOf(bytes), nowUs];
+    const isImmediate = nowUs === lastReceivedUs || nowUs === this.#writtenUs;
+    this.#verb = verbOf(bytes);
+    this.#writtenUs = nowUs;
     return before !== null && isImmediate ? `${before} > ${this.#verb}` : null;
   }
 }

@@ -124,7 +124,7 @@ export class Endpoint {
   #lingerTimer: EventId | null = null;
   #keepAlive: KeepAlive | null = null;
   #commands: Commands | null = null;
-  #heardUs = 0;
+  #lastReceivedUs = 0;
   #backoff = 0;
   #duplicateAcks = 0;
   /**
@@ -146,7 +146,7 @@ export class Endpoint {
    * measured from it.
    */
   #progressUs = 0;
-  #windowTold = 0;
+  #advertisedWindowBytes = 0;
 
   constructor(context: EndpointContext, start: EndpointStart) {
     this.#context = context;
@@ -204,7 +204,10 @@ export class Endpoint {
   offerCommand(bytes: Uint8Array): void {
     if (this.start.state !== "syn-sent" || this.#state !== "open" || bytes.length === 0) return;
     this.#commands ??= new Commands();
-    const name = this.#commands.next(bytes, { nowUs: this.#context.kernel.nowUs, heardUs: this.#heardUs });
+    const name = this.#commands.next(bytes, {
+      nowUs: this.#context.kernel.nowUs,
+      lastReceivedUs: this.#lastReceivedUs,
+    });
     if (name !== null) this.#context.offerCommand(this, name);
   }
 
@@ -255,9 +258,9 @@ export class Endpoint {
     if (options === null || this.#state !== "open") return;
     this.#keepAlive = new KeepAlive(this.#context.kernel, options, {
       tieKey: this.start.tieKey,
-      heardUs: this.#heardUs,
+      lastReceivedUs: this.#lastReceivedUs,
       isSending: () => this.#timer !== null,
-      probe: () => this.#answer("probe"),
+      probe: () => this.#sendControl("probe"),
       giveUp: () => this.#fail("ETIMEDOUT", `had no answer to ${options.probesMax} keep-alive probes`),
     });
   }
@@ -268,7 +271,7 @@ export class Endpoint {
    */
   afterRead(): void {
     const { receiveBufferBytes } = this.#context.options;
-    if (this.#state === "open" && this.#windowTold < receiveBufferBytes / 2) this.#isAckDue = true;
+    if (this.#state === "open" && this.#advertisedWindowBytes < receiveBufferBytes / 2) this.#isAckDue = true;
   }
 
   /** Called when the process resumes reading from the connection. */
@@ -278,7 +281,7 @@ export class Endpoint {
 
   /** Called after an event has been delivered to the process. Sends the acknowledgement if it is still pending. */
   afterTelling(): void {
-    if (this.#isAckDue && this.#state !== "closed") this.#answer("ack");
+    if (this.#isAckDue && this.#state !== "closed") this.#sendControl("ack");
   }
 
   // ---- Work of the operating system ----
@@ -349,8 +352,8 @@ export class Endpoint {
 
   receive(segment: Segment): void {
     const { kind } = segment;
-    this.#heardUs = this.#context.kernel.nowUs;
-    this.#keepAlive?.heard();
+    this.#lastReceivedUs = this.#context.kernel.nowUs;
+    this.#keepAlive?.segmentReceived();
     if (kind === "rst") {
       // After its `end`, the production host may close its socket without sending a RST. Model that by sometimes
       // ignoring the RST on an idle connection; the next write then provokes another.
@@ -363,7 +366,7 @@ export class Endpoint {
       return;
     }
     if (this.#state === "time-wait") {
-      if (kind !== "ack") this.#answer("ack");
+      if (kind !== "ack") this.#sendControl("ack");
       return;
     }
     if (kind === "syn" && this.#state === "syn-received" && this.ack >= 0) {
@@ -408,7 +411,7 @@ export class Endpoint {
     // Treat all data in flight as lost (RFC 6582, section 4). Otherwise each segment would wait for its own timeout.
     this.#recoverSeq = this.#sendSide.nextSeq;
     if (this.#sendSide.oldest !== undefined) this.#retransmit();
-    else if (this.#sendSide.isWindowClosed) this.#answer("probe");
+    else if (this.#sendSide.isWindowClosed) this.#sendControl("probe");
     this.#arm(false);
   }
 
@@ -460,15 +463,15 @@ export class Endpoint {
       if (!hadFin && this.receiveSide.hasFin) this.#isFinFirst = this.#sendSide.isFinSent;
       if (isSynAck) this.#opened();
       else if (isNew) this.#context.wake(this);
-      if (isNew && kind === "data" && this.#willTellNow()) {
+      if (isNew && kind === "data" && this.#willDeliverNow()) {
         this.#isAckDue = true;
         return;
       }
     }
-    this.#answer("ack");
+    this.#sendControl("ack");
   }
 
-  #willTellNow(): boolean {
+  #willDeliverNow(): boolean {
     return this.process?.isScheduled === true && !this.process.incarnation.isPaused;
   }
 
@@ -592,7 +595,7 @@ export class Endpoint {
     this.#context.transmit(this, unit.kind, unit.seq, unit.bytes, unit.writes);
   }
 
-  #answer(kind: "ack" | "probe"): void {
+  #sendControl(kind: "ack" | "probe"): void {
     this.#noteAcked();
     this.#context.transmit(this, kind, this.#sendSide.nextSeq, null);
   }
@@ -603,7 +606,7 @@ export class Endpoint {
    */
   #noteAcked(): void {
     this.#isAckDue = false;
-    this.#windowTold = this.receiveSide.windowBytes;
+    this.#advertisedWindowBytes = this.receiveSide.windowBytes;
   }
 
   /**
@@ -619,7 +622,7 @@ export class Endpoint {
       return;
     }
     if (this.#timer !== null && !isRestart) return;
-    let waitUs = Math.max(options.retryUsMin, this.#sendSide.patienceUs);
+    let waitUs = Math.max(options.retryUsMin, this.#sendSide.retransmitTimeoutUs);
     for (let i = 0; i < this.#backoff && waitUs < options.retryUsMax; i++) waitUs *= 2;
     const limitUs = this.#state === "open" ? options.userTimeoutUs : this.start.timeoutUs;
     const giveUpUs = Math.max(kernel.nowUs, this.#progressUs + limitUs);

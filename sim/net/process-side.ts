@@ -109,29 +109,34 @@ function traceWrite(kernel: Kernel, { start }: Endpoint, side: ProcessSide, byte
 }
 
 /** Adds a trace record for a connection event. Call it before the event is delivered to the process. */
-export function traceTelling(kernel: Kernel, endpoint: Endpoint, side: ProcessSide, telling: Telling): void {
+export function traceConnectionEvent(
+  kernel: Kernel,
+  endpoint: Endpoint,
+  side: ProcessSide,
+  event: ConnectionEvent,
+): void {
   const { host, peer, localPort, remotePort, state } = endpoint.start;
-  if (telling === "data") side.readBytes += endpoint.receiveSide.readyBytes;
-  const error = telling === "close" || telling === "refused" ? endpoint.closeError?.code : undefined;
-  kernel.trace(`net.${telling}`, host.name, {
+  if (event === "data") side.readBytes += endpoint.receiveSide.readyBytes;
+  const error = event === "close" || event === "refused" ? endpoint.closeError?.code : undefined;
+  kernel.trace(`net.${event}`, host.name, {
     ...{ port: localPort, peer: peer.name, peerPort: remotePort },
-    ...(telling === "data" && { position: side.readBytes }),
-    ...(telling === "open" && { isAccepted: state === "syn-received" }),
+    ...(event === "data" && { position: side.readBytes }),
+    ...(event === "open" && { isAccepted: state === "syn-received" }),
     ...(error !== undefined && { error }),
   });
 }
 
-export type Telling = "open" | "refused" | "data" | "end" | "drain" | "close";
+export type ConnectionEvent = "open" | "refused" | "data" | "end" | "drain" | "close";
 
 /**
  * Returns the next connection event to deliver to the process, or null if there is none. Data precedes the end of the
  * stream, and the close is last.
  */
-export function nextTelling(
+export function nextConnectionEvent(
   endpoint: Endpoint,
   side: ProcessSide,
   isStalled: boolean = endpoint.start.host.readerStalls.length > 0,
-): Telling | null {
+): ConnectionEvent | null {
   const { closeError } = endpoint;
   if (!side.isOpen) return side.promise !== null && closeError !== undefined ? "refused" : null;
   if (side.promise !== null && closeError?.code === "ECONNRESET" && endpoint.followsProduction) return "refused";
@@ -147,8 +152,12 @@ export function nextTelling(
  * Marks a connection event as delivered, and returns the function that delivers it. No code of the process runs until
  * that function is called.
  */
-export function takeTelling(endpoint: Endpoint, side: ProcessSide, telling: Telling): () => void | Promise<void> {
-  switch (telling) {
+export function takeConnectionEvent(
+  endpoint: Endpoint,
+  side: ProcessSide,
+  event: ConnectionEvent,
+): () => void | Promise<void> {
+  switch (event) {
     case "open":
       return takeOpen(side);
     case "refused": {

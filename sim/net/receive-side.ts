@@ -3,12 +3,12 @@
  * them. It schedules no events.
  */
 
-type Early = { readonly length: number; readonly bytes: Uint8Array | null; readonly isFin: boolean };
+type OutOfOrderSegment = { readonly length: number; readonly bytes: Uint8Array | null; readonly isFin: boolean };
 
 export class ReceiveSide {
   #expectedSeq = 0;
   /** The segments that arrived out of order and wait for a gap to be filled, by sequence number. */
-  readonly #early: Map<number, Early> = new Map();
+  readonly #outOfOrder: Map<number, OutOfOrderSegment> = new Map();
   #ready: Uint8Array[] = [];
   #readyBytes = 0;
   #hasFin = false;
@@ -44,12 +44,16 @@ export class ReceiveSide {
     // Drop data beyond the window. Only a sender that ignores the advertised window can send such data.
     if (seq + length > this.#expectedSeq + this.windowBytes + 1) return false;
     if (seq > this.#expectedSeq) {
-      this.#early.set(seq, { length, bytes, isFin });
+      this.#outOfOrder.set(seq, { length, bytes, isFin });
       return false;
     }
     this.#append(length, bytes, isFin);
-    for (let next = this.#early.get(this.#expectedSeq); next !== undefined; next = this.#early.get(this.#expectedSeq)) {
-      this.#early.delete(this.#expectedSeq);
+    for (
+      let next = this.#outOfOrder.get(this.#expectedSeq);
+      next !== undefined;
+      next = this.#outOfOrder.get(this.#expectedSeq)
+    ) {
+      this.#outOfOrder.delete(this.#expectedSeq);
       this.#append(next.length, next.bytes, next.isFin);
     }
     return true;

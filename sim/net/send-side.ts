@@ -82,7 +82,7 @@ export class SendSide {
   }
 
   /** The retransmission timeout of RFC 6298, before its lower and upper bounds are applied. */
-  get patienceUs(): number {
+  get retransmitTimeoutUs(): number {
     return this.#roundTripUs + 4 * this.#variationUs;
   }
 

@@ -25,7 +25,7 @@ import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.t
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import type { Meter } from "./meter.ts";
 import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
-import { makeProcessSide, nextTelling, takeTelling, traceTelling } from "./process-side.ts";
+import { makeProcessSide, nextConnectionEvent, takeConnectionEvent, traceConnectionEvent } from "./process-side.ts";
 import {
   HEADER_BYTES,
   LINUX_SEND_BUFFER_BYTES,
@@ -62,10 +62,14 @@ export class Streams implements Protocol, EndpointContext {
   readonly #wire: Wire;
   /** The upper limit on the backlog that a listener may request. */
   readonly #backlogLimit: number;
-  #isTelling = false;
+  #isInHandler = false;
   #corked: Endpoint[] = [];
   readonly #arriveKind: EventKind = { name: "net.segment", sync: true, run: (packet: Packet) => this.#arrive(packet) };
-  readonly #tellKind: EventKind = { name: "net.tell", sync: null, run: (endpoint: Endpoint) => this.#tell(endpoint) };
+  readonly #deliverKind: EventKind = {
+    name: "net.tell",
+    sync: null,
+    run: (endpoint: Endpoint) => this.#deliverEvent(endpoint),
+  };
   readonly #failKind: EventKind = { name: "net.tell", sync: false, run: (fail: () => void) => fail() };
 
   constructor(kernel: Kernel, topology: Topology, wire: Wire, given: Partial<StreamOptions>) {
@@ -264,21 +268,21 @@ export class Streams implements Protocol, EndpointContext {
     const side = endpoint.process;
     if (side === null || !side.incarnation.isAlive) return;
     const { readerStalls, stalled } = endpoint.start.host;
-    if (readerStalls.length > 0 && nextTelling(endpoint, side) !== nextTelling(endpoint, side, false)) {
+    if (readerStalls.length > 0 && nextConnectionEvent(endpoint, side) !== nextConnectionEvent(endpoint, side, false)) {
       if (!stalled.has(endpoint)) for (const fault of readerStalls) this.kernel.effect(fault);
       stalled.add(endpoint);
     }
-    if (side.isScheduled || nextTelling(endpoint, side) === null) return;
+    if (side.isScheduled || nextConnectionEvent(endpoint, side) === null) return;
     side.isScheduled = true;
     const isSync = side.makeHandlers === null && side.handlers?.sync === true;
     const { tieKey } = endpoint.start;
     const { nowUs } = this.kernel;
-    this.kernel.at(nowUs, { owner: side.incarnation, kind: this.#tellKind, a: endpoint, isSync, tieKey });
+    this.kernel.at(nowUs, { owner: side.incarnation, kind: this.#deliverKind, a: endpoint, isSync, tieKey });
   }
 
   cork(endpoint: Endpoint): boolean {
-    if (this.#isTelling) this.#corked.push(endpoint);
-    return this.#isTelling;
+    if (this.#isInHandler) this.#corked.push(endpoint);
+    return this.#isInHandler;
   }
 
   offerCommand(endpoint: Endpoint, name: string): void {
@@ -308,17 +312,17 @@ export class Streams implements Protocol, EndpointContext {
     listener.pending.clear();
   }
 
-  #tell(endpoint: Endpoint): void | Promise<void> {
+  #deliverEvent(endpoint: Endpoint): void | Promise<void> {
     const side = endpoint.process;
     if (side === null) return;
     side.isScheduled = false;
-    let telling = nextTelling(endpoint, side);
-    if (telling === "open" && this.acceptsInOrder) {
+    let event = nextConnectionEvent(endpoint, side);
+    if (event === "open" && this.acceptsInOrder) {
       const listener = endpoint.start.host.listeners.get(endpoint.start.localPort);
       // Wait if an older connection has not been accepted yet. Accepting that one wakes this endpoint again.
       if (listener?.pending.has(endpoint) && oldestOpen(listener) !== endpoint) return;
     }
-    if (telling === "data") {
+    if (event === "data") {
       this.offered = endpoint;
       this.kernel.point("message", "stream", side.incarnation, endpoint.start.peer.name);
       this.offered = null;
@@ -329,11 +333,11 @@ export class Streams implements Protocol, EndpointContext {
       }
       // A fault triggered by this data may have killed the process.
       if (endpoint.process !== side || !side.incarnation.isAlive) return;
-      telling = nextTelling(endpoint, side);
+      event = nextConnectionEvent(endpoint, side);
     }
-    if (telling === null) return;
-    if (this.kernel.isTracing) traceTelling(this.kernel, endpoint, side, telling);
-    const call = takeTelling(endpoint, side, telling);
+    if (event === null) return;
+    if (this.kernel.isTracing) traceConnectionEvent(this.kernel, endpoint, side, event);
+    const call = takeConnectionEvent(endpoint, side, event);
     this.wake(endpoint);
     return this.#callCorked(endpoint, call);
   }
@@ -343,11 +347,11 @@ export class Streams implements Protocol, EndpointContext {
    * the call.
    */
   #callCorked(endpoint: Endpoint, call: () => void | Promise<void>): void | Promise<void> {
-    this.#isTelling = true;
+    this.#isInHandler = true;
     try {
       return call();
     } finally {
-      this.#isTelling = false;
+      this.#isInHandler = false;
       const corked = this.#corked;
       this.#corked = [];
       for (const writer of corked) writer.flushNow();
@@ -407,7 +411,7 @@ export class Streams implements Protocol, EndpointContext {
     }
     if (segment.kind === "rst") return;
     if (isFirstSyn && !host.listeners.has(segment.toPort)) noteContact({ from, to: host }, segment.toPort, "refused");
-    if (isFirstSyn && !this.breaks.refuses(from.name, host.name) && this.#answerSyn(host, from, segment)) return;
+    if (isFirstSyn && !this.breaks.refuses(from.name, host.name) && this.#handleSyn(host, from, segment)) return;
     this.#refuse(host, from, segment);
   }
 
@@ -415,7 +419,7 @@ export class Streams implements Protocol, EndpointContext {
    * Handles the first SYN of a connection. Returns false if the port has no listener. If the backlog is full, the SYN
    * is ignored, and the peer will retransmit it.
    */
-  #answerSyn(host: NetHost, from: NetHost, segment: Segment): boolean {
+  #handleSyn(host: NetHost, from: NetHost, segment: Segment): boolean {
     const listener = host.listeners.get(segment.toPort);
     const link = this.#topology.linkTo(host, from.name);
     if (listener === undefined || link === undefined) return false;

@@ -11,7 +11,7 @@
 import { FATE_LOST } from "../fates.ts";
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Kernel, PURPOSE } from "../kernel.ts";
-import { printOf } from "../tape.ts";
+import { fingerprintOf } from "../tape.ts";
 import { drawLatencyUs, type LatencyPurposes, rangeOf } from "./latency.ts";
 import { addToFlight, copyPacket, credit, type Link, type Packet, removeFromFlight } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
@@ -81,9 +81,9 @@ export class Wire {
   #transmitOnTape(packet: Packet): void {
     const { sender, payload, snapshot, flow } = packet;
     const type = sender === null ? (payload as Segment).kind : (snapshot?.type ?? sender.codec.typeOf(payload));
-    const print = printOf((sender === null ? (payload as Segment).bytes : snapshot?.content) ?? "");
+    const fingerprint = fingerprintOf((sender === null ? (payload as Segment).bytes : snapshot?.content) ?? "");
     const kind = `net/${flow.link.from.name}>${flow.link.to.name} ${type}`;
-    this.#kernel.tape!.within(kind, print, this.#kernel.nowUs, () => this.#transmit(packet));
+    this.#kernel.tape!.within(kind, fingerprint, this.#kernel.nowUs, () => this.#transmit(packet));
   }
 
   #latencyUs({ flow, ordinal, isCopy }: Packet, { latency }: Effective, purposes: LatencyPurposes): number {
@@ -98,11 +98,11 @@ export class Wire {
     packet.sentUs = this.#kernel.nowUs;
     const fate = this.#kernel.held(packet.flow.consumer, packet.ordinal, PURPOSE.netFate);
     if (fate !== null) {
-      this.#transmitHeld(packet, fate);
+      this.#transmitWithFate(packet, fate);
       return;
     }
     if (!effective.isPlain) {
-      this.#transmitJudged(packet, link, effective);
+      this.#transmitWithRules(packet, link, effective);
       return;
     }
     if (link.inFlight.length >= effective.capacity && !this.#makeRoom(packet, effective)) return;
@@ -181,9 +181,9 @@ export class Wire {
     }
   }
 
-  #transmitHeld(packet: Packet, fate: number): void {
+  #transmitWithFate(packet: Packet, fate: number): void {
     const { flow, ordinal, protocol } = packet;
-    this.#teachBursts(packet, flow.link.effective);
+    this.#advanceBursts(packet, flow.link.effective);
     if (fate === FATE_LOST) {
       this.drop(packet, "choice");
       return;
@@ -240,17 +240,17 @@ export class Wire {
     packet.event = packet.protocol.schedule(packet);
   }
 
-  #transmitJudged(packet: Packet, link: Link, effective: Effective): void {
+  #transmitWithRules(packet: Packet, link: Link, effective: Effective): void {
     if (this.#isDroppedAtOnce(packet, link, effective)) {
-      this.#teachBursts(packet, effective);
+      this.#advanceBursts(packet, effective);
       return;
     }
     this.#damage(packet, effective);
     const delayUs = this.#delayUs(packet, effective);
     const copy = this.#copyOf(packet, effective);
-    this.#departJudged(packet, effective, delayUs, LATENCY);
+    this.#departWithRules(packet, effective, delayUs, LATENCY);
     if (copy !== null && link.inFlight.length < effective.capacity) {
-      this.#departJudged(copy.packet, effective, delayUs + copy.lateUs, COPY_LATENCY);
+      this.#departWithRules(copy.packet, effective, delayUs + copy.lateUs, COPY_LATENCY);
     }
   }
 
@@ -267,7 +267,7 @@ export class Wire {
    * Advances the state of the correlated rates for a packet that skips the usual checks, such as a dropped one.
    * Dropping a packet then does not change what happens to later packets.
    */
-  #teachBursts(packet: Packet, effective: Effective): void {
+  #advanceBursts(packet: Packet, effective: Effective): void {
     const { consumer, number } = packet.flow;
     for (const rule of effective.rules) {
       for (const [odds, purpose] of [
@@ -281,7 +281,7 @@ export class Wire {
     }
   }
 
-  #departJudged(packet: Packet, effective: Effective, delayUs: number, purposes: LatencyPurposes): void {
+  #departWithRules(packet: Packet, effective: Effective, delayUs: number, purposes: LatencyPurposes): void {
     const { flow } = packet;
     const queuedUs = this.#queue(packet, effective);
     const latencyUs = this.#latencyUs(packet, effective, purposes);
@@ -310,7 +310,13 @@ export class Wire {
    * Decides whether a packet is lost, duplicated, corrupted or reordered, depending on `rate`. Returns "own" if the
    * link's own rate applies, else the first rule that applies, or null. It advances the state of every correlated rule.
    */
-  #judge(packet: Packet, effective: Effective, rate: RateName, purpose: number, ownBelow: number): Rule | "own" | null {
+  #matchRate(
+    packet: Packet,
+    effective: Effective,
+    rate: RateName,
+    purpose: number,
+    ownBelow: number,
+  ): Rule | "own" | null {
     let isAsked = ownBelow > 0;
     for (const rule of effective.rules) if (rule[rate] !== null) isAsked = true;
     if (!isAsked) return null;
@@ -324,14 +330,14 @@ export class Wire {
   }
 
   #isLost(packet: Packet, effective: Effective): boolean {
-    const by = this.#judge(packet, effective, "loss", PURPOSE.netLoss, effective.lossBelow);
+    const by = this.#matchRate(packet, effective, "loss", PURPOSE.netLoss, effective.lossBelow);
     if (by === null) return false;
     this.dropBy(packet, "loss", by === "own" ? null : by.fault);
     return true;
   }
 
   #damage(packet: Packet, effective: Effective): void {
-    const by = this.#judge(packet, effective, "corrupt", PURPOSE.netCorrupt, effective.corruptBelow);
+    const by = this.#matchRate(packet, effective, "corrupt", PURPOSE.netCorrupt, effective.corruptBelow);
     if (by === null) return;
     packet.isDamaged = true;
     packet.damageBitsMax = (by === "own" ? undefined : by.props.corrupt?.bitsMax) ?? 32;
@@ -339,7 +345,7 @@ export class Wire {
   }
 
   #copyOf(packet: Packet, effective: Effective): { readonly packet: Packet; readonly lateUs: number } | null {
-    const by = this.#judge(packet, effective, "duplicate", PURPOSE.netDuplicate, effective.duplicateBelow);
+    const by = this.#matchRate(packet, effective, "duplicate", PURPOSE.netDuplicate, effective.duplicateBelow);
     // Do not duplicate TCP segments. The receiver would discard the copy, so it could have no observable effect.
     if (by === null || packet.flow.isOrdered) return null;
     const copy = copyPacket(packet);
@@ -376,9 +382,9 @@ export class Wire {
   }
 
   #reorderUs(packet: Packet, effective: Effective): number {
-    const by = this.#judge(packet, effective, "reorder", PURPOSE.netReorder, effective.reorderBelow);
+    const by = this.#matchRate(packet, effective, "reorder", PURPOSE.netReorder, effective.reorderBelow);
     if (by === null) return 0;
-    const delayUsMax = by === "own" ? effective.reorderDelayUsMax : by.props.reorder!.delayUsMax; // The rule matched by its `reorder` rate, so it has one.
+    const delayUsMax = by === "own" ? effective.reorderDelayUsMax : by.props.reorder!.delayUsMax;
     if (by !== "own") packet.reorderFault = by.fault;
     return 1 + scale(this.#kernel.outcome(packet.flow.consumer, packet.ordinal, PURPOSE.netReorderDelay), delayUsMax);
   }

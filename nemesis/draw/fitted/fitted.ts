@@ -50,7 +50,7 @@ type Step = { readonly kind: FaultKind; readonly host: string; readonly forUs: n
 const STEPS = { min: 3, max: 16 };
 const STEPS_MAX = 40;
 /** Fault intensity for a sequence of permanent damage. It gives the sequence one to four faults. */
-const HARM_INTENSITY_PER_MILLE = 250;
+const DAMAGE_INTENSITY_PER_MILLE = 250;
 /**
  * Maximum share of the sequence's time during which a fault is active. The rest is left for the programs to recover and
  * to work.
@@ -76,8 +76,8 @@ const BURST_CRASHES = { min: 10, max: 20 };
 /** Draws the faults of one plan from the learned profile, in no particular order. */
 export function drawFitted(random: Random, given: Stage): Fault[] {
   const { mayHarm, busyUntilUs } = given;
-  const harmed = mayHarm ? drawHarmed(random, given)[0]! : null;
-  const stage = { ...withClientKills(given), harmed, isMesh: isMesh(given) };
+  const damaged = mayHarm ? drawDamageOrder(random, given)[0]! : null;
+  const stage = { ...withClientKills(given), damaged, isMesh: isMesh(given) };
   const possible = candidatesOf(stage).filter(({ kind }) => KINDS[kind].isPossible?.(stage) ?? true);
   if (possible.length === 0) return [];
   const on = possible.filter(({ kind, isOnClients }) =>
@@ -96,13 +96,15 @@ export function drawFitted(random: Random, given: Stage): Fault[] {
  * For some seeds, draws faults of one kind of permanent damage for each of up to `harmedMax` hosts, with the crashes
  * that expose the damage.
  */
-export function drawLastingHarm(random: Random, given: Stage): Fault[] {
+export function drawPermanentDamage(random: Random, given: Stage): Fault[] {
   const draws = random.fork("lasting-harm");
   if (!draws.chance(CHANCES.lastingHarm)) return [];
-  const sequences = drawHarmed(random, given).flatMap((harmed) => {
-    const stage = { ...given, harmed, isMesh: false, intensityPerMille: HARM_INTENSITY_PER_MILLE };
-    const harms = candidatesOf(stage).filter(({ kind }) => isLasting(kind));
-    return harms.length === 0 ? [] : [drawSequence(draws.fork(harmed), stage, [draws.pick(harms)], stage.busyUntilUs)];
+  const sequences = drawDamageOrder(random, given).flatMap((damaged) => {
+    const stage = { ...given, damaged, isMesh: false, intensityPerMille: DAMAGE_INTENSITY_PER_MILLE };
+    const damaging = candidatesOf(stage).filter(({ kind }) => isLasting(kind));
+    return damaging.length === 0
+      ? []
+      : [drawSequence(draws.fork(damaged), stage, [draws.pick(damaging)], stage.busyUntilUs)];
   });
   return sequences.slice(0, given.harmedMax ?? 0).flat();
 }
@@ -111,7 +113,7 @@ export function drawLastingHarm(random: Random, given: Stage): Fault[] {
  * Returns the hosts in the order in which they are chosen for permanent damage. All patterns must use this order, or
  * their faults would together exceed the fault budget and be refused.
  */
-function drawHarmed(random: Random, { nodes, clients, clientKinds = [] }: Stage): string[] {
+function drawDamageOrder(random: Random, { nodes, clients, clientKinds = [] }: Stage): string[] {
   const draws = random.fork("harmed");
   const hosts = [...nodes, ...(clientKinds.some(isLasting) ? clients : [])];
   return [...new Set([draws.pick(hosts), ...draws.shuffle(hosts)])];

@@ -11,7 +11,7 @@ export type Cluster = Reach & {
   readonly clients: readonly string[];
   readonly profile: Pick<Profile, "hosts" | "busyHosts" | "loadMax">;
   /** The only node or client that may suffer permanent damage; null if none may. */
-  readonly harmed: string | null;
+  readonly damaged: string | null;
 };
 
 /** A fault kind together with the hosts that it can affect. The hosts are either all nodes or all clients. */
@@ -36,7 +36,7 @@ export function isAllowed({ nodes, kinds, clientKinds = [], spared }: Cluster, k
 }
 
 export function canAffect(cluster: Cluster, kind: FaultKind, host: string): boolean {
-  if (!isAllowed(cluster, kind, host) || (isLasting(kind) && host !== cluster.harmed)) return false;
+  if (!isAllowed(cluster, kind, host) || (isLasting(kind) && host !== cluster.damaged)) return false;
   return lackOf(profileOf(cluster, host), kind) === null && isShown(cluster, kind, host);
 }
 

@@ -6,7 +6,7 @@ import { BUSIEST } from "../../execute/busiest.ts";
 import type { Fault } from "../../plan.ts";
 import { interrupt, interruptionsOf } from "../chains.ts";
 import type { Pattern } from "../patterns.ts";
-import { beats, HALF, hostsFor, type Layer, pickPoint, pointsOf, THIRD, throughout } from "../storms/rounds.ts";
+import { drawScaledUs, HALF, hostsFor, type Layer, pickPoint, pointsOf, THIRD, throughout } from "../storms/rounds.ts";
 import { OUTAGE_US_MAX } from "./conditions.ts";
 import { profileOf } from "./hosts.ts";
 import { timeoutsOf } from "./profile.ts";
@@ -43,7 +43,7 @@ export const lateWithRetries: Layer = (random, stage) => {
   const count = Math.ceil(types.length / random.logarithmic(ONE_TYPE_IN.min, ONE_TYPE_IN.max));
   const time = throughout(stage);
   const longestUs = Math.min(OUTAGE_US_MAX, Math.ceil(time.forUs / 4));
-  const shortestUs = Math.min(...timeoutsOf(stage.profile.hosts), stage.beatUs, longestUs);
+  const shortestUs = Math.min(...timeoutsOf(stage.profile.hosts), stage.timeScaleUs, longestUs);
   return types.slice(0, count).map((type) => {
     const rate = random.logarithmic(LATE_RATE.min, LATE_RATE.max);
     const which = type === null ? { perMillion: Math.ceil(rate / types.length) } : { type, perMillion: rate };
@@ -81,11 +81,11 @@ export const lateMessages: Layer = (random, stage) => {
     const { name: type } = focus ?? pickPoint(random, points)!;
     const hosts = receivers.filter((host) => profileOf(stage, host).points.some(({ name }) => name === type));
     const atUs = startUs + i * windowUs;
-    const forUs = isWholeCall ? Math.min(windowUs, beats(random, stage, 0.5, 4)) : windowUs;
+    const forUs = isWholeCall ? Math.min(windowUs, drawScaledUs(random, stage, 0.5, 4)) : windowUs;
     // The message must arrive before healing, so that its delay does not shorten the time for recovery.
     const leftUs = Math.min(OUTAGE_US_MAX, endUs - atUs - forUs);
-    if (leftUs <= stage.beatUs) return [];
-    const meanUs = random[random.chance(HALF) ? "logarithmic" : "between"](stage.beatUs, leftUs);
+    if (leftUs <= stage.timeScaleUs) return [];
+    const meanUs = random[random.chance(HALF) ? "logarithmic" : "between"](stage.timeScaleUs, leftUs);
     const which = { hosts: random.pick([hosts, [random.pick(hosts)]]), direction: "in", type } as const;
     return [
       { kind: "delay", shape: "constant", meanUs, ...which, ...(!isWholeCall && { messagesMax: 1 }), atUs, forUs },

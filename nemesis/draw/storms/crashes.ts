@@ -4,7 +4,7 @@ import { profileOf } from "../fitted/hosts.ts";
 import { CLIENTS } from "../fitted/profile.ts";
 import type { Fault, When } from "../../plan.ts";
 import {
-  beats,
+  drawScaledUs,
   HALF,
   hostsFor,
   type Layer,
@@ -56,7 +56,7 @@ function aim(random: Random, stage: StormStage, { hosts }: Victims, point: Point
   const isWholeSide = hosts.length === (isOnNodes ? stage.nodes : stage.clients).length;
   const target = !isWholeSide ? { target: random.pick(hosts) } : isOnNodes ? {} : { target: CLIENTS };
   const soon = { delayUs: random.logarithmic(SOON_US.min, SOON_US.max) };
-  const later = { delayUs: beats(random, stage, 0.05, 1) };
+  const later = { delayUs: drawScaledUs(random, stage, 0.05, 1) };
   // Only a disk point may trigger a crash without delay. A crash exactly at a message would merely lose that message.
   const delays = point.on !== "disk" ? [soon] : point.isRare ? [{}, soon, later] : [{}, {}, soon];
   return { ...triggerIn(random, point, round), ...target, ...random.pick(delays) };
@@ -103,14 +103,14 @@ export const restarts: Layer = (random, stage) => {
   const focus = random.chance(2 * THIRD) ? pickPoint(random, points) : null;
   const staysDown = victims.hosts.length > 1 && random.chance(250_000);
   const gapUs = staysDown
-    ? 4 * stage.beatUs
+    ? 4 * stage.timeScaleUs
     : Math.ceil(throughout(stage).forUs / (focus?.isRare ? BOOTS : random.between(BOOTS / 4, BOOTS)));
   const crashes = rounds(
     stage,
     () => random.between(1, 2 * gapUs),
     (round) => {
       const point = focus ?? pickPoint(random, points);
-      const downUs = staysDown ? beats(random, stage, 1, 3.5) : undefined;
+      const downUs = staysDown ? drawScaledUs(random, stage, 1, 3.5) : undefined;
       return point === null
         ? crash(random, { ...victims, hosts: [random.pick(victims.hosts)] }, round.atUs, downUs)
         : crash(random, { ...victims, hosts: ["trigger"] }, aim(random, stage, victims, point, round), downUs);
@@ -146,7 +146,7 @@ export const blackouts: Layer = (random, stage) => {
         const point = random.chance(800_000) ? pickPoint(random, points) : null;
         return crash(random, victims, point === null ? rest.atUs : aim(random, stage, victims, point, rest));
       }
-      const stallUs = Math.min(beats(random, stage, 0.3, 2), rest.forUs);
+      const stallUs = Math.min(drawScaledUs(random, stage, 0.3, 2), rest.forUs);
       const factor = Math.max(2, Math.ceil(stallUs / HALF_SYNC_US));
       const stall: Fault = { kind: "disk-slow", hosts: stalled, factor, atUs: rest.atUs, forUs: stallUs + 1 };
       return [stall, ...crash(random, { ...victims, kinds: victims.kinds.slice(-1) }, rest.atUs + stallUs)];

@@ -12,7 +12,7 @@ export type StormStage = Stage & {
    * This run's guess at the time that the system needs to detect an unresponsive host. Durations in a storm are
    * multiples of it.
    */
-  readonly beatUs: number;
+  readonly timeScaleUs: number;
 };
 
 /**
@@ -30,8 +30,8 @@ export const THIRD = 333_000;
  */
 const RARE_TIMES = 5;
 
-export function beats(random: Random, { beatUs }: StormStage, min: number, max: number): number {
-  return Math.min(OUTAGE_US_MAX, random.logarithmic(Math.ceil(min * beatUs), Math.ceil(max * beatUs)));
+export function drawScaledUs(random: Random, { timeScaleUs }: StormStage, min: number, max: number): number {
+  return Math.min(OUTAGE_US_MAX, random.logarithmic(Math.ceil(min * timeScaleUs), Math.ceil(max * timeScaleUs)));
 }
 
 export function hostsFor(stage: StormStage, kind: FaultKind, among?: readonly string[]): string[] {

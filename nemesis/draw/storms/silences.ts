@@ -7,7 +7,7 @@ import { canAffect, offline, profileOf } from "../fitted/hosts.ts";
 import type { Fault } from "../../plan.ts";
 import { minorityOf, pairsBetween } from "../../execute/targets.ts";
 import {
-  beats,
+  drawScaledUs,
   HALF,
   hostsFor,
   type Layer,
@@ -22,7 +22,7 @@ import {
   triggerIn,
 } from "./rounds.ts";
 
-type Move = (random: Random, stage: StormStage, time: Span) => Fault[];
+type DrawRound = (random: Random, stage: StormStage, time: Span) => Fault[];
 
 /** Maximum delay of a late message, so that the delay does not use up the time that the system has to recover. */
 const LATE_US_MAX = 5_000_000;
@@ -61,7 +61,7 @@ export const chase: Layer = (random, stage) => {
   const isHeld = mayHold && random.chance(THIRD);
   return rounds(
     stage,
-    () => beats(random, stage, 2, 7),
+    () => drawScaledUs(random, stage, 2, 7),
     (round) => {
       const others = clientTargets.includes(role) ? [] : clients.filter(() => random.chance(HALF));
       const { atUs, forUs } = partOf(random, round, 55, 100);
@@ -74,7 +74,7 @@ export const chase: Layer = (random, stage) => {
 };
 
 /** Draws a partition that separates a minority of the nodes and some clients from all other hosts. */
-const split: Move = (random, stage, time) => {
+const split: DrawRound = (random, stage, time) => {
   const { nodes, clients } = stage;
   const few = random.shuffle(hostsFor(stage, "partition", nodes)).slice(0, random.between(1, minorityOf(nodes.length)));
   const side = [...few, ...hostsFor(stage, "partition", clients).filter(() => random.chance(400_000))];
@@ -86,7 +86,7 @@ const split: Move = (random, stage, time) => {
  * Holds messages on a random subset of the directed links. Hosts then disagree on which hosts are alive, and old
  * messages arrive after new ones.
  */
-const clog: Move = (random, stage, { atUs, forUs }) => {
+const holdLinks: DrawRound = (random, stage, { atUs, forUs }) => {
   const all = [...new Set(between(hostsFor(stage, "hold"), [...stage.nodes, ...stage.clients]))];
   return [forUs, random.between(1, 2 * forUs)].flatMap((forUs) => {
     const links = all.filter(() => random.chance(150_000));
@@ -98,7 +98,7 @@ const clog: Move = (random, stage, { atUs, forUs }) => {
  * Takes one host offline and resets its connections. TCP hides a brief partition, so only a reset makes the host
  * reconnect and resume its session.
  */
-const disconnect: Move = (random, stage, time) =>
+const disconnect: DrawRound = (random, stage, time) =>
   random
     .shuffle(hostsFor(stage, "reset"))
     .slice(0, 1)
@@ -112,16 +112,16 @@ export const churn: Layer = (random, stage) => {
   const possible = (
     [
       ["partition", split],
-      ["hold", clog],
+      ["hold", holdLinks],
       ["reset", disconnect],
     ] as const
   ).filter(([kind]) => hostsFor(stage, kind).length > 0);
-  const moves = random.shuffle(possible).slice(0, random.between(1, 2));
-  if (moves.length === 0) return [];
+  const changes = random.shuffle(possible).slice(0, random.between(1, 2));
+  if (changes.length === 0) return [];
   return rounds(
     stage,
-    () => beats(random, stage, 1, 4),
-    (round) => random.pick(moves)[1](random, stage, partOf(random, round, 70, 140)),
+    () => drawScaledUs(random, stage, 1, 4),
+    (round) => random.pick(changes)[1](random, stage, partOf(random, round, 70, 140)),
   );
 };
 
@@ -135,11 +135,11 @@ const freezes: Layer = (random, stage) =>
     // Each host has its own rounds, with lengths chosen so that one or two hosts are paused at a time.
     return rounds(
       stage,
-      () => beats(random, stage, 1 + all.length / 2, 2 + 2 * all.length),
+      () => drawScaledUs(random, stage, 1 + all.length / 2, 2 + 2 * all.length),
       (round) => {
         const point = pickPoint(random, points);
         const start = point === null ? { atUs: round.atUs } : { when: { ...triggerIn(random, point, round), target } };
-        const forUs = Math.min(beats(random, stage, 1, 3.5), (round.forUs >> 1) + 1);
+        const forUs = Math.min(drawScaledUs(random, stage, 1, 3.5), (round.forUs >> 1) + 1);
         return [{ kind: "pause", hosts: [target], ...start, forUs }];
       },
     );
@@ -149,7 +149,7 @@ const freezes: Layer = (random, stage) =>
  * Pauses several hosts at once. When they resume, all their timers have expired, so they compete however well their
  * timeouts are randomized.
  */
-const together: Move = (random, stage, time) => {
+const together: DrawRound = (random, stage, time) => {
   const sides = [stage.nodes, stage.nodes, stage.clients].map((side) => hostsFor(stage, "pause", side));
   const hosts = random.shuffle(sides).find(({ length }) => length > 1) ?? hostsFor(stage, "pause");
   const count = random.between(Math.min(2, hosts.length), hosts.length);
@@ -161,14 +161,14 @@ export const jointPauses: Layer = (random, stage) =>
     ? []
     : rounds(
         stage,
-        () => beats(random, stage, 2, 7),
+        () => drawScaledUs(random, stage, 2, 7),
         (round) => together(random, stage, round),
       );
 
 export const pauses: Layer = (random, stage) => random.pick([freezes, freezes, jointPauses])(random, stage);
 
 /** Draws a long partition between two nodes only, so that they compete for the support of the other nodes. */
-export const rivals: Layer = (random, stage) => {
+export const separateTwoNodes: Layer = (random, stage) => {
   const [x, y] = random.shuffle(hostsFor(stage, "partition", stage.nodes));
   const time = { atUs: stage.startUs, forUs: Math.min(throughout(stage).forUs, OUTAGE_US_MAX) };
   return y === undefined || stage.nodes.length < 3 ? [] : cut(between([x!], [y]), time);
@@ -189,17 +189,21 @@ export const noise: Layer = (random, stage) => {
   });
   const all = [
     on("loss", 30_000, 300_000),
-    { ...on("reorder", 50_000, 400_000), delayUsMax: Math.min(beats(random, stage, 0.1, 8), LATE_US_MAX) },
+    { ...on("reorder", 50_000, 400_000), delayUsMax: Math.min(drawScaledUs(random, stage, 0.1, 8), LATE_US_MAX) },
     {
       ...on("delay", 100_000, 600_000),
       shape: "exponential" as const,
-      meanUs: Math.min(beats(random, stage, 0.01, 0.3), LATE_US_MAX / 10),
+      meanUs: Math.min(drawScaledUs(random, stage, 0.01, 0.3), LATE_US_MAX / 10),
     },
   ];
   const copies = { ...on("duplicate", 100_000, 500_000), copiesMax: COPIES_MAX };
   // Delayed duplicates alone give the system many stale messages without slowing it down.
   const isLate = copies.hosts.length > 0 && random.chance(2 * THIRD);
-  const late = { ...copies, perMillion: 1_000_000, delayUsMax: Math.min(beats(random, stage, 0.25, 7), LATE_US_MAX) };
+  const late = {
+    ...copies,
+    perMillion: 1_000_000,
+    delayUsMax: Math.min(drawScaledUs(random, stage, 0.25, 7), LATE_US_MAX),
+  };
   const others = all.filter(() => random.chance(isLate ? 200_000 : 2 * THIRD));
   return [isLate ? late : copies, ...others].filter(({ hosts }) => hosts.length > 0);
 };
@@ -213,7 +217,7 @@ export const lostReplies: Layer = (random, stage) => {
   if (clients.length === 0) return [];
   return rounds(
     stage,
-    () => beats(random, stage, 2, 8),
+    () => drawScaledUs(random, stage, 2, 8),
     (round) => {
       const client = random.pick(clients);
       const linksFor = (kind: Fault["kind"]): string[] =>
@@ -240,8 +244,8 @@ export const lateRequests: Layer = (random, stage) => {
   return (random.chance(CHANCES.lateRequests) ? senders : []).flatMap((sender) => {
     const fitting = profileOf(stage, sender).timeoutsUs.filter((us) => 3 * us <= endUs - startUs);
     const links = peersFor(stage, "delay", sender).map((node) => `${sender}>${node}`);
-    const forUs = random.pick([stage.beatUs, ...fitting, ...fitting]);
-    const lengthUs = (): number => Math.max(2 * stage.beatUs, random.between(2 * forUs, 6 * forUs));
+    const forUs = random.pick([stage.timeScaleUs, ...fitting, ...fitting]);
+    const lengthUs = (): number => Math.max(2 * stage.timeScaleUs, random.between(2 * forUs, 6 * forUs));
     return rounds(stage, lengthUs, (round) => {
       const atUs = round.atUs + random.below(1 + (round.forUs >> 1));
       const meanUs = Math.min(random.between(forUs + (forUs >> 2), 4 * forUs), endUs - atUs - forUs, OUTAGE_US_MAX);

@@ -11,7 +11,7 @@ import type { FaultKind } from "../../kinds/registry.ts";
 import type { Fault } from "../../plan.ts";
 import { type Draw, type Stage, withClientKills } from "../stage.ts";
 import { blackouts, restarts } from "./crashes.ts";
-import { chase, churn, jointPauses, pauses, rivals } from "./silences.ts";
+import { chase, churn, jointPauses, pauses, separateTwoNodes } from "./silences.ts";
 import { HALF, hostsFor, type Layer, pointsOf, type StormStage, THIRD } from "./rounds.ts";
 
 export type Theme = "chase" | "blackouts" | "restarts" | "churn" | "pauses" | "failovers";
@@ -27,7 +27,9 @@ export const THEMES: { readonly [name in Theme]: Layer } = {
     if (crashes.length === 0 || stage.nodes.length < 2 || random.chance(THIRD)) return crashes;
     return [
       ...crashes,
-      ...random.pick([[rivals], [rivals, jointPauses], [chase], [chase]]).flatMap((layer) => layer(random, stage)),
+      ...random
+        .pick([[separateTwoNodes], [separateTwoNodes, jointPauses], [chase], [chase]])
+        .flatMap((layer) => layer(random, stage)),
     ];
   },
   churn,
@@ -36,7 +38,7 @@ export const THEMES: { readonly [name in Theme]: Layer } = {
     // Failover chains may target any node, so keep only the fault kinds that can affect all nodes.
     const kinds = stage.kinds.filter((kind) => hostsFor(stage, kind, stage.nodes).length === stage.nodes.length);
     const timeoutsUs = stage.nodes.flatMap((node) => profileOf(stage, node).timeoutsUs);
-    const failoverUs = Math.max(stage.beatUs, failoverUsOf(random, timeoutsUs, stage.endUs - stage.startUs) ?? 0);
+    const failoverUs = Math.max(stage.timeScaleUs, failoverUsOf(random, timeoutsUs, stage.endUs - stage.startUs) ?? 0);
     return stage.nodes.length < 2 ? [] : drawFailovers(random, failoverUs, { ...stage, kinds });
   },
 };
@@ -58,8 +60,8 @@ const REPLACED: readonly FaultKind[] = [
   "reset",
   "disk-slow",
 ];
-/** Length of a storm, in multiples of `beatUs` (the assumed time to detect an unresponsive host). */
-const BEATS = { min: 12, max: 64 };
+/** Length of a storm, in multiples of `timeScaleUs` (the assumed time to detect an unresponsive host). */
+const TIME_SCALES = { min: 12, max: 64 };
 /**
  * A storm leaves this fraction (1/16) of the busy period without faults at each end, so that every run completes some
  * operations.
@@ -70,7 +72,7 @@ export const isReplacedByStorm = ({ kind }: Fault): boolean => REPLACED.includes
 
 /**
  * Wraps the draw function of a storm component. The wrapper gives it a `StormStage`, and labels its faults with the
- * name `layer`. Components that use the same random stream get the same `beatUs`.
+ * name `layer`. Components that use the same random stream get the same `timeScaleUs`.
  */
 export function drawLayer(layer: string, draw: Layer): Draw {
   return (random, stage) =>
@@ -94,8 +96,8 @@ function stormStageOf(random: Random, whole: Stage): StormStage {
   const stage = withClientKills(underLoad(whole));
   const spanUs = stage.busyUntilUs - stage.startUs;
   const calmUs = Math.floor(spanUs / CALM_PARTS);
-  const minUs = Math.ceil(spanUs / BEATS.max);
-  const maxUs = Math.ceil(spanUs / BEATS.min);
+  const minUs = Math.ceil(spanUs / TIME_SCALES.max);
+  const maxUs = Math.ceil(spanUs / TIME_SCALES.min);
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us >= minUs && us <= 2 * maxUs);
   return {
     ...stage,
@@ -103,6 +105,6 @@ function stormStageOf(random: Random, whole: Stage): StormStage {
     endUs: stage.startUs + spanUs - calmUs,
     // Half of the runs use a random duration, because the profile does not show deadlines that a program checks against
     // its clock without a timer.
-    beatUs: timeouts.length > 0 && random.chance(HALF) ? random.pick(timeouts) : random.logarithmic(minUs, maxUs),
+    timeScaleUs: timeouts.length > 0 && random.chance(HALF) ? random.pick(timeouts) : random.logarithmic(minUs, maxUs),
   };
 }

@@ -1,18 +1,25 @@
 /**
  * Injects damage into stored sectors: bit rot, latent errors, phantom writes and misdirected writes. The damage is an
- * overlay on the correct bytes (sector-harm.ts).
+ * overlay on the correct bytes (sector-damage.ts).
  */
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel.ts";
 import { type FileData, isOnDevice, stableOf } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { mixOrdinal } from "./paths.ts";
-import { harmInView, latentHarm, replacingHarm, setDirtyHarm, setHarm, viewHarm } from "./sector-harm.ts";
+import {
+  visibleDamage,
+  latentDamage,
+  overlayDamage,
+  setDirtyDamage,
+  setDamage,
+  applySectorDamage,
+} from "./sector-damage.ts";
 
 export type StoredFile = { readonly path: string; readonly data: FileData };
 type StoredSector = { readonly file: StoredFile; readonly sector: number };
 
-export type Striker = { readonly kernel: Kernel; readonly consumer: Consumer };
+export type DrawSource = { readonly kernel: Kernel; readonly consumer: Consumer };
 
 /** Returns the sectors that hold durable bytes, ordered by file and then by sector number. */
 function storedSectors(files: readonly StoredFile[]): StoredSector[] {
@@ -32,7 +39,7 @@ function storedSectors(files: readonly StoredFile[]): StoredSector[] {
 
 /** Picks `count` distinct stored sectors at random, or all of them if there are fewer. */
 function pickSectors(
-  striker: Striker,
+  source: DrawSource,
   files: readonly StoredFile[],
   count: number,
   salt: number,
@@ -41,7 +48,7 @@ function pickSectors(
   const left = storedSectors(files);
   const picked: StoredSector[] = [];
   for (let i = 0; i < count && left.length > 0; i += 1) {
-    const bits = striker.kernel.outcome(striker.consumer, mixOrdinal(salt, i, 0), purpose);
+    const bits = source.kernel.outcome(source.consumer, mixOrdinal(salt, i, 0), purpose);
     picked.push(...left.splice(scale(bits, left.length), 1));
   }
   return picked;
@@ -55,36 +62,36 @@ function deviceBytes({ file, sector }: StoredSector): Uint8Array {
   const page = data.pages.get(Math.floor(sector / SECTORS_PER_PAGE));
   const stable = page && stableOf(data, page);
   const bytes = stable?.slice(start, start + sectorBytes) ?? new Uint8Array(sectorBytes);
-  const harm = data.harm?.get(sector);
-  if (harm !== undefined) viewHarm({ ...harm, isLatent: false }, bytes, 0, 0);
+  const damage = data.damage?.get(sector);
+  if (damage !== undefined) applySectorDamage({ ...damage, isLatent: false }, bytes, 0, 0);
   return bytes.subarray(0, Math.min(sectorBytes, data.stableSize - sector * sectorBytes));
 }
 
 /** Flips bits in randomly chosen stored sectors. Returns the path of the file of each damaged sector. */
-export function strikeRot(
-  striker: Striker,
+export function injectRot(
+  source: DrawSource,
   files: readonly StoredFile[],
-  strike: { readonly fault: ActiveFault; readonly sectors: number; readonly bits: number },
+  spec: { readonly fault: ActiveFault; readonly sectors: number; readonly bits: number },
 ): readonly string[] {
-  const { kernel, consumer } = striker;
-  const hits = pickSectors(striker, files, strike.sectors, strike.fault.index, PURPOSE.diskRot);
+  const { kernel, consumer } = source;
+  const hits = pickSectors(source, files, spec.sectors, spec.fault.index, PURPOSE.diskRot);
   for (const [i, hit] of hits.entries()) {
     const { data } = hit.file;
     const bytes = deviceBytes(hit);
-    const bits = Math.min(strike.bits, bytes.length * 8);
+    const bits = Math.min(spec.bits, bytes.length * 8);
     const flipped = new Set<number>();
     for (let draw = 0; flipped.size < bits; draw += 1) {
-      const outcome = kernel.outcome(consumer, mixOrdinal(strike.fault.index, i, draw + 1), PURPOSE.diskRotBit);
+      const outcome = kernel.outcome(consumer, mixOrdinal(spec.fault.index, i, draw + 1), PURPOSE.diskRotBit);
       // After many draws, a collision takes the next unflipped bit instead of drawing again, so that the loop ends.
       let bit = scale(outcome, bytes.length * 8);
       while (draw > 64 && flipped.has(bit)) bit = (bit + 1) % (bytes.length * 8);
       flipped.add(bit);
     }
     for (const bit of flipped) bytes[bit >>> 3]! ^= 1 << (bit & 7); // `scale` keeps `bit` in range.
-    setHarm(
+    setDamage(
       data,
       hit.sector,
-      replacingHarm(strike.fault, data.space.sectorBytes, data.harm?.get(hit.sector), 0, bytes),
+      overlayDamage(spec.fault, data.space.sectorBytes, data.damage?.get(hit.sector), 0, bytes),
     );
     kernel.mark("disk.rot");
   }
@@ -92,15 +99,15 @@ export function strikeRot(
 }
 
 /** Makes randomly chosen stored sectors unreadable. Returns the path of the file of each damaged sector. */
-export function strikeLatent(
-  striker: Striker,
+export function injectLatentErrors(
+  source: DrawSource,
   files: readonly StoredFile[],
-  strike: { readonly fault: ActiveFault; readonly sectors: number },
+  spec: { readonly fault: ActiveFault; readonly sectors: number },
 ): readonly string[] {
-  const hits = pickSectors(striker, files, strike.sectors, strike.fault.index, PURPOSE.diskLatent);
+  const hits = pickSectors(source, files, spec.sectors, spec.fault.index, PURPOSE.diskLatent);
   for (const { file, sector } of hits) {
-    setHarm(file.data, sector, latentHarm(strike.fault, file.data.space.sectorBytes));
-    striker.kernel.mark("disk.latent");
+    setDamage(file.data, sector, latentDamage(spec.fault, file.data.space.sectorBytes));
+    source.kernel.mark("disk.latent");
   }
   return hits.map((hit) => hit.file.path);
 }
@@ -141,7 +148,7 @@ export function hideWrite(
   if (!isDifferent) return false;
   const { sectorBytes } = data.space;
   eachPart(sectorBytes, offset, before, (sector, from, part) => {
-    setDirtyHarm(data, sector, replacingHarm(fault, sectorBytes, harmInView(data, sector), from, part));
+    setDirtyDamage(data, sector, overlayDamage(fault, sectorBytes, visibleDamage(data, sector), from, part));
   });
   return true;
 }
@@ -151,7 +158,7 @@ export function hideWrite(
  * another file. Returns null if no file has enough stored data.
  */
 export function misdirectTarget(
-  striker: Striker,
+  source: DrawSource,
   write: { readonly own: StoredFile; readonly offset: number; readonly length: number; readonly ordinal: number },
   files: readonly StoredFile[],
 ): { readonly file: StoredFile; readonly offset: number } | null {
@@ -166,21 +173,21 @@ export function misdirectTarget(
     return starts;
   };
   const others = files.filter((file) => file.data !== own.data && places(file).length > 0);
-  const bits = striker.kernel.outcome(striker.consumer, ordinal, PURPOSE.diskMisdirectTarget);
+  const bits = source.kernel.outcome(source.consumer, ordinal, PURPOSE.diskMisdirectTarget);
   const ownPlaces = places(own);
   const file = ownPlaces.length > 0 ? own : others[scale(bits, others.length)];
   if (file === undefined) return null;
   const starts = file === own ? ownPlaces : places(file);
-  const pick = striker.kernel.outcome(striker.consumer, ordinal, PURPOSE.diskPick);
+  const pick = source.kernel.outcome(source.consumer, ordinal, PURPOSE.diskPick);
   return { file, offset: starts[scale(pick, starts.length)]! }; // The chosen file has at least one place.
 }
 
 /**
  * Applies a misdirected write at its wrong destination, so that the device returns `bytes` at `offset` of this file.
  */
-export function landWrite(data: FileData, offset: number, bytes: Uint8Array, fault: ActiveFault): void {
+export function applyMisdirectedWrite(data: FileData, offset: number, bytes: Uint8Array, fault: ActiveFault): void {
   const { sectorBytes } = data.space;
   eachPart(sectorBytes, offset, bytes, (sector, from, part) => {
-    setHarm(data, sector, replacingHarm(fault, sectorBytes, data.harm?.get(sector), from, part.slice()));
+    setDamage(data, sector, overlayDamage(fault, sectorBytes, data.damage?.get(sector), from, part.slice()));
   });
 }

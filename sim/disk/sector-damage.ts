@@ -10,7 +10,7 @@ import type { ActiveFault } from "../kernel.ts";
 import type { FileData } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 
-export type SectorHarm = {
+export type SectorDamage = {
   /** The last fault that damaged the sector. Reading a wrong byte from the sector counts as an effect of this fault. */
   readonly fault: ActiveFault;
   /** True if reads of the sector fail until it is rewritten. */
@@ -20,7 +20,7 @@ export type SectorHarm = {
   readonly seen: Uint8Array;
 };
 
-export function latentHarm(fault: ActiveFault, sectorBytes: number): SectorHarm {
+export function latentDamage(fault: ActiveFault, sectorBytes: number): SectorDamage {
   return { fault, isLatent: true, mask: new Uint8Array(sectorBytes), seen: new Uint8Array(sectorBytes) };
 }
 
@@ -28,13 +28,13 @@ export function latentHarm(fault: ActiveFault, sectorBytes: number): SectorHarm 
  * Returns sector damage that makes reads return `bytes` from the sector offset `from` on, in addition to the earlier
  * damage `before`.
  */
-export function replacingHarm(
+export function overlayDamage(
   fault: ActiveFault,
   sectorBytes: number,
-  before: SectorHarm | undefined,
+  before: SectorDamage | undefined,
   from: number,
   bytes: Uint8Array,
-): SectorHarm {
+): SectorDamage {
   const mask = new Uint8Array(sectorBytes);
   const seen = new Uint8Array(sectorBytes);
   if (before !== undefined) {
@@ -47,10 +47,10 @@ export function replacingHarm(
 }
 
 /** Returns the damage that remains in a sector after its bytes [from, to) are rewritten, or null if none remains. */
-function trimHarm(harm: SectorHarm, from: number, to: number): SectorHarm | null {
-  const mask = harm.mask.slice();
+function trimDamage(damage: SectorDamage, from: number, to: number): SectorDamage | null {
+  const mask = damage.mask.slice();
   mask.fill(0, from, to);
-  return mask.includes(1) ? { fault: harm.fault, isLatent: false, mask, seen: harm.seen } : null;
+  return mask.includes(1) ? { fault: damage.fault, isLatent: false, mask, seen: damage.seen } : null;
 }
 
 export function isSectorDirty(data: FileData, sector: number): boolean {
@@ -59,35 +59,35 @@ export function isSectorDirty(data: FileData, sector: number): boolean {
 }
 
 /** Returns the damage that a read of this sector would see now, or undefined if there is none. */
-export function harmInView(data: FileData, sector: number): SectorHarm | undefined {
-  if (isSectorDirty(data, sector)) return data.dirtyHarm?.get(sector);
-  return data.orphans?.has(sector) ? undefined : data.harm?.get(sector);
+export function visibleDamage(data: FileData, sector: number): SectorDamage | undefined {
+  if (isSectorDirty(data, sector)) return data.dirtyDamage?.get(sector);
+  return data.orphans?.has(sector) ? undefined : data.damage?.get(sector);
 }
 
-export function setHarm(data: FileData, sector: number, harm: SectorHarm): void {
-  data.harm ??= new Map();
-  data.harm.set(sector, harm);
+export function setDamage(data: FileData, sector: number, damage: SectorDamage): void {
+  data.damage ??= new Map();
+  data.damage.set(sector, damage);
 }
 
-export function setDirtyHarm(data: FileData, sector: number, harm: SectorHarm): void {
-  data.dirtyHarm ??= new Map();
-  data.dirtyHarm.set(sector, harm);
+export function setDirtyDamage(data: FileData, sector: number, damage: SectorDamage): void {
+  data.dirtyDamage ??= new Map();
+  data.dirtyDamage.set(sector, damage);
 }
 
 /**
  * Called before the bytes [offset, end) are written. Clears the damage to those bytes, and keeps the damage in the rest
  * of each sector.
  */
-export function coverHarm(data: FileData, offset: number, end: number): void {
+export function clearOverwrittenDamage(data: FileData, offset: number, end: number): void {
   const { sectorBytes } = data.space;
-  for (const sector of harmedSectors(data)) {
+  for (const sector of damagedSectors(data)) {
     const start = sector * sectorBytes;
     if (start >= end || start + sectorBytes <= offset) continue;
-    const harm = harmInView(data, sector);
-    if (harm === undefined) continue;
-    const rest = trimHarm(harm, Math.max(0, offset - start), Math.min(sectorBytes, end - start));
-    if (rest === null) data.dirtyHarm?.delete(sector);
-    else setDirtyHarm(data, sector, rest);
+    const damage = visibleDamage(data, sector);
+    if (damage === undefined) continue;
+    const rest = trimDamage(damage, Math.max(0, offset - start), Math.min(sectorBytes, end - start));
+    if (rest === null) data.dirtyDamage?.delete(sector);
+    else setDirtyDamage(data, sector, rest);
   }
 }
 
@@ -95,25 +95,25 @@ export function coverHarm(data: FileData, offset: number, end: number): void {
  * Called when the page's sectors in the bit mask `dirty` have been written to the device. The damage of their cached
  * contents replaces their damage on the device.
  */
-export function settleHarm(data: FileData, pageIndex: number, dirty: number): void {
+export function persistDamage(data: FileData, pageIndex: number, dirty: number): void {
   for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
     if (((dirty >>> s) & 1) === 0) continue;
     const sector = pageIndex * SECTORS_PER_PAGE + s;
-    const rest = data.dirtyHarm?.get(sector);
-    data.harm?.delete(sector);
+    const rest = data.dirtyDamage?.get(sector);
+    data.damage?.delete(sector);
     if (rest === undefined) continue;
-    data.dirtyHarm?.delete(sector);
-    setHarm(data, sector, rest);
+    data.dirtyDamage?.delete(sector);
+    setDamage(data, sector, rest);
   }
-  if (data.harm?.size === 0) data.harm = null;
-  if (data.dirtyHarm?.size === 0) data.dirtyHarm = null;
+  if (data.damage?.size === 0) data.damage = null;
+  if (data.dirtyDamage?.size === 0) data.dirtyDamage = null;
 }
 
 /** Returns the numbers of all sectors that are damaged on the device or in the cache, without duplicates. */
-export function harmedSectors(data: FileData): readonly number[] {
-  const sectors = data.harm === null ? [] : [...data.harm.keys()];
-  if (data.dirtyHarm !== null) {
-    for (const sector of data.dirtyHarm.keys()) if (!data.harm?.has(sector)) sectors.push(sector);
+export function damagedSectors(data: FileData): readonly number[] {
+  const sectors = data.damage === null ? [] : [...data.damage.keys()];
+  if (data.dirtyDamage !== null) {
+    for (const sector of data.dirtyDamage.keys()) if (!data.damage?.has(sector)) sectors.push(sector);
   }
   return sectors;
 }
@@ -122,13 +122,18 @@ export function harmedSectors(data: FileData): readonly number[] {
  * Applies one sector's damage to the buffer `out`, which starts at file offset `outOffset`. Unreadable bytes become 0.
  * Returns true if any byte changed.
  */
-export function viewHarm(harm: SectorHarm, out: Uint8Array, sectorStart: number, outOffset: number): boolean {
+export function applySectorDamage(
+  damage: SectorDamage,
+  out: Uint8Array,
+  sectorStart: number,
+  outOffset: number,
+): boolean {
   let isChanged = false;
   const first = Math.max(0, outOffset - sectorStart);
-  const last = Math.min(harm.mask.length, outOffset + out.length - sectorStart);
+  const last = Math.min(damage.mask.length, outOffset + out.length - sectorStart);
   for (let i = first; i < last; i += 1) {
-    if (!harm.isLatent && harm.mask[i] === 0) continue;
-    const shown = harm.isLatent ? 0 : harm.seen[i]!; // `mask` and `seen` have the same length.
+    if (!damage.isLatent && damage.mask[i] === 0) continue;
+    const shown = damage.isLatent ? 0 : damage.seen[i]!; // `mask` and `seen` have the same length.
     const position = sectorStart + i - outOffset;
     if (out[position] !== shown) isChanged = true;
     out[position] = shown;
@@ -141,14 +146,14 @@ export function viewHarm(harm: SectorHarm, out: Uint8Array, sectorStart: number,
  * is readable.
  */
 export function firstLatent(data: FileData, offset: number, end: number): ActiveFault | null {
-  if (data.harm === null || offset >= end) return null;
+  if (data.damage === null || offset >= end) return null;
   const { sectorBytes } = data.space;
   let first = Number.POSITIVE_INFINITY;
-  for (const [sector, harm] of data.harm) {
+  for (const [sector, damage] of data.damage) {
     const isInRange = sector * sectorBytes < end && (sector + 1) * sectorBytes > offset;
-    if (harm.isLatent && isInRange && sector < first && harmInView(data, sector) === harm) first = sector;
+    if (damage.isLatent && isInRange && sector < first && visibleDamage(data, sector) === damage) first = sector;
   }
-  return data.harm.get(first)?.fault ?? null;
+  return data.damage.get(first)?.fault ?? null;
 }
 
 /**
@@ -156,13 +161,13 @@ export function firstLatent(data: FileData, offset: number, end: number): Active
  * made that sector unreadable. Otherwise returns null.
  */
 export function latentUnderPartialWrite(data: FileData, offset: number, end: number): ActiveFault | null {
-  if (data.harm === null || offset >= end) return null;
+  if (data.damage === null || offset >= end) return null;
   const { sectorBytes } = data.space;
   for (const sector of [Math.floor(offset / sectorBytes), Math.floor((end - 1) / sectorBytes)]) {
-    const harm = harmInView(data, sector);
+    const damage = visibleDamage(data, sector);
     const start = sector * sectorBytes;
     const isWhole = offset <= start && Math.min(start + sectorBytes, data.size) <= end;
-    if (harm?.isLatent === true && !isWhole) return harm.fault;
+    if (damage?.isLatent === true && !isWhole) return damage.fault;
   }
   return null;
 }
@@ -171,14 +176,14 @@ export function latentUnderPartialWrite(data: FileData, offset: number, end: num
  * Applies all sector damage to `bytes`, which were read at `offset`. Returns the responsible fault for each sector in
  * which a byte changed.
  */
-export function showHarm(data: FileData, offset: number, bytes: Uint8Array): readonly ActiveFault[] {
+export function applyDamage(data: FileData, offset: number, bytes: Uint8Array): readonly ActiveFault[] {
   const faults: ActiveFault[] = [];
   const { sectorBytes } = data.space;
-  for (const sector of harmedSectors(data)) {
+  for (const sector of damagedSectors(data)) {
     const start = sector * sectorBytes;
     if (start >= offset + bytes.length || start + sectorBytes <= offset) continue;
-    const harm = harmInView(data, sector);
-    if (harm !== undefined && viewHarm(harm, bytes, start, offset)) faults.push(harm.fault);
+    const damage = visibleDamage(data, sector);
+    if (damage !== undefined && applySectorDamage(damage, bytes, start, offset)) faults.push(damage.fault);
   }
   return faults;
 }

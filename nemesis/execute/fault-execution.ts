@@ -6,7 +6,7 @@ import type { Fault, StrikePoint, When } from "../plan.ts";
 import type { TriggerPoint } from "./triggers.ts";
 import type { StartFault } from "./stage.ts";
 
-export type StrikeState =
+export type ExecutionState =
   /** The fault is waiting for its start time, its trigger or a matching target. */
   | "waiting"
   | "active"
@@ -19,12 +19,12 @@ export type StrikeState =
    */
   | "missed";
 
-export type Strike = {
+export type FaultExecution = {
   readonly index: number;
   fault: Fault;
   readonly start?: StartFault | undefined;
   readonly active: ActiveFault;
-  state: StrikeState;
+  state: ExecutionState;
   struck: StrikePoint | null;
   /** The sender of the message that fired the fault's trigger. Null if no message did. */
   sender: string | null;
@@ -51,7 +51,7 @@ export type MissCode =
 
 export type Miss = { readonly code: MissCode; readonly reason: string };
 
-export function makeStrike(fault: Fault, index: number): Strike {
+export function makeExecution(fault: Fault, index: number): FaultExecution {
   return {
     index,
     fault,
@@ -65,13 +65,13 @@ export function makeStrike(fault: Fault, index: number): Strike {
   };
 }
 
-export function advance(strike: Strike, state: Exclude<StrikeState, "waiting">): void {
+export function advance(execution: FaultExecution, state: Exclude<ExecutionState, "waiting">): void {
   const before = state === "healed" ? "active" : "waiting";
-  assertInvariant(strike.state === before, "a fault is injected at most once, and healed only while it is active");
-  strike.state = state;
+  assertInvariant(execution.state === before, "a fault is injected at most once, and healed only while it is active");
+  execution.state = state;
 }
 
-export function struckAt(timeUs: number, { hosts, order, links }: Where, at: TriggerPoint | null): StrikePoint {
+export function injectionRecord(timeUs: number, { hosts, order, links }: Where, at: TriggerPoint | null): StrikePoint {
   return {
     timeUs,
     hosts,
@@ -83,9 +83,9 @@ export function struckAt(timeUs: number, { hosts, order, links }: Where, at: Tri
 
 export type FaultStats = { readonly [kind: string]: { readonly injected: number; readonly effective: number } };
 
-export function statsOf(strikes: readonly Strike[]): FaultStats {
+export function statsOf(executions: readonly FaultExecution[]): FaultStats {
   const stats: Record<string, { injected: number; effective: number }> = {};
-  for (const { fault, active, struck } of strikes) {
+  for (const { fault, active, struck } of executions) {
     if (struck === null || fault.kind === "action") continue;
     stats[fault.kind] ??= { injected: 0, effective: 0 };
     const counts = stats[fault.kind]!; // Assigned on the previous line.
@@ -96,7 +96,11 @@ export function statsOf(strikes: readonly Strike[]): FaultStats {
 }
 
 /** Returns why a fault was not injected, for a fault that has no trigger or whose trigger has already fired. */
-export function whyNotInjected({ fault: { when, atUs, step } }: Strike, nowUs: number, hasStarted: boolean): Miss {
+export function whyNotInjected(
+  { fault: { when, atUs, step } }: FaultExecution,
+  nowUs: number,
+  hasStarted: boolean,
+): Miss {
   if (step !== undefined) return { code: "after-end", reason: "no script reached its step" };
   if (when === undefined && (atUs ?? 0) >= nowUs)
     return { code: "after-end", reason: `it was scheduled for ${atUs} us, but fault injection ended at ${nowUs} us` };
@@ -108,7 +112,7 @@ export function whyNotInjected({ fault: { when, atUs, step } }: Strike, nowUs: n
  * Returns why a fault's trigger never fired. `reached` lists the names of the points of the trigger's type that
  * occurred. `counted` is the number of occurrences that counted towards the trigger.
  */
-export function whyNotFired(strike: Strike, when: When, reached: readonly string[], counted: number): Miss {
+export function whyNotFired(execution: FaultExecution, when: When, reached: readonly string[], counted: number): Miss {
   const point = `${when.on} ${JSON.stringify(when.name)}`;
   if (!reached.includes(when.name)) {
     const others = reached.length === 0 ? "none seen" : `seen: ${listed(reached)}`;
@@ -117,7 +121,7 @@ export function whyNotFired(strike: Strike, when: When, reached: readonly string
   const where = when.target === undefined ? "" : ` on ${when.target}`;
   const after = when.afterUs === undefined ? "" : ` after ${when.afterUs} us`;
   const before = when.beforeUs === undefined ? "" : ` before ${when.beforeUs} us`;
-  const exact = strike.fault.struck?.at;
+  const exact = execution.fault.struck?.at;
   const reason =
     exact === undefined
       ? `its trigger, ${point}${where}${after}${before}, occurred only ${counted} of ${when.count} times`
