@@ -1,4 +1,4 @@
-/** What a campaign is given, and what it tells while it runs. */
+/** The options of a campaign, and the events that it emits while it runs. */
 import type { ValidationMode } from "../run/specification/validation.ts";
 import type { LeftOut } from "./summary/campaign-report.ts";
 import type { Cataloged } from "./catalog.ts";
@@ -16,33 +16,38 @@ import type { Aggregate } from "./summary/aggregate.ts";
 export type CampaignOptions = {
   /** The scenarios that the runs belong to, from `selectScenarios`. */
   readonly scenarios: readonly Cataloged[];
-  /** A list of runs, or a plan that generates them on demand. A list gains the known failures of corpus/. */
+  /** A list of runs, or a plan that generates them on demand. The known failures in corpus/ are added to a list. */
   readonly runs: readonly PlannedRun[] | RunPlan;
   /** The results of an interrupted campaign. Their runs are not repeated. */
   readonly finished?: Iterable<RunLine>;
-  /** For the report: the common prefix of the seeds, or null. */
+  /** The common prefix of the seeds, or null if they have none. Used in the report. */
   readonly base: string | null;
   /** For the report: a description of the seeds, such as "1..100". */
   readonly seedsText: string;
-  /** Every seed is required: if the campaign stops early, its verdict is at best unknown. Default: false. */
+  /** True if every seed must run: a campaign that stops early is then unknown at best. Default: false. */
   readonly isExact?: boolean;
-  /** The number of seeds is open: remaining seeds do not count as not run, and `total` in events is infinite. */
+  /**
+   * True if the number of seeds is unlimited. No seed is then reported as not run, and `total` in events is infinite.
+   */
   readonly isEndless?: boolean | undefined;
   /** The number of worker processes. */
   readonly workers: number;
-  /** The wall-clock limit of one run. A run that exceeds it twice is unknown. */
+  /** The wall-clock limit of one run, in milliseconds. A run that exceeds it twice has the verdict unknown. */
   readonly runMsMax?: number;
   /** The memory limit of one worker process. */
   readonly residentMbMax?: number;
-  /** Start no run after this time. */
+  /** Wall-clock milliseconds from the start of the campaign after which no further run starts. */
   readonly timeLimitMs?: number;
-  /** How many runs may search near each entry of the corpus that does not fail as recorded. */
+  /** Maximum number of variations to try for each corpus entry whose recorded run does not fail. */
   readonly corpusRunsMax?: number;
   /** Start no run after this many failures. Known failures do not count. */
   readonly failuresMax?: number;
   /** If given, only runs that violate this property count towards `failuresMax`, and shrinking prefers them. */
   readonly failuresOf?: string;
-  /** For the account of routes: the episodes of the only scenario, if another campaign has just run them. */
+  /**
+   * The episodes (interleaved requests) of the only scenario, if another campaign has just run them. They are included
+   * in the service's route report.
+   */
   readonly earlierEpisodes?: EpisodesReport | undefined;
   /** Stop when the next run is expected to add less new coverage than this (`newPerRun` of the report). */
   readonly newPerRunMin?: number;
@@ -52,9 +57,14 @@ export type CampaignOptions = {
   readonly hasMonitors?: boolean;
   /** Whether the design rules of built-in systems fail a run (true) or are ignored (false). By default they warn. */
   readonly hasDesignRules?: boolean | undefined;
-  /** Find the functions of imported packages that are not called, for `tested.functions`. It slows the first runs. */
+  /**
+   * Whether to find the functions of imported packages that no run calls, for `tested.functions` in the report. This
+   * slows the first runs.
+   */
   readonly countsCalls?: boolean;
-  /** The runs use a fixed plan. If none of its faults is injected in a scenario, the verdict is unknown. */
+  /**
+   * True if the runs use a given fault plan. If none of its faults is injected in a scenario, the verdict is unknown.
+   */
   readonly isPlanGiven?: boolean;
   /** Which runs are validated against the specification of their scenario. Default: a sample. */
   readonly validation?: ValidationMode;
@@ -72,18 +82,18 @@ export type CampaignOptions = {
   readonly signal?: AbortSignal;
 };
 
-/** What a campaign needs besides. */
+/** The campaign options, plus the internal options that Seedbed's own callers add. */
 export type ConductedOptions = CampaignOptions & {
-  /** The entries of the corpus. Known ones run even if the plan does not have them. */
+  /** The runs of the corpus entries. Entries marked as known failures run even if the run plan omits them. */
   readonly corpus: readonly PlannedRun[];
-  /** The sums of the campaign that these runs continue. */
+  /** The accumulated results of an earlier campaign that these runs continue. */
   readonly aggregate?: Aggregate;
   readonly leftOut?: LeftOut | undefined;
-  /** It is a round of `--watch`. */
+  /** True if the campaign is one round of `--watch`. */
   readonly isWatched?: boolean;
   /** The part of the time limit that is left for shrinking, once a run has failed. */
   readonly reserveMs?: number;
-  /** Gets the code coverage of each run's first execution, not of traces and determinism checks. */
+  /** Collects the code coverage of each run's first execution, but not of repeats for traces or determinism checks. */
   readonly measurement?: Measurement | undefined;
 };
 
@@ -111,21 +121,30 @@ export type CampaignEvent =
       readonly line: RunLine;
       readonly done: number;
       readonly total: number;
-      /** Every property that was checked. The line has only those that are not valid. */
+      /** Every property that was checked in the run. `line` lists only the properties that are not valid. */
       readonly properties?: RunLine["properties"];
     }
-  /** Follows each replay of an entry of the corpus, and each run near one. An entry has one `run` event, at its end. */
+  /**
+   * Emitted after each replay of a corpus entry, and after each variation of one. An entry has a single `run` event,
+   * when all its runs have ended.
+   */
   | {
       readonly type: "search";
-      /** As in the last `run` event. They count each entry once, and no run near it. */
+      /**
+       * The number of finished runs, as in the latest `run` event. `done` and `total` count each corpus entry once, and
+       * do not count its variations.
+       */
       readonly done: number;
       readonly total: number;
-      /** The entries whose recorded runs have no result yet. */
+      /** The number of corpus entries whose recorded runs have no result yet. */
       readonly entriesToReplay?: number;
       readonly nearRuns: number;
-      /** The most that `nearRuns` can reach. It falls when the search near an entry ends early. */
+      /**
+       * The highest value that `nearRuns`, the number of variations run, can reach. It falls if an entry's search ends
+       * early.
+       */
       readonly nearRunsMax: number;
-      /** The time of these replays and runs so far, summed over the workers, like `wallMs` of the lines. */
+      /** Wall-clock time of the corpus replays and variations so far, in milliseconds, summed over all workers. */
       readonly wallMs: number;
     }
   | {
@@ -140,7 +159,7 @@ export type CampaignEvent =
       readonly scenario: string;
       readonly seed: string;
       readonly isCorpus?: true;
-      /** Absent for a seed, and for an entry of the corpus. */
+      /** Why the run was part of the campaign. Absent for an ordinary seed and for a corpus entry. */
       readonly origin?: Origin;
       readonly difference: string;
     }

@@ -1,8 +1,8 @@
 /**
- * A campaign: many runs on many processes, written down as they come.
+ * Executes the runs of a campaign on worker processes, and records each result as it arrives.
  *
- * Results depend neither on the order of the runs (run-order.ts) nor on the number of workers. A run that held leaves
- * only a line and its part of the sums.
+ * Results depend neither on the order of the runs (runs/run-order.ts) nor on the number of workers. A run that passed
+ * leaves only a result line and its contribution to the totals.
  */
 import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/command/errors.ts";
@@ -50,7 +50,7 @@ export class Campaign {
   #search!: CorpusSearch;
   #timeLimit!: TimeLimit;
   #stopReason: StopReason | null = null;
-  /** An error that is neither the system's nor the scenario's. */
+  /** True once a run has ended with an internal error of Seedbed, rather than of the system or the scenario. */
   #hasBug = false;
   #done = 0;
   readonly #showsLittle: (done: number) => boolean;
@@ -109,7 +109,10 @@ export class Campaign {
     };
   }
 
-  /** Takes the entries of the corpus out of the plan's order, and records those that cannot run. */
+  /**
+   * Creates the search that runs the corpus entries. It marks them as finished, so that the normal run order skips
+   * them, and records a result for each entry that cannot run.
+   */
   #corpusSearch(): CorpusSearch {
     const { corpus, corpusRunsMax, workers } = this.#options;
     const entries = corpus.filter(isSearchable).flatMap((run) => {
@@ -129,10 +132,10 @@ export class Campaign {
     });
   }
 
-  /** Results of an interrupted campaign count as if they came now. */
+  /** Counts the stored results of an interrupted campaign as if they had just arrived. */
   async #takeFinished(): Promise<void> {
     for (const line of this.#options.finished ?? []) {
-      // The plan does not have the runs of a baseline (costs/baseline-runs.ts).
+      // Runs made for a cost comparison are not in the run plan (see costs/baseline-runs.ts).
       if (line.origin === "baseline") {
         this.aggregate.add(line);
         continue;
@@ -149,7 +152,7 @@ export class Campaign {
     this.#stopAtFailures();
   }
 
-  /** Executes rounds until the plan ends, or pauses because too many runs wait to be executed again. */
+  /** Executes rounds of runs until the plan ends, or until too many runs are waiting to be executed again. */
   async #someRuns(rounds: Iterable<Iterable<Task>>): Promise<void> {
     const { elsewhere } = this.#options;
     const runners = seedRunners(this.#options, { planned: this.#plan.size, done: this.#done });
@@ -181,14 +184,20 @@ export class Campaign {
     });
   }
 
-  /** Leaves out a run of a broken scenario. A schedule waits for every result, so it gets that of an earlier run. */
+  /**
+   * Returns true if the run is to be skipped because its scenario keeps failing with the same error. The plan's
+   * schedule waits for every result, so it is given the result of an earlier run with that error.
+   */
   #leavesOut({ index, run, job }: Task): boolean {
     const broken = run.isCorpus || this.#plan.rounds ? null : this.#repeatedError(job.scenario);
     if (broken !== null) this.#plan.schedule?.learn(index, broken);
     return broken !== null;
   }
 
-  /** A search for the violation of one property goes on after other failures. */
+  /**
+   * Returns a result with the error that the scenario keeps failing with, or null. Always null with `failuresOf`,
+   * because a search for one property's violation continues after other failures.
+   */
   #repeatedError({ name }: { readonly name: string }): RunLine | null {
     return this.#options.failuresOf === undefined ? this.aggregate.repeatedError(name) : null;
   }
@@ -205,7 +214,8 @@ export class Campaign {
   }
 
   readonly #onResult = (task: Task, result: PoolResult): void => {
-    // A queue cannot pause within a round, so there the search gets the kill, and its entry is repeated later.
+    // A killed run is first repeated alone, and the corpus search gets only the final result. A Redis queue cannot
+    // pause within a round, so there the search gets the kill at once, and its entry is repeated later.
     const isOpen = result.type === "killed" && result.how === undefined && this.#options.elsewhere === undefined;
     if (isOpen || !this.#search.take(task, result)) this.#take(task, result);
     else this.#options.onEvent?.({ type: "search", ...this.#progress, ...this.#search.progress() });
@@ -228,7 +238,10 @@ export class Campaign {
     this.#record(task, this.#records.lineWithout(task, { name: ENTRY_PROPERTY, reason }), null);
   }
 
-  /** Wrong input ends the campaign, as every run has it; a bug of ours is told, and the other runs go on. */
+  /**
+   * Handles a run that threw. Invalid input ends the campaign, since it affects every run, unless it is that of a
+   * corpus entry. Any other error is recorded as a bug in Seedbed, and the other runs continue.
+   */
   #onError(task: Task, result: Extract<PoolResult, { type: "error" }>): void {
     if (["UsageError", "SettingError", "PlanError"].includes(result.name)) {
       if (task.run.kept === undefined) throw new UsageError(result.message);
@@ -255,7 +268,7 @@ export class Campaign {
   }
 
   get #progress(): { readonly done: number; readonly total: number } {
-    // Added seeds come last.
+    // Seeds added after the planned runs can take the number of finished runs above the plan's size.
     const total = this.#options.isEndless === true ? Number.POSITIVE_INFINITY : Math.max(this.#plan.size, this.#done);
     return { done: this.#done, total };
   }
@@ -279,20 +292,25 @@ export class Campaign {
     this.#repeats.noteOnce(sharedStateOf(line));
     this.#lookForNew();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
-    // The plan has only the recorded run of an entry, and a seed only with its faults.
+    // The determinism check repeats the planned input. So skip a result that comes from another input: a corpus entry's
+    // second run or variation, or a seed's repetition without faults.
     if (isWanted && line.digest !== null && line.entry?.shows === undefined && line.withoutFaults !== "failed")
       this.#repeats.add({ ...this.#task(index), digest: line.digest, programs: line.programs });
-    // Last: the plan may go on to its next round, and forget this run.
+    // Notify the plan last, because it may then advance to its next round and forget this run.
     if (index < this.#plan.length) (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }
 
   #lookForNew(): void {
-    // A stop would leave entries without a result. There is no search yet while earlier results are read.
+    // Do not stop while corpus entries still lack a result. `#search` is not set yet while the results of an
+    // interrupted campaign are read.
     if (this.#search?.mayWait ?? this.aggregate.corpusLines.length < this.#plan.corpusLength) return;
     if (this.#showsLittle(this.#done)) this.#stop("novelty");
   }
 
-  /** The repeat of a killed run may take minutes. After an interruption it is left for `--resume`. */
+  /**
+   * Returns the reason not to repeat a killed run, which may take minutes, or null if it may be repeated. After an
+   * interruption, the run is left for `--resume`.
+   */
   #refusalToRepeat(): string | null {
     if (this.#stopReason === "failures") return "and not tried again because the campaign had stopped";
     return this.#timeLimit.isOver ? "with no time to try again" : null;

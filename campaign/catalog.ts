@@ -1,4 +1,4 @@
-/** From scenario arguments (names, globs, files of users) to scenarios. */
+/** Resolves scenario arguments (names, globs and users' files) to loaded scenarios. */
 import * as path from "node:path";
 import { nearest } from "../nemesis/suggest.ts";
 import { loadListed } from "../scenarios/index.ts";
@@ -14,7 +14,7 @@ import { toolRoot } from "../runtime/sources/version.ts";
 import { loadUserFile } from "./load-file.ts";
 import { isBareCluster } from "../run/definition/optional-parts.ts";
 
-/** A file of scenarios, optionally with the name of one of them: `cluster.ts#three-nodes`. */
+/** Matches the path of a scenario file, optionally followed by a scenario's name: `cluster.ts#three-nodes`. */
 export const SCENARIO_FILE: RegExp = /^(.*\.[cm]?[jt]s)(?:#([\w-]+))?$/s;
 
 const NAMES_SHOWN_MAX = 6;
@@ -31,7 +31,7 @@ export type Selection = {
   readonly arguments: readonly string[];
   /** Include the scenarios that have `default: false`. */
   readonly isAll?: boolean;
-  /** Only names that match this pattern. Throws UsageError when it is not a regular expression. */
+  /** Selects only scenarios whose name matches this regular expression. An invalid expression causes a UsageError. */
   readonly grep?: string;
 };
 
@@ -71,7 +71,10 @@ export async function builtIn(name: string): Promise<Scenario> {
   throw new UsageError(`There is no built-in scenario ${quoted(name)}. Run seedbed list for their names.`);
 }
 
-/** Throws one UsageError for all packages that these built-in scenarios lack, so that no run fails for that reason. */
+/**
+ * Throws one UsageError that lists all missing npm packages of these built-in scenarios, so that no run fails later for
+ * lack of a package.
+ */
 export function requirePackagesOf(refs: readonly ScenarioRef[]): void {
   const packagesOf = ({ name }: ScenarioRef): readonly string[] =>
     LISTED.find((each) => each.name === name)?.packages ?? [];
@@ -90,7 +93,7 @@ function load(listed: readonly Listed[]): Promise<readonly Cataloged[]> {
   return Promise.all(listed.map(async ({ name }) => ({ ref: { name, file: null }, scenario: await loadListed(name) })));
 }
 
-/** Finds what a repro or another process names. Throws UsageError when it is gone. */
+/** Loads the scenario that a repro or another process refers to. Throws UsageError if it no longer exists. */
 export async function loadScenario(ref: ScenarioRef): Promise<Scenario> {
   const candidates = ref.file === null ? LISTED : (await loadFile(ref.file)).map(({ scenario }) => scenario);
   const found = candidates.find(({ name }) => name === ref.name);
@@ -143,7 +146,7 @@ function unknownScenario({ name, file }: ScenarioRef, names: readonly string[]):
   return new UsageError(`There is no scenario ${quoted(name)}. ${related ?? guess ?? SEE_LIST}`);
 }
 
-/** For the name of a system, or another word that occurs in names or titles. */
+/** Returns a hint that lists the built-in scenarios with `word` in their name or title, or null if there are none. */
 function relatedHint(word: string): string | null {
   const family = LISTED.filter((each) => each.default && each.name.startsWith(`${word}-`)).map(({ name }) => name);
   if (family.length > 1) return `Did you mean '${word}*', which selects ${someOf(family)}?`;
@@ -177,11 +180,13 @@ function origin({ file }: ScenarioRef): string {
   return file === null ? "is built in" : `is in ${path.relative(process.cwd(), file)}`;
 }
 
-/** Loads a user's file and takes every export that looks like a scenario, unchecked. Throws UsageError. */
+/**
+ * Loads a user's file, and returns every export that looks like a scenario, without validating it. Throws UsageError.
+ */
 export async function scenariosIn(file: string): Promise<Scenario[]> {
   const exported = await loadUserFile(file);
   const values = Object.values(exported).flatMap((value) => (Array.isArray(value) ? (value as unknown[]) : [value]));
-  // One value may be exported under two names.
+  // Remove duplicates, because one scenario may be exported under two names.
   return [...new Set(values.filter(isScenarioLike))];
 }
 
@@ -196,7 +201,8 @@ async function loadFile(file: string): Promise<Cataloged[]> {
       );
     }
     try {
-      // A plain object has not been through `scenario`, which would take this module for its file.
+      // The export may be a plain object that `scenario()` has not validated. Do not call `scenario()` here, because it
+      // would treat this module as the scenario's file.
       requireScenario(definition);
       const scenario = checked(withAbsoluteFolders(definition, () => file));
       found.set(name, { ref: { name, file: path.resolve(file) }, scenario });

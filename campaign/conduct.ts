@@ -41,35 +41,35 @@ export type CampaignRequest = {
   readonly choice: RunChoice;
   /** Run the failures of the latest campaign instead of the seeds of `choice`. */
   readonly isLastFailed?: boolean;
-  /** Stored in campaign.json. A resumed campaign must have the same. */
+  /** The flags to store in campaign.json. A resumed campaign must have the same flags. */
   readonly flags: StoredFlags;
   /** The folder of a new campaign. Default: a new one under .seedbed/runs, which becomes `latest`. */
   readonly out?: string | undefined;
-  /** The folder of an interrupted campaign. */
+  /** The folder of an interrupted campaign to resume. */
   readonly resume?: string | undefined;
-  /** The address of a Redis whose workers execute the runs. */
+  /** The address of a Redis server through which remote workers receive the runs. */
   readonly queue?: string | undefined;
   readonly running: RunningOptions;
   readonly realTime?: RealTimeOptions;
-  /** Measure code coverage of the files that these globs select; with no glob, of the default ones. */
+  /** Globs of the files whose code coverage is measured. An empty list selects the default files. */
   readonly coverage?: readonly string[] | undefined;
-  /** Absent: failures are not shrunk. */
+  /** The limits for shrinking. If absent, failures are not shrunk. */
   readonly shrinking?: ShrinkBudget | undefined;
   readonly reportFiles?: ReportFiles;
-  /** Adds to the report before it is stored. */
+  /** Called before the report is stored. Returns the report with the caller's additions. */
   readonly completeReport?: (report: CampaignReport) => CampaignReport;
   readonly costs?: CostRequest;
   /** Stops the runs and the shrinking. The report is still written. */
   readonly signal?: AbortSignal;
   readonly onNotice: (message: string) => void;
   readonly onEvent?: (event: CampaignEvent) => void;
-  /** The campaign waits for the returned promise. */
+  /** Called when the campaign enters a new phase. The campaign waits for the returned promise. */
   readonly onStep?: (step: CampaignStep) => void | Promise<void>;
   readonly onShrinking?: FailureLimits["onProgress"];
   readonly onShrinkRun?: FailureLimits["onRun"];
 };
 
-/** `budgetMs` covers all failures together, `attemptsMax` each of them. */
+/** The limits for shrinking. `budgetMs` is shared by all failures, and `attemptsMax` applies to each failure. */
 export type ShrinkBudget = Pick<
   FailureLimits,
   "budgetMs" | "firstStepsMs" | "isProcessorTime" | "attemptsMax" | "earlier"
@@ -84,7 +84,7 @@ export type CampaignStep =
 
 export type CampaignResult = Shrinking & {
   readonly exitCode: number;
-  /** Absent when there was nothing to run. */
+  /** The campaign's folder, report and scenarios. Absent if there was nothing to run. */
   readonly stored?: {
     readonly folder: string;
     readonly report: CampaignReport;
@@ -94,7 +94,10 @@ export type CampaignResult = Shrinking & {
 
 const NOTHING_MATCHED: CampaignResult = { exitCode: EXIT.nothingMatched, shrunk: [], unshrunk: new Map() };
 
-/** Throws UsageError for an invalid request, before anything is written. */
+/**
+ * Runs a whole campaign, including its report and shrinking. Throws UsageError for an invalid request, before anything
+ * is written.
+ */
 export function conductCampaign(request: CampaignRequest): Promise<CampaignResult> {
   const isOrdinary = request.queue === undefined && request.coverage === undefined;
   return isOrdinary ? withSpareRunner(() => conduct(request)) : conduct(request);
@@ -170,7 +173,7 @@ async function runAndShrink(
   const { folder } = store;
   await onStep?.({ type: "started", folder, isSimulated: crew === undefined });
   const startMs = performance.now();
-  // The repro of real processes has only the failing episodes already.
+  // Failures of real processes are not shrunk, because their repros already contain only the failing episodes.
   const shrinkBudgetMs = crew ? 0 : (request.shrinking?.budgetMs ?? 0);
   const executor = new Executor({ runMsMax: running.runMsMax, signal });
   const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), executor);
@@ -197,7 +200,7 @@ async function runAndShrink(
     ...(crew && { elsewhere: crew }),
     onEvent: (event) => {
       if (event.type === "run") {
-        // `latest` moves only once there is a result to show.
+        // Point the `latest` link at this campaign only once it has a result to show.
         if (needsLink && !linkLatest(folder))
           request.onNotice(`${path.join(path.dirname(folder), "latest")} cannot be updated.`);
         needsLink = false;
@@ -227,7 +230,7 @@ async function runAndShrink(
   return { exitCode, ...shrinking, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
 }
 
-/** The campaign's own runs, and then those of its baseline. */
+/** Executes the campaign's own runs, and then any runs needed to compare costs with the baseline. */
 async function runAll(
   options: ConductedOptions,
   comparison: Comparison,
@@ -244,7 +247,7 @@ function noteOmissions({ running, onNotice }: CampaignRequest, { selected }: Cho
   if (saved !== "") onNotice(`Saved during the campaign: ${saved}. Run it again to test the change.`);
 }
 
-/** Shrinks the example of each kind. */
+/** Shrinks one example run of each kind of failure, and records why any example was not shrunk. */
 async function shrinkAfterwards(
   { shrinking, running, signal, onStep, onShrinking, onShrinkRun, onNotice }: CampaignRequest,
   failures: readonly FailureKind[],

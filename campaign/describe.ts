@@ -17,7 +17,7 @@ import { ScenarioError } from "../run/definition/scenario-error.ts";
 import { kindWarnings } from "../run/obstacles.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
 
-/** The hosts of the largest run. Every run has the first `countMin` of them. */
+/** The host names in the scenario's largest run. Every run has at least the first `countMin` of these hosts. */
 export type Hosts = { readonly names: readonly string[]; readonly countMin: number };
 
 export type ScenarioDescription = {
@@ -31,28 +31,32 @@ export type ScenarioDescription = {
   readonly faults: readonly FaultKind[];
   readonly clientFaults?: readonly FaultKind[];
   readonly spared?: Spared;
-  /** The patterns that generated plans have, in their order of precedence. */
+  /** The fault patterns that occur in the scenario's generated plans, in order of precedence. */
   readonly patterns: readonly string[];
-  /** The kinds that cannot be tested, with the reasons. */
+  /** Messages about the fault kinds that the scenario cannot test, with the reasons. */
   readonly warnings: readonly string[];
-  /** What `timing: "auto"` has learned. */
+  /** The timing profile that `timing: "auto"` has learned from a run without faults. */
   readonly profile?: Profile;
-  /** The earliest and the latest end of the chaos phase, or the only one. */
+  /** The earliest and latest virtual time at which the chaos phase can end, or a single value if that time is fixed. */
   readonly chaosEndsUs: readonly number[];
   readonly triggers: DeclaredPoints;
   readonly checks: readonly string[];
   readonly monitors: readonly string[];
-  /** What must hold after healing. */
+  /** The names of the conditions that must become true after healing. */
   readonly recovery: readonly string[];
   readonly specifications: readonly { readonly module: string; readonly folder: string }[];
 };
 
-/** Monitors can depend on the settings, so those of several seeds are collected. */
+/**
+ * The seeds used to discover a scenario's monitors. Several are needed, because monitors can depend on the settings.
+ */
 const SEEDS = ["1", "2", "3", "4", "5", "6", "7", "8"];
-/** Enough to meet a pattern that one plan in forty has. */
+/**
+ * Number of plans generated to discover a scenario's fault patterns. It suffices for a pattern in one plan of forty.
+ */
 const PLANS = 200;
 
-/** Throws UsageError if the scenario cannot set up a run. */
+/** Returns a scenario's hosts, settings, faults and checks. Throws UsageError if the scenario cannot set up a run. */
 export async function describeScenario(given: Scenario): Promise<ScenarioDescription> {
   demandSimulated(given, { "A list of hosts and faults": true });
   const scenario = await learnTiming(given);
@@ -101,7 +105,10 @@ function drawnPatterns(scenario: Scenario): string[] {
   }
 }
 
-/** Only `watch` knows the monitors, so a run is set up as far as that call, and then abandoned. */
+/**
+ * Returns the names of a scenario's monitors and recovery conditions. Only its `watch` function knows them, so runs are
+ * set up as far as that call, and then abandoned.
+ */
 async function watchedBy(scenario: Scenario): Promise<Pick<ScenarioDescription, "monitors" | "recovery">> {
   const monitors = new Set<string>();
   const recovery = new Set<string>();

@@ -1,8 +1,10 @@
-/** The first event in which two traces of one run differ, told with what came before it. */
+/** Describes the first line at which two traces of the same run differ, with the lines before it. */
 
 const CONTEXT_LINES = 2;
 
-/** Null when the traces are equal. */
+/**
+ * Returns the first differing line of each trace, after some common lines for context. Null if the traces are equal.
+ */
 export function firstDifference(first: readonly string[], second: readonly string[]): string | null {
   const length = Math.max(first.length, second.length);
   for (let i = 0; i < length; i++) {

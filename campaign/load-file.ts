@@ -1,6 +1,6 @@
 /**
- * Imports a file of a user. Whatever its top level does (exit, hang, reject something nobody waits for, set an exit
- * code) must come out as an error that names the file, and never as the exit code of the tool.
+ * Imports a user's file. If its top-level code exits, hangs or leaves an unhandled rejection, the result is an error
+ * that names the file. The file can never determine Seedbed's exit code.
  */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -11,15 +11,17 @@ import { importsOf } from "../runtime/user-code/imports.ts";
 import { loadQuery } from "../runtime/user-code/reload.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 
-/** Compiling a large project takes seconds; a top level that waits this long waits for nothing. */
+/**
+ * Default time limit for importing a user's file. Compiling a large project takes seconds, so a longer import is stuck.
+ */
 const LOAD_MS_MAX = 30_000;
 
 export type LoadOptions = {
-  /** Milliseconds of wall time that the top level may take. Default: 30 seconds. */
+  /** Wall-clock milliseconds that the file's top-level code may take. Default: 30 seconds. */
   readonly loadMsMax?: number;
 };
 
-/** What the file exports, by name. Throws UsageError. */
+/** Imports a user's file and returns its exports by name. Throws UsageError. */
 export async function loadUserFile(file: string, options: LoadOptions = {}): Promise<Record<string, unknown>> {
   const absolute = path.resolve(file);
   const found = fs.statSync(absolute, { throwIfNoEntry: false });
@@ -38,7 +40,10 @@ export async function loadUserFile(file: string, options: LoadOptions = {}): Pro
   }
 }
 
-/** Node tells the place of a syntax error in an ES module only if the error ends the process. */
+/**
+ * Returns " (file:line)" for a syntax error, or an empty string. It runs `node --check`, because Node reports the
+ * position of a syntax error in an ES module only if the error ends the process.
+ */
 function syntaxPlace(error: unknown, file: string): string {
   const files = error instanceof SyntaxError ? importsOf(file).files.filter((each) => /\.m?js$/.test(each)) : [];
   for (const each of files) {
@@ -59,7 +64,9 @@ function messageOf(error: unknown): string {
 
 class Exited extends Error {}
 
-/** The import, or what its top level did instead of settling. */
+/**
+ * Imports a module. Rejects if its top-level code throws, calls `process.exit`, never settles or exceeds `loadMsMax`.
+ */
 async function watched(url: string, loadMsMax: number): Promise<Record<string, unknown>> {
   const { exit } = process;
   let fail: (error: Error) => void = () => {};
@@ -73,7 +80,8 @@ async function watched(url: string, loadMsMax: number): Promise<Record<string, u
     () => fail(new Error(`its top level had not finished after ${loadMsMax / 1000} s; it must only define scenarios.`)),
     loadMsMax,
   );
-  // What the file waits for must not be kept alive by our clock: an empty event loop tells at once.
+  // The timer must not keep the event loop alive, because an empty loop reveals at once that the import will never
+  // settle.
   timer.unref();
   process.exit = (code) => {
     const error = new Exited(`its top level calls process.exit(${code ?? ""}); it must only define scenarios.`);
@@ -83,7 +91,7 @@ async function watched(url: string, loadMsMax: number): Promise<Record<string, u
   process.on("beforeExit", onIdle).on("unhandledRejection", onError).on("uncaughtException", onError);
   try {
     const exported = (await Promise.race([import(url), trouble])) as Record<string, unknown>;
-    // Rejections are reported after the microtasks of the import: a turn of the event loop lets them come.
+    // Wait one turn of the event loop, because unhandled rejections are reported only after the import's microtasks.
     await Promise.race([new Promise((resolve) => setImmediate(resolve)), trouble]);
     return exported;
   } finally {

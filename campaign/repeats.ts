@@ -1,4 +1,7 @@
-/** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
+/**
+ * Executes some runs of a campaign a second time: failed runs to record their traces, and a sample to check
+ * determinism.
+ */
 import { originIn, ORIGINS } from "../runtime/engine/event-hooks.ts";
 import type { CampaignOptions, ConductedOptions } from "./campaign-options.ts";
 import type { Executor, Task } from "./workers/executor.ts";
@@ -10,12 +13,14 @@ import { inOrderOfVerification, type Programs, type Repeated, TRACES_AGREE, veri
 import { savedFiles } from "./workers/pinned-files.ts";
 import { referenceTo } from "./runs/run-name.ts";
 
-/** Second executions come at the end of a campaign, or as soon as this many are waiting. */
+/**
+ * Determinism checks normally run at the end of a campaign, but start early once this many runs are waiting for them.
+ */
 const WAITING_MAX = 10_000;
 
 export class Repeats {
   readonly traces: Traces;
-  /** Seedbed itself failed in a second execution. */
+  /** True if a repeated run ended with an internal error of Seedbed. */
   hasBug = false;
   readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
   readonly #executor: Executor;
@@ -38,7 +43,7 @@ export class Repeats {
     this.#waiting.push(task);
   }
 
-  /** Checks the runs that were added since the last call. */
+  /** Executes the runs added since the previous call again, and compares their digests. */
   async verify(): Promise<void> {
     const tasks = inOrderOfVerification(this.#waiting);
     this.#waiting = [];
@@ -56,7 +61,10 @@ export class Repeats {
     });
   }
 
-  /** `isLate`: the time limit has passed, and each trace takes as long as a run. */
+  /**
+   * Repeats the selected failed runs to write their traces. If the time limit has passed (`isLate`), only one is
+   * repeated, because each trace takes as long as a run.
+   */
   writeTraces(records: Records, isLate: boolean): Promise<void> {
     const origins = new Set<string>();
     const hasOrigin = (lines: readonly string[]): boolean => lines.includes(ORIGINS.rejection);
@@ -65,7 +73,8 @@ export class Repeats {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
       if (result.summary.digest !== task.digest) this.diverged(task, null, result.summary);
-      // The failure was printed after its first execution, which could not know where a promise was created.
+      // Report where an unhandled rejection's promise was created. Only a traced run records that, and the failure has
+      // already been printed.
       const lines = result.summary.properties.map(({ reason }) => reason.split("\n")).find(hasOrigin);
       const origin = lines && [lines[1], ...originIn(lines)].join("\n  ");
       if (origin === undefined || origins.has(origin)) return;
@@ -74,7 +83,7 @@ export class Repeats {
     });
   }
 
-  /** Reports each message once, such as what a guest has changed for all hosts. */
+  /** Emits each message as a notice, unless it was emitted before. */
   noteOnce(messages: readonly string[]): void {
     for (const message of messages) {
       if (!this.#noted.has(message)) this.#options.onEvent?.({ type: "notice", message });
@@ -83,8 +92,8 @@ export class Repeats {
   }
 
   /**
-   * Reports two digests of one run as nondeterminism. Returns false if other code explains them: the files of guests are
-   * not pinned, and any file may be saved while a worker starts.
+   * Reports that two executions of a run had different digests, and returns true. Returns false instead if a change of
+   * code explains the difference: the files of guests are not pinned, and any file may be saved while a worker starts.
    */
   diverged({ job, run, programs = {} }: Task & Programs, difference: string | null, second?: Programs): boolean {
     const guests = Object.keys(programs).filter(

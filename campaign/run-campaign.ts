@@ -1,4 +1,4 @@
-/** A campaign of the library. */
+/** The library's entry point for running a campaign. */
 import { Campaign } from "./campaign.ts";
 import type { CampaignOptions } from "./campaign-options.ts";
 import type { CampaignReport } from "./summary/campaign-report.ts";

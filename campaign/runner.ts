@@ -1,6 +1,6 @@
 /**
- * The runner process: executes jobs one after the other, and says before each which one it is at, so that a kill can be
- * attributed.
+ * The main module of a worker process (runner). It executes jobs one at a time, and announces each before it starts, so
+ * that the parent knows which job to blame if the process is killed.
  */
 import { processorMs } from "../runtime/processes/capacity.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
@@ -26,26 +26,30 @@ import { hasHung } from "../run/stuck/hangs.ts";
 import { runsEpisodes } from "../run/episodes/episodes.ts";
 
 startWatchdog();
-// For good: to install them for each run costs milliseconds, and between runs they pass through.
+// Install the determinism guards permanently. Installing them per run costs milliseconds, and they are inert between
+// runs.
 installGuards();
 
 const queue: Job[] = [];
 const loaded = forgettable(new Map<string, Scenario>());
-/** The scenarios whose profile was sent. */
+/** The scenarios whose learned timing profile was already sent to the parent. */
 const profiled = forgettable(new Set<Scenario>());
-/** The scenarios of which a run has ended here. */
+/** The scenarios of which this process has completed a run, so that their code is already compiled. */
 const warmed = forgettable(new Set<Scenario>());
 let isCold = false;
 let reportedMs = 0;
 let isRunning = false;
 let isStopping = false;
 let isForgetting = false;
-/** An abandoned event may have left the state of a module half changed. */
+/**
+ * True once a hanging event was aborted, which may have left a module's state inconsistent. The process is then not
+ * reused.
+ */
 let isSpoiled = false;
 let selection: Selection | null = null;
 let collector: Collector | null = null;
 
-/** From here on, each run also reports its code coverage. */
+/** Makes every later run report its code coverage, which is read from this collector. */
 export function measureWith(given: Collector): void {
   collector = given;
 }
@@ -55,7 +59,10 @@ function send(message: FromRunner | Forgotten): void {
 }
 
 const SIGN_MS = 200;
-/** When the present run last sent each sign. A short run sends none about time. */
+/**
+ * When the current run last sent each kind of progress message to the parent. `time` starts at the run's start, so a
+ * short run sends none of that kind.
+ */
 let signedMs: { [Each in Sign]?: number } = {};
 onSign((sign) => {
   if (sign === "warm" ? !isCold : performance.now() - (signedMs[sign] ?? 0) < SIGN_MS) return;
@@ -93,11 +100,11 @@ async function runJob(job: Job): Promise<void> {
       send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax, isOfEpisodes, isCold });
     const mustLearn = needsProfile(scenario) && drawsFromProfile(job.input) && learnedProfile(scenario) === undefined;
     isCold = mustLearn || !warmed.has(scenario);
-    // Loading the scenario does not count against the run's time limit.
+    // Start the clock only now, so that loading the scenario does not count against the run's time limit.
     startClock();
     Object.assign(longEvents, { abandonedMs: 0, longestMs: 0 });
     signedMs = { time: performance.now() };
-    // The run that learns the timing has another seed.
+    // Report only this job's settings. The preliminary run that learns the timing has another seed.
     onSettings((seed, settings) => void (seed === job.input.seed && send({ type: "settings", settings })));
     const start = process.hrtime.bigint();
     const cpu = process.cpuUsage();
@@ -106,10 +113,11 @@ async function runJob(job: Job): Promise<void> {
     warmed.add(scenario);
     isCold = false;
     const needsFullCheck = job.isCheckedBriefly === true && hasUndecidedCheck(scenario, first);
-    // A failure is reported at once. That includes a hang, after which this process must be replaced.
+    // Postpone a run that needs a full check, unless it failed. A failure is reported at once, also because a hang
+    // requires replacing this process.
     if (needsFullCheck && first.result.verdict !== "failed") return send({ type: "postponed", id: job.id });
     const executeNear: Parameters<typeof followUp>[2] = (near, own) => {
-      // Each has a time limit of its own.
+      // Each follow-up run has its own time limit.
       startClock();
       return execute(scenario, near, { ...options, isCheckedBriefly: false, ...own });
     };
@@ -154,14 +162,17 @@ async function runJob(job: Job): Promise<void> {
   }
 }
 
-/** The processor time since the last call. */
+/** Returns the processor time that this process has used since the previous call. */
 function spentMs(): number {
   const beforeMs = reportedMs;
   reportedMs = processorMs();
   return reportedMs - beforeMs;
 }
 
-/** More steps cannot decide any other verdict, such as that of a run which reached its limit of events. */
+/**
+ * Returns true if one of the scenario's checks was undecided, so that more checker steps might decide it. They cannot
+ * help other unknown verdicts, such as that of a run that reached its limit on events.
+ */
 function hasUndecidedCheck({ checks }: Scenario, { verdicts }: RunOutcome): boolean {
   const undecided = verdicts.filter(({ verdict }) => verdict.kind === "unknown" && !verdict.isThin);
   return undecided.some(({ name }) => checks.some((check) => check.name === name));

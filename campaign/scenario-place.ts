@@ -1,17 +1,17 @@
-/** Where a user's scenario stands, for annotations: the line of its file that names it. */
+/** Finds the source line that names a user's scenario, for CI annotations. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ScenarioRef } from "./catalog.ts";
 import { portable } from "../runtime/sources/sources.ts";
 
 export type ScenarioPlace = {
-  /** Relative to the working folder, with slashes. */
+  /** The scenario's file, relative to the working folder and with forward slashes. */
   readonly file: string;
-  /** From 1; 1 where the name is put together and does not stand in the file. */
+  /** The line number, starting at 1. It is 1 if the scenario's name is computed, and so does not appear in the file. */
   readonly line: number;
 };
 
-/** Null for a scenario that comes with the tool. */
+/** Returns the source location of a user's scenario, or null for a built-in scenario. */
 export function scenarioPlace({ name, file }: ScenarioRef): ScenarioPlace | null {
   if (file === null) return null;
   const quotedName = new RegExp(`(["'\`])${name}\\1`);
@@ -22,7 +22,7 @@ export function scenarioPlace({ name, file }: ScenarioRef): ScenarioPlace | null
       .split("\n")
       .findIndex((text) => quotedName.test(text));
   } catch {
-    // Removed while the campaign ran: the file is named all the same.
+    // The file was removed during the campaign. Report its path anyway, with line 1.
   }
   return { file: portable(path.relative(process.cwd(), file)), line: Math.max(0, line) + 1 };
 }

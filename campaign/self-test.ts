@@ -1,6 +1,6 @@
 /**
- * Whether this machine keeps what a seed promises: the version of Node, the arithmetic of the streams, a digest, a
- * runner process, and the loading of users' files.
+ * Checks that this machine can run Seedbed deterministically: the Node version, the arithmetic of the random streams, a
+ * run's digest, starting a worker process, and loading users' files.
  */
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -14,7 +14,10 @@ import { loadScenario } from "./catalog.ts";
 
 export type Finding = { readonly name: string; readonly isOk: boolean; readonly found: string };
 
-/** As `engines` in package.json: the least minor version of a major; what is above the last is fine. */
+/**
+ * The minimum minor version of each supported Node major, as in `engines` of package.json. Later majors are all
+ * accepted.
+ */
 const NODE_MINORS: ReadonlyMap<number, number> = new Map([
   [20, 19],
   [22, 12],
@@ -33,7 +36,7 @@ function versionFinding(): Finding {
   return { name: "Node version", isOk, found: `${process.versions.node}, needed is ${NODE_NEEDED}` };
 }
 
-/** Known values of the integer arithmetic that every draw goes through. */
+/** Compares the integer arithmetic behind every random draw with known values. */
 function arithmeticFinding(): Finding {
   const found = [hashText("seedbed").lo, new Random("doctor", "x").uint32(), negativeLogQ16(123_456_789)];
   const isOk = JSON.stringify(found) === JSON.stringify(GOLDEN);
@@ -46,7 +49,7 @@ function arithmeticFinding(): Finding {
 
 const GOLDEN = [1275101186, 447898448, 232608];
 
-/** One run twice in this process, with and without a turn of the event loop after every event. */
+/** Checks that a run has the same digest with and without a turn of the event loop after every event. */
 async function digestFinding(): Promise<Finding> {
   const scenario = await loadScenario({ name: SELF_TEST.scenario, file: null });
   const first = await run(scenario, { seed: SELF_TEST.seed });
@@ -77,7 +80,10 @@ async function runnerFinding(): Promise<Finding> {
   return { name: "a runner process", isOk: isReady, found };
 }
 
-/** An import of CommonJS is what fails if the loader's hooks do not suit this release of Node. */
+/**
+ * The files of a sample project. It imports CommonJS, because that fails if the loader's hooks do not suit this Node
+ * release.
+ */
 const USER_FILES = {
   "doctor.ts": `import { scenario } from "seedbed";
     import { guest } from "seedbed/guests";

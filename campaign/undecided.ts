@@ -1,9 +1,10 @@
 /**
- * Follows up a run whose history the checker could not decide. The search for an order is exponential in the calls, so
- * runs with the same faults and few of the calls are decided at once. So are those that keep all answered calls and drop
- * the others, which can show a bug that needs many calls. One that fails takes the place of the seed.
+ * Follows up a run whose history the checker could not decide. The search for an order is exponential in the number of
+ * calls, so variations with the same faults and only a few of the calls are decided quickly. So is a variation that
+ * drops only the calls with an unknown outcome, which can show a bug that needs many calls. A variation that fails
+ * replaces the seed's result.
  *
- * It happens in the runner, as part of the seed's job. So a seed still has one result, which depends on nothing else.
+ * This happens in the worker, as part of the seed's job. So a seed still has one result, which depends on nothing else.
  */
 import type { Unknown } from "../checkers/verdict.ts";
 import type { RunInput, RunOutcome, RunResult } from "../run/result.ts";
@@ -12,25 +13,37 @@ import type { Scenario } from "../run/scenario.ts";
 import { Random } from "../sim/random.ts";
 import { calledIn, type Failing, failingOf, workloadOf } from "./shrink/failing.ts";
 
-/** It stops once this many runs near the undecided one have held, or after `max` in all. */
+/**
+ * The follow-up of an undecided run ends once `decided` of its variations have passed, or after `max` variations in
+ * all.
+ */
 const NEAR_RUNS = { decided: 20, max: 30 };
-/** How many of the latest calls they keep, in turn. */
+/** The numbers of consecutive calls that the variations of an undecided run keep, used in turn. */
 const CALLS_KEPT = [40, 20, 80, 10];
-/** These first ones keep the schedule too, as far as the missing calls allow. */
+/**
+ * The number of initial variations that keep the original schedule, as far as the removed calls allow. Later ones are
+ * reseeded.
+ */
 const SAME_SCHEDULE = CALLS_KEPT.length;
-/** Without some calls, others may go unanswered, so those are dropped in turn. */
+/**
+ * Maximum number of rounds of dropping calls with an unknown outcome. Dropping some can leave others without a
+ * response.
+ */
 const DROPS_MAX = 3;
-/** A run that is as hard as the original must not cost as much. */
+/**
+ * The fraction of the checker's step budget that each variation gets, so that a hard variation costs less than the
+ * original.
+ */
 const STEPS_SHARE = 0.1;
 
 export type Execute = (input: RunInput, options: RunOptions) => Promise<RunOutcome>;
 
-/** Returns the outcome to record for the seed. */
+/** Tries variations of a run that the checker could not decide, and returns the outcome to record for its seed. */
 export async function followUp({ floors }: Scenario, outcome: RunOutcome, execute: Execute): Promise<RunOutcome> {
   const { result, verdicts } = outcome;
   const open = verdicts.filter(({ verdict }) => verdict.kind !== "valid");
   const { name, verdict } = open[0] ?? {};
-  // Only a search spends steps. Other verdicts are unknown for reasons that fewer calls would not remove.
+  // Follow up only if a single check ran out of search steps. Fewer calls would not resolve any other unknown verdict.
   if (open.length !== 1 || verdict?.kind !== "unknown" || verdict.progress.steps === 0) return outcome;
   const undecided = failingOf({ ...outcome, trace: [] });
   if (undecided === null) return outcome;
@@ -38,7 +51,7 @@ export async function followUp({ floors }: Scenario, outcome: RunOutcome, execut
   for (let i = 0; i < NEAR_RUNS.max && decided < NEAR_RUNS.decided; i++) {
     const near = await execute(nearInput(undecided, verdict, i), { soleProperty: name!, stepsShare: STEPS_SHARE });
     if (near.result.verdict === "held") decided++;
-    // A replay has the whole budget, and must show the same evidence.
+    // Repeat the failure with the full step budget, so that a later replay shows the same evidence.
     if (near.result.verdict === "failed") return execute(near.result.input, {});
   }
   const large = await withAnsweredCalls(undecided, (input) => execute(input, { soleProperty: name! }));
@@ -50,7 +63,10 @@ export async function followUp({ floors }: Scenario, outcome: RunOutcome, execut
   return { ...outcome, result: { ...result, properties, ...tested } };
 }
 
-/** The result of the run without its unanswered calls, or null if that is undecided too. */
+/**
+ * Repeats a run without the calls whose outcome is unknown. Returns null if there are none, or if it is still
+ * undecided.
+ */
 async function withAnsweredCalls(
   undecided: Failing,
   execute: (input: RunInput) => Promise<RunOutcome>,
@@ -79,7 +95,10 @@ function answeredInvocations(history: RunOutcome["history"]): Set<number | undef
   return answered;
 }
 
-/** The calls just before the unexplained one has returned, or without one, before any call. */
+/**
+ * Returns variation `number` of an undecided run. It keeps only the last calls before the unexplained call returned, or
+ * before a random point if the checker named no call.
+ */
 function nearInput(undecided: Failing, { unexplained }: Unknown, number: number): RunInput {
   const { input } = undecided;
   const seed = `${input.seed}~near-${number}`;

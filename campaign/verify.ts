@@ -1,4 +1,4 @@
-/** Second executions: a run that is done again in another process must come to the same digest. */
+/** Checks determinism: a run that is executed again in another process must produce the same digest. */
 import { isSampled } from "../run/execute.ts";
 import { nameOf } from "./runs/run-plan.ts";
 import { SYSTEM_PROPERTY } from "../run/verdict/run-error.ts";
@@ -11,18 +11,24 @@ import { familyOf } from "./workers/job.ts";
 
 export type Programs = { readonly programs?: RunSummary["programs"] };
 
-/** A run that was done, to be done again. */
+/** A finished run that is to be executed again, with the digest and guest hashes of its first execution. */
 export type Repeated = Task & Programs & { readonly digest: string | null };
 
 export type Verification = {
   readonly executor: Executor;
   readonly workers: number;
-  /** Hears of each run that was executed again. */
+  /** Called for each run that was executed again. */
   readonly onChecked: () => void;
   readonly onError: (task: Task, result: Extract<PoolResult, { type: "error" }>) => void;
-  /** Hears once of each thing that a guest has changed for all hosts. A polyfill does no harm; a counter does. */
+  /**
+   * Called once for each change that a guest made to state shared by all hosts. A polyfill is harmless, but a counter
+   * is not.
+   */
   readonly onSharedState: (message: string) => void;
-  /** `difference`: where the two executions part; null where two more agree with each other. */
+  /**
+   * Called if two executions of a run differ. `difference` shows where, and is null if two further traced executions
+   * agree.
+   */
   readonly onDiverged: (task: Repeated, difference: string | null, second?: Programs) => void;
 };
 
@@ -30,7 +36,8 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   const { executor, workers, onChecked, onError, onDiverged, onSharedState } = verification;
   const differing = new Map<Repeated, Programs>();
   const shared = new Set<string>();
-  // A new process compiles each system that it runs, so further processes pay off for other systems or for many runs.
+  // Use few workers: each new process must compile the systems that it runs, which pays off only for distinct systems
+  // or many runs.
   const families = new Set(tasks.map(({ job }) => familyOf(job))).size;
   const few = Math.min(workers, Math.max(1, families, Math.floor(tasks.length / 8)));
   const sampled = tasks.map((task) => ({ ...task, job: { ...task.job, isSampling: true } }));
@@ -45,7 +52,8 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
     else if (result.summary.digest !== task.digest) differing.set(task, result.summary);
   });
   for (const [task, second] of differing) onDiverged(task, await explain(task, executor), second);
-  // What made them differ may be state that guests share. Only a comparison after each event names who changed it.
+  // State shared between guests may explain a difference. Repeat with a comparison after each event, to find which
+  // guest changed it.
   for (const task of new Set([...sharing.values(), ...differing.keys()]))
     await executor.run(
       1,
@@ -57,7 +65,7 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   for (const line of shared) onSharedState(line);
 }
 
-/** What guests have changed for all hosts in a run, a sentence each. */
+/** Returns a message for each change that guests made, during a run, to state shared by all hosts. */
 export function sharedStateOf({ scenario, marks }: Pick<RunSummary, "scenario" | "marks">): string[] {
   return Object.keys(marks).flatMap((mark) => (mark.startsWith(SHARED_STATE_MARK) ? `${scenario}: ${mark}` : []));
 }
@@ -74,7 +82,10 @@ async function explain(task: Task, executor: Executor): Promise<string | null> {
   return traces.length === 2 ? firstDifference(traces[0]!, traces[1]!) : null;
 }
 
-/** The last runs first, so that they meet another process in another state. */
+/**
+ * Returns the jobs for determinism checks in reverse order, so that each run meets a process in a different state than
+ * before.
+ */
 export function inOrderOfVerification(tasks: readonly Repeated[]): Repeated[] {
   return tasks
     .toSorted((x, y) => y.index - x.index)
@@ -84,6 +95,6 @@ export function inOrderOfVerification(tasks: readonly Repeated[]): Repeated[] {
     });
 }
 
-/** What is known of a divergence that could not be located. */
+/** The message for a nondeterministic run whose first differing event could not be found. */
 export const TRACES_AGREE =
   "Two traced executions agree with each other: the difference depends on tracing or on earlier runs.";

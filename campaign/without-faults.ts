@@ -1,4 +1,4 @@
-/** Runs the input of a run again without its faults, to see whether they are the cause of what it showed. */
+/** Repeats a run without its faults, to see whether they caused its errors or its failure. */
 import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -6,14 +6,17 @@ import { NOTE } from "../run/verdict/denials.ts";
 import { withoutFaults } from "../run/without-faults.ts";
 import type { Execute } from "./undecided.ts";
 
-/** A scenario may depend on its own plan or on its upgrades, and an empty plan does not remove the faults of a script. */
+/**
+ * Returns true if a scenario can meaningfully run with an empty plan. It cannot if it has its own plan or upgrades, on
+ * which it may depend, or a script, whose faults would remain.
+ */
 export function canRunWithoutFaults({ plan, faults, script }: Scenario): boolean {
   return plan === undefined && script === undefined && !faults.kinds.includes("upgrade");
 }
 
 /**
- * A fault excuses all later errors, also those that have nothing to do with it. If the same calls throw without faults,
- * that run takes the place of the seed, as in undecided.ts.
+ * Repeats a run without its faults if a call threw after a fault, because a fault excuses all later errors, even
+ * unrelated ones. If the calls still throw, that run replaces the seed's result.
  */
 export async function followErrors(scenario: Scenario, outcome: RunOutcome, execute: Execute): Promise<RunOutcome> {
   if (!outcome.hasDoubtfulErrors || outcome.result.verdict === "failed" || !canRunWithoutFaults(scenario))

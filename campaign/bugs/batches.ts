@@ -1,4 +1,4 @@
-/** The inputs of one start of a hunt, some at a time. */
+/** Generates, in batches, the run inputs with which a hunt searches for a catalogued bug from one seed prefix. */
 import type { RunSummary } from "../workers/protocol.ts";
 import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "../search/aimed.ts";
 import { type Candidate, GuidedSearch } from "../search/search.ts";
@@ -8,7 +8,10 @@ import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Patch } from "../../scenarios/bug.ts";
 
-/** Makes at most `runsMax` inputs. `last`: the results of the batch before, by place; a killed run has none. */
+/**
+ * Returns the next batch of at most `runsMax` run inputs. `last` holds the results of the previous batch, in the order
+ * of its inputs. The element of a killed run is undefined.
+ */
 export type NextBatch = (runsMax: number, last: readonly (RunSummary | undefined)[]) => readonly RunInput[];
 
 const BATCH = 16;

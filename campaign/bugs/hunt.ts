@@ -1,10 +1,11 @@
 /**
- * The hunt: how many seeds a campaign needs to find a mutant, from several starts.
+ * A hunt measures how many seeds a campaign needs to find a catalogued bug. It repeats the measurement with several
+ * seed prefixes, each of which is called a start.
  *
- * Seeds of a start are tried in their order, several at a time; the first failing one counts, whatever finished first.
- * Monitors only watch here: a run goes on after they fire, so that one pass tells both when the whole set of checks and
- * when the client checks alone would have found the bug. With `by: "specification"` neither takes part: every step of
- * each run is judged by the scenario's specification, and by nothing else.
+ * The seeds of a start run in order, several at a time. The first failing seed in that order counts, whichever run
+ * finishes first. A run continues after a monitor fires, so one pass shows both when all checks together and when the
+ * client checks alone would have found the bug. With `by: "specification"`, neither is used: every step of each run is
+ * checked only against the scenario's specification.
  */
 import { loadScenario } from "../catalog.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -28,16 +29,18 @@ export type HuntJudge = "checks" | "specification";
 export type HuntOptions = {
   readonly seedsMax: number;
   readonly starts: number;
-  /** After the first failure of any kind, this many further seeds are tried for one that clients alone could see. */
+  /** After the first failure, the maximum number of further seeds tried to find a failure that needs no monitor. */
   readonly clientSeedsMax: number;
   readonly workers: number;
-  /** A start is given up after this much processor time of its runs, milliseconds. Default: no limit. */
+  /** Limit on the total processor time of the runs of one seed prefix (start), in milliseconds. Default: no limit. */
   readonly cpuMsMax?: number;
-  /** How faults are drawn; default: swarm, with aimed runs. */
+  /** The strategy that generates the fault plans. Default: swarm, with aimed runs. */
   readonly strategy?: SearchStrategy;
-  /** Asked after each start: true leaves out the remaining ones. */
+  /**
+   * Called with the results so far after each seed prefix (start) is finished. Returning true skips the other starts.
+   */
   readonly isEnough?: (starts: readonly HuntStart[]) => boolean;
-  /** Who judges: all checks (the default), or the specification alone. */
+  /** What decides whether a run fails: all checks (the default), or only the scenario's specification. */
   readonly by?: HuntJudge;
   readonly onProgress?: (text: string) => void;
   readonly signal?: AbortSignal;
@@ -46,18 +49,20 @@ export type HuntOptions = {
 export type HuntStart = {
   readonly base: string;
   readonly caught: boolean;
-  /** Seeds up to and with the first failure; all that were tried when there was none. */
+  /** Number of seeds up to and including the first failing seed, or of all seeds tried if none failed. */
   readonly seeds: number;
-  /** What these seeds took: events of the simulator, and processor time. */
+  /** Total number of simulator events in the runs counted by `seeds`. `cpuMs` is their total processor time. */
   readonly events: number;
   readonly cpuMs: number;
   readonly property: string | null;
   readonly monitor: boolean;
-  /** Where the first failing run left its specification; null unless the specification judged. */
+  /**
+   * Where the first failing run deviated from the specification. Null unless runs were checked against a specification.
+   */
   readonly mismatch: ValidationMismatch | null;
-  /** The first failing run, with its resolved input; null when there was none, or when its process was killed. */
+  /** The first failing run, with its resolved input. Null if no run failed, or if its process was killed. */
   readonly failure: RunResult | null;
-  /** The same without monitors. */
+  /** The outcome if monitors are ignored, so that only the checks of what clients saw can catch the bug. */
   readonly client: { readonly caught: boolean; readonly seeds: number; readonly property: string | null };
 };
 
@@ -71,13 +76,14 @@ export type HuntResult = {
 
 export async function hunt(bug: Patch, mutant: Mutant, options: HuntOptions): Promise<HuntResult> {
   const scenario = await loadScenario({ name: bug.scenario, file: null });
-  // A wrong setting should be told before any process starts.
+  // Report an invalid setting before any worker process starts.
   resolveSettings(scenario, "0", bug.settings ?? {});
   if (options.by === "specification" && scenario.specification === undefined)
     throw new UsageError(`${bug.id}: the scenario ${scenario.name} has no specification to check against.`);
   const starts: HuntStart[] = [];
   const search = new Search(bug, mutant, options);
-  // Mutations draw plans, and to install the guards for each costs milliseconds.
+  // A guided search generates many plans in this process. Install the determinism guards once, because installing them
+  // for each plan would cost milliseconds.
   const removeGuards = isGuided(options.strategy) ? installGuards() : null;
   try {
     for (let start = 0; start < options.starts && options.signal?.aborted !== true; start++) {
@@ -106,7 +112,10 @@ export async function hunt(bug: Patch, mutant: Mutant, options: HuntOptions): Pr
   };
 }
 
-/** The control: a run that also fails on the correct sources shows a mistake in them, and says nothing about the bug. */
+/**
+ * Returns true if the failing run also fails on the unpatched sources. Such a failure shows a mistake in those sources,
+ * and says nothing about the catalogued bug.
+ */
 async function failsWithoutBug(scenario: Scenario, { failure }: HuntStart): Promise<boolean> {
   if (failure === null) return false;
   const { verdict } = await run(scenario, failure.input, { isValidating: failure.specification !== undefined });
@@ -129,9 +138,11 @@ class Search {
   #any: Failure | null = null;
   #client: Failure | null = null;
   #error: Error | null = null;
-  /** Of the runs of this start, by ordinal. */
+  /** The events and processor time of each run of the current seed prefix, indexed by the run's ordinal. */
   #costs: Cost[] = [];
-  /** The present batch: its first ordinal, its results, and what it took to make each of its inputs. */
+  /**
+   * The current batch: the ordinal of its first run, its results, and the processor time spent generating each input.
+   */
   #batch: { readonly first: number; readonly results: RunSummary[]; readonly cpuMs: number } = {
     first: 0,
     results: [],
@@ -146,7 +157,7 @@ class Search {
       { workers: options.workers, sentMax: 1 },
       (job, result) => {
         this.#take(job, result);
-        // Jobs are handed out in order: every earlier one still comes back.
+        // Jobs are dispatched in order, so dropping the queued jobs loses no result of an earlier seed.
         if (this.#isOver) this.#pool.dropWaiting();
       },
     );
@@ -165,7 +176,7 @@ class Search {
       await this.#pool.run(this.#nextJobs(nextBatch));
       if (this.#error !== null) throw this.#error;
     }
-    // Runs beyond the limit were in other workers' hands when it became known: they must not count.
+    // Other workers may already have started runs beyond the final seed limit. Those runs must not count.
     const tried = Math.min(this.#costs.length, this.#limit());
     const any = this.#any as Failure | null;
     const seen = this.#client as Failure | null;
@@ -192,7 +203,9 @@ class Search {
     return this.#costs.length >= this.#limit() || this.#cpuMs >= (this.#options.cpuMsMax ?? Number.POSITIVE_INFINITY);
   }
 
-  /** A strategy is charged for the time in which it makes its inputs. */
+  /**
+   * Returns the jobs of the next batch. The processor time spent generating their inputs is added to the runs' costs.
+   */
   #nextJobs(nextBatch: NextBatch): Job[] {
     const first = this.#costs.length;
     const before = process.cpuUsage();
@@ -202,7 +215,7 @@ class Search {
     return inputs.map((input, i) => this.#job(input, first + i));
   }
 
-  /** Of the first `count` runs. */
+  /** Returns the total events and processor time of the first `count` runs. */
   #cost(count: number): Cost {
     const sum = { events: 0, cpuMs: 0 };
     for (const cost of this.#costs.slice(0, count)) {
@@ -212,7 +225,7 @@ class Search {
     return sum;
   }
 
-  /** How many seeds are still worth trying. */
+  /** Returns the total number of seeds to try for the current seed prefix. It shrinks once a run has failed. */
   #limit(): number {
     if (this.#any === null) return this.#options.seedsMax;
     const { seedsMax, clientSeedsMax, by } = this.#options;

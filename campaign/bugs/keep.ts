@@ -1,4 +1,7 @@
-/** Keeps what a hunt found: the first failure of each start as a repro that `replay` builds the bug for again. */
+/**
+ * Saves the failures that a search for a catalogued bug found: one repro for each seed prefix. The repro names the bug,
+ * so that `replay` applies its patch again.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { makeRepro, Provenance } from "../failures/repro.ts";
@@ -6,13 +9,19 @@ import { writeWhole } from "../store/store.ts";
 import type { HuntResult } from "./hunt.ts";
 import type { Mutant } from "./mutant.ts";
 
-/** A hunt, and the repro of each start's first failure; null where nothing was found, or the run has no result. */
+/**
+ * The result of a search for a catalogued bug, with the path of the repro for each seed prefix (start). A path is null
+ * if no run failed, or if the failing run left no result.
+ */
 export type KeptHunt = HuntResult & { readonly repros: readonly (string | null)[] };
 
-/** Under the working folder. */
+/** The folder for the repros of catalogued bugs, relative to the working folder. */
 export const REPROS_FOLDER: string = path.join(".seedbed", "bugs");
 
-/** Writes the repros. One of an earlier hunt is written over: it tells of other sources. */
+/**
+ * Writes a repro of the first failure of each start. Repros of an earlier hunt are removed, as their sources may
+ * differ.
+ */
 export function keepRepros({ bug, patchHash }: Mutant, result: HuntResult): KeptHunt {
   const provenance = new Provenance();
   const repros = result.starts.map(({ failure }, start) => {

@@ -17,10 +17,10 @@ import { applyPatch } from "./patch.ts";
 
 export type Mutant = {
   readonly bug: Patch;
-  /** SHA-256 of the patch. */
+  /** SHA-256 of the patch, in hex. */
   readonly patchHash: string;
   readonly folder: string;
-  /** The mutant's own runner. */
+  /** The entry point for worker processes in the patched copy (its campaign/runner.ts). */
   readonly runnerEntry: URL;
 };
 
@@ -32,7 +32,9 @@ function hashOf(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-/** The patches are patches of the sources, and the package holds compiled code only. */
+/**
+ * Throws UsageError in the published package, which has only compiled code. Bug patches need the TypeScript sources.
+ */
 export function demandSources(): void {
   if (!import.meta.url.endsWith(".ts"))
     throw new UsageError(
@@ -40,12 +42,15 @@ export function demandSources(): void {
     );
 }
 
-/** Throws PatchError when the patch does not fit the present sources. */
+/** Builds a copy of the sources with the bug's patch applied. Throws PatchError if the patch does not apply. */
 export function buildMutant(bug: Patch, parent?: string): Mutant {
   return { bug, ...buildPatched(bug.id, patchText(bug), parent) };
 }
 
-/** A copy of the sources with any patch, under a name of its own. Throws PatchError when it does not fit them. */
+/**
+ * Copies the sources to a folder in `parent` that is named after `name`, and applies the diff `patch` there. An
+ * up-to-date copy is reused. Throws PatchError if the patch does not apply.
+ */
 export function buildPatched(
   name: string,
   patch: string,
@@ -62,18 +67,19 @@ export function buildPatched(
     const filter = (file: string): boolean => runLayerOf(portable(path.relative(root, file))) !== undefined;
     for (const name of SOURCE_FOLDERS)
       fs.cpSync(path.join(root, name), path.join(folder, name), { recursive: true, filter });
-    // Users' scenarios import it.
+    // Users' scenarios import index.ts, so the copy needs it too.
     fs.copyFileSync(path.join(root, "index.ts"), path.join(folder, "index.ts"));
     fs.symlinkSync(nodeModules(root), path.join(folder, "node_modules"));
     for (const [file, text] of mutated) fs.writeFileSync(path.join(folder, file), text);
-    // Last, as the sign that the copy is whole.
+    // Copy package.json last, because its presence marks the copy as complete.
     fs.copyFileSync(path.join(root, "package.json"), path.join(folder, "package.json"));
   }
   return { patchHash: hash, folder, runnerEntry: pathToFileURL(path.join(folder, "campaign", "runner.ts")) };
 }
 
 /**
- * What a run of a mutant needs, out of the mutant's own files: nothing of it is shared with the tool that is running.
+ * The functions needed to execute a run, imported from a patched copy of the sources. They share no modules with the
+ * running Seedbed.
  */
 export type LoadedMutant = { readonly execute: typeof execute; readonly loadScenario: typeof loadScenario };
 
@@ -86,7 +92,7 @@ export async function loadMutant({ folder }: Pick<Mutant, "folder">): Promise<Lo
   return { execute, loadScenario };
 }
 
-/** Copies of earlier sources, and one that was cut short. */
+/** Removes the patched copies named `name` in `parent`, which are outdated or incomplete. */
 function removeOlder(parent: string, name: string): void {
   if (!fs.existsSync(parent)) return;
   for (const folder of fs.readdirSync(parent)) {

@@ -1,9 +1,9 @@
 /**
- * Applies a unified diff to files in memory. A hunk is placed where its context and removed lines stand, wherever they
- * have moved to, but only if that is exactly one place: a patch that could mean two things does not apply.
+ * Applies a unified diff to files in memory. A hunk's line numbers are ignored: it applies where its context and
+ * removed lines match. They must match in exactly one place, so an ambiguous patch is rejected.
  */
 
-/** A patch that does not fit the present sources. */
+/** Thrown if a patch is malformed, or does not apply to the current sources. */
 export class PatchError extends Error {
   constructor(message: string) {
     super(message);
@@ -14,7 +14,7 @@ export class PatchError extends Error {
 type Hunk = { readonly before: readonly string[]; readonly after: readonly string[] };
 type FilePatch = { readonly path: string; readonly hunks: readonly Hunk[] };
 
-/** Reads a unified diff. Throws PatchError when it is none. */
+/** Parses a unified diff. Throws PatchError if the text is not a unified diff. */
 export function parsePatch(text: string): FilePatch[] {
   const files: { path: string; hunks: { before: string[]; after: string[] }[] }[] = [];
   let hunk: { before: string[]; after: string[] } | null = null;
@@ -38,8 +38,8 @@ export function parsePatch(text: string): FilePatch[] {
 }
 
 /**
- * Applies the patch; `read` gives a file's text. Returns the new texts by path. Throws PatchError naming file and
- * lines.
+ * Applies the diff `text` to the file contents that `read` returns, and returns the new contents by path. Throws a
+ * PatchError that names the file and the hunk that does not apply.
  */
 export function applyPatch(text: string, read: (path: string) => string): ReadonlyMap<string, string> {
   const result = new Map<string, string>();

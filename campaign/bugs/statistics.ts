@@ -1,10 +1,13 @@
-/** Seeds to the first failure over several starts, where some starts ended without one (right-censored). */
+/**
+ * The outcome of one search for a bug: the number of seeds up to the first failure. If `caught` is false, the search
+ * gave up after that many seeds (a right-censored observation).
+ */
 
 export type Start = { readonly caught: boolean; readonly seeds: number };
 
 /**
- * The Kaplan-Meier median: the smallest number of seeds by which half of the starts are expected to have failed; null
- * when too many were censored to say (Kaplan and Meier, JASA 53, 1958).
+ * Returns the Kaplan-Meier median: the smallest number of seeds within which half of the searches (`starts`) are
+ * expected to find a failure. Returns null if too many gave up without a failure (Kaplan and Meier, JASA 53, 1958).
  */
 export function kaplanMeierMedian(starts: readonly Start[]): number | null {
   const times = [...new Set(starts.filter(({ caught }) => caught).map(({ seeds }) => seeds))].sort((x, y) => x - y);
@@ -18,16 +21,16 @@ export function kaplanMeierMedian(starts: readonly Start[]): number | null {
   return null;
 }
 
-/** What a start took until its failure, or until it was given up, in any unit. */
+/** How long one search for a bug took, in any unit, until it found a failure (`caught`) or gave up. */
 export type Duration = { readonly caught: boolean; readonly time: number };
 
-/** Starts of two groups that may be compared with each other: those of one bug. */
+/** One stratum of the log-rank test: the durations of two groups of searches for the same bug. */
 export type Stratum = readonly [readonly Duration[], readonly Duration[]];
 
 /**
- * The stratified log-rank test: how many standard deviations more failures the first group had than it would have if
- * both were the same (Mantel 1966). Above 2 it finds them earlier, below -2 later, between them nothing is shown. Null
- * where there is nothing to compare.
+ * Returns the z-score of the stratified log-rank test: by how many standard deviations the first group's failures
+ * exceed the number expected if both groups were alike (Mantel 1966). Above 2, the first group finds failures earlier,
+ * and below -2 later. Other values are not significant. Returns null if there is nothing to compare.
  */
 export function logRank(strata: readonly Stratum[]): number | null {
   let difference = 0;

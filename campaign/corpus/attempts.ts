@@ -1,4 +1,7 @@
-/** The numbered runs of one entry of the corpus, and what they have shown. */
+/**
+ * Tracks the runs made for one corpus entry, and their results. The runs are numbered: the recorded runs come first,
+ * and then the variations.
+ */
 import type { RunInput } from "../../run/result.ts";
 import { neighbourOf, type Origin } from "./neighbours.ts";
 import { brokenOperation } from "./operations.ts";
@@ -8,16 +11,22 @@ import { type Kinds, namesOf } from "../failures/kinds.ts";
 import type { Repro } from "../failures/repro.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 
-/** `index` is -1 for a known entry whose result this campaign does not record, such as one of another shard. */
+/**
+ * A corpus entry with its index in the run plan. `index` is -1 for a known failure that runs although this campaign
+ * does not record its result, for example because it belongs to another shard.
+ */
 export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
 
 export type Attempt = Kinds & { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
 
 export type Search = Pick<PlacedEntry, "run"> & {
   index: number;
-  /** The recorded runs: the repro's own, and the other one if it has two. They have the first numbers. */
+  /**
+   * The runs stored in the corpus entry: that of the repro, and its shrunk or unshrunk counterpart if there is one.
+   * They get the first run numbers.
+   */
   readonly recorded: readonly { readonly input: RunInput; readonly isShrunk: boolean }[];
-  /** By number: the recorded runs, and the neighbours that did not hold. */
+  /** The results by run number, for all recorded runs and for the variations that did not pass. */
   readonly attempts: Map<number, Attempt>;
   handedOut: number;
   results: number;
@@ -35,11 +44,11 @@ export function brokenIn({ run, recorded, attempts }: Search): string | undefine
 export function runOf({ run, recorded, attempts }: Search, number: number): PlannedRun {
   if (number === 0) return run;
   const { kept, entry } = run;
-  // Only the recorded property has to be checked to the end: a shrunk run is too small for the others.
+  // Require a verdict only for the property that originally failed. A shrunk run is too small for the other checks.
   const named = { name: kept.input.seed, ...run, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
   if (number < recorded.length) return { ...named, input: recorded[number]!.input };
   const origins = recorded.map((each, i): Origin => {
-    const { result } = attempts.get(i)!; // the search goes on only after all recorded runs
+    const { result } = attempts.get(i)!; // variations start only after all recorded runs have a result
     return { ...each, events: result.type === "done" ? result.summary.events : 0 };
   });
   return { ...named, isNeighbour: true, input: neighbourOf(origins, number - recorded.length, entry.scenario) };
@@ -50,7 +59,7 @@ export function firstOf({ attempts }: Search, matches: (attempt: Attempt) => boo
   return numbers.length === 0 ? undefined : Math.min(...numbers);
 }
 
-/** Whether the recorded runs, and all others that were handed out, have their results. */
+/** Returns true if the entry's recorded runs, and all its variations dispatched so far, have a result. */
 export function isWhole({ results, handedOut, recorded }: Search): boolean {
   return results === handedOut && results >= recorded.length;
 }
@@ -63,7 +72,7 @@ export function firstWith(search: Search, kind: string): number | undefined {
   return firstOf(search, (attempt) => shownAs(attempt, kind).length > 0);
 }
 
-/** Returns the kinds of a run that a stored kind stands for. */
+/** Returns the kinds of failure of a run that match the stored kind `stored`, under their current or a former name. */
 export function shownAs(attempt: Attempt | undefined, stored: string): string[] {
   return attempt?.kinds.filter((kind) => namesOf(attempt, kind).includes(stored)) ?? [];
 }

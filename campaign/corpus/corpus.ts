@@ -1,4 +1,7 @@
-/** The runs that corpus/ adds to a campaign: failures that were fixed, and known ones (docs/campaigns/ci.md). */
+/**
+ * Creates the runs that corpus/ adds to a campaign: replays of fixed failures and of known failures
+ * (docs/campaigns/ci.md).
+ */
 import * as path from "node:path";
 import { nearest } from "../../nemesis/suggest.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
@@ -23,12 +26,15 @@ import type { PlannedRun } from "../runs/run-plan.ts";
 
 type Notice = (message: string) => void;
 
-/** Every clone has Seedbed's own entries, and the usual search near them takes several times as long as the seeds. */
+/**
+ * Default number of variations for each entry of Seedbed's own corpus. It is small because every clone has these
+ * entries, and the usual number would take several times as long as the seeds.
+ */
 const NEIGHBOURS_OF_OWN = 3;
 
 /**
- * One run for each entry. `notice` hears of what is left out. Throws UsageError for a line that is not a repro, or is
- * one of another scenario.
+ * Returns one run for each corpus entry of the selected scenarios. `notice` is called for files and lines that are left
+ * out. Throws UsageError for a line that is not a repro, or is a repro of another scenario.
  */
 export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): PlannedRun[] {
   noticeStrangers(corpusFolder(), selected, notice);
@@ -43,9 +49,9 @@ export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () =
 }
 
 /**
- * For a campaign that skips the corpus: the known entries, which run all the same because they excuse failures only
- * while they reproduce, and the number of the others. A corpus without known ones is not parsed, which would slow every
- * start.
+ * For a campaign that skips the corpus, returns the runs of the known failures and the number of skipped entries. Known
+ * failures still run, because their kinds are tolerated only while they reproduce. A corpus without known failures is
+ * not parsed, since that would slow every start.
  */
 export function knownRuns(selected: readonly Cataloged[]): { readonly runs: PlannedRun[]; readonly skipped: number } {
   let count = 0;
@@ -59,7 +65,7 @@ export function knownRuns(selected: readonly Cataloged[]): { readonly runs: Plan
   return { runs, skipped: count - runs.length };
 }
 
-/** The runs for failures of the previous round of `--watch`, unless the corpus has `kept` them since. */
+/** Returns runs for the failures of the previous `--watch` round, except those already among the corpus runs `kept`. */
 export function lastFailureRuns(
   selected: readonly Cataloged[],
   repros: readonly Repro[],
@@ -91,13 +97,14 @@ function runsOf(
 ): PlannedRun[] {
   const lines = new Map<string, number>();
   const budget = isOwn(entry) ? { neighboursDefault: NEIGHBOURS_OF_OWN } : {};
-  // A merge of two branches can leave a repro both known and ordinary. The stricter line counts.
+  // A git merge can leave the same repro both as a known failure and as an ordinary entry. The ordinary entry is
+  // stricter, so it sorts first and wins.
   const isKnown = ({ repro }: CorpusEntry): number => Number(repro.kept?.known !== undefined);
   return entries
     .toSorted((x, y) => isKnown(x) - isKnown(y))
     .flatMap(({ repro, corpusId, line, where }) => {
       demandNoBug(repro, where);
-      // Any other name is an earlier one of this scenario.
+      // If the repro names a user's scenario that is not selected, assume that this scenario was renamed.
       const isTaken = repro.file === null || all.some(({ ref }) => ref.name === repro.scenario);
       if (repro.scenario !== entry.scenario.name && isTaken) {
         throw new UsageError(
@@ -116,13 +123,13 @@ function runsOf(
     });
 }
 
-/** Whether the corpus of this scenario is one that comes with Seedbed's sources. */
+/** Returns true for a built-in scenario run from a clone of Seedbed, whose corpus is part of Seedbed's sources. */
 function isOwn({ ref }: Cataloged): boolean {
   return ref.file === null && isSeedbed(".");
 }
 
 function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {
-  // A broken specification is not the entry's fault.
+  // Check the specification outside the `try`, so that an error in it is not blamed on the corpus entry.
   demandSpecification(scenario);
   try {
     demandInput(scenario, input, reproPlaces(where));
@@ -134,7 +141,10 @@ function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: strin
   }
 }
 
-/** A line of a corpus must hold on the present sources: one that needs a bug built in would hold and show nothing. */
+/**
+ * Throws UsageError if the repro was recorded with a catalogued bug patched in. The corpus runs on unpatched sources,
+ * where such a repro would always pass and test nothing.
+ */
 export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
   if (bug !== undefined)
     throw new UsageError(
@@ -142,7 +152,7 @@ export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
     );
 }
 
-/** A file that is meant for a scenario of this campaign and never read is a regression test that tests nothing. */
+/** Reports files in corpus/ that seem meant for a scenario but are misnamed, and so are never read. */
 function noticeStrangers(files: readonly string[], selected: readonly Cataloged[], notice: Notice): void {
   const names = selected.map(({ scenario }) => scenario.name);
   const known = new Set<string>([...names, ...LISTED.map(({ name }) => name)]);
@@ -159,7 +169,10 @@ function noticeStrangers(files: readonly string[], selected: readonly Cataloged[
   }
 }
 
-/** The scenario whose file has this name, or whose own name is nearly this one. */
+/**
+ * Returns the user's scenario that a misnamed corpus file is probably meant for: its source file has the base name
+ * `name`, or its own name is similar. Returns null if there is none.
+ */
 function meantBy(name: string, selected: readonly Cataloged[]): string | null {
   const byFile = selected.find(({ ref }) => ref.file !== null && path.basename(ref.file).split(".")[0] === name);
   if (byFile !== undefined) return byFile.scenario.name;

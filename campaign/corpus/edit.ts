@@ -24,7 +24,7 @@ import { FAILURE_FILES, FAILURES_FOLDER } from "../store/store-files.ts";
 import { StoredCampaign } from "../store/stored-campaign.ts";
 import { StoredFailure } from "../store/stored-failure.ts";
 
-/** What `keep` did with one failure. */
+/** The result of adding one failure to the corpus with `keep`. */
 export type KeptFailure = {
   readonly target: string;
   readonly outcome: "added" | "updated" | "unchanged";
@@ -33,8 +33,8 @@ export type KeptFailure = {
 };
 
 /**
- * The entry for a failure, from its folder or any of its files: the repro, and the other run of the two if the failure
- * was shrunk. Throws UsageError.
+ * Builds the corpus entry for a failure, given the path of its folder or of any file in it. If the failure was shrunk,
+ * the entry has both the original and the shrunk run. Throws UsageError.
  */
 export function entryOf(given: string): { readonly file: string; readonly repro: Repro } {
   const isFolder = fs.statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
@@ -60,7 +60,10 @@ export function entryOf(given: string): { readonly file: string; readonly repro:
   return { file, repro: isPair ? withKept(repro, { other: other.input }) : repro };
 }
 
-/** Sets or, with undefined, removes the fields that only an entry has. */
+/**
+ * Returns the repro with `change` applied to `kept`, the fields that only corpus entries have. A value of undefined
+ * removes a field.
+ */
 export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kept]?: Kept[name] | undefined }): Repro {
   const { other, known, kindsWithoutFaults, shares } = { ...kept, ...change };
   if (other === undefined && known === undefined) return repro;
@@ -70,15 +73,18 @@ export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kep
 }
 
 /**
- * A failure that is there already keeps its line, and becomes known or ordinary as the new repro is. Throws UsageError,
- * and then nothing is written.
+ * Adds the repros to the corpus. If a failure already has an entry, that entry is updated in place, and is a known
+ * failure only if the new repro is marked as known. On a UsageError, nothing is written.
  */
 export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
   const targets = repros.map(targetOf);
   return editing(targets, () => addTo(targets, repros));
 }
 
-/** The file that has the failure already, or else any of its scenario, or else a new one in the working folder. */
+/**
+ * Returns the corpus file for a repro: the file that already has this failure, else the first file of its scenario,
+ * else a new file under the working folder.
+ */
 function targetOf(repro: Repro): string {
   const file = repro.file !== null && fs.existsSync(repro.file) ? repro.file : null;
   const files = corpusFilesFor(repro.scenario, file);
@@ -108,7 +114,10 @@ function isSame(one: Repro, other: Repro): boolean {
   return inputsOf(one).some((input) => inputsOf(other).some((each) => isSameRun(input, each)));
 }
 
-/** A replay adds the settings that did not exist when its run was recorded. */
+/**
+ * Returns true if two inputs describe the same run. A setting that only one input has is ignored, because a replay adds
+ * the settings that did not exist when the run was recorded.
+ */
 function isSameRun(one: Repro["input"], other: Repro["input"]): boolean {
   const hash = (input: typeof one, { settings }: typeof one): string =>
     hashJson({
@@ -129,7 +138,7 @@ function updated({ repro }: CorpusEntry, given: Repro): Repro {
 
 export type ListedEntry = CorpusEntry & { readonly file: string };
 
-/** Every entry of every scenario. Throws UsageError for a line that is not a repro. */
+/** Returns the corpus entries of all scenarios. Throws UsageError for a line that is not a repro. */
 export function listCorpus(): ListedEntry[] {
   const isListed = (file: string): boolean => path.dirname(file) === CORPUS_FOLDER || hasRepros(file);
   return corpusFiles(reachableCorpusFolders(".")).filter(isListed).flatMap(listFile);
@@ -140,8 +149,8 @@ function listFile(file: string): ListedEntry[] {
 }
 
 /**
- * Replaces the entries with these ids by what `change` returns, and removes them for null. Returns them as they were.
- * Throws UsageError, and then nothing is written.
+ * Replaces each corpus entry with one of these ids by the result of `change`, or removes it if that is null. Returns
+ * the entries as they were before. On a UsageError, nothing is written.
  */
 export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
   const all = listCorpus();
@@ -150,7 +159,7 @@ export function changeEntries(ids: readonly string[], change: (entry: ListedEntr
   const missing = ids.find((id) => !all.some((entry) => isNamed(entry, id)));
   if (missing !== undefined)
     throw new UsageError(`${CORPUS_FOLDER} has no entry with the id ${quoted(missing)}. "corpus list" prints the ids.`);
-  // An id is the hash of a run's input, which the entries of two scenarios can share.
+  // Reject an ambiguous id. An id is the hash of a run's input, which the entries of two scenarios can share.
   for (const id of ids) {
     const names = new Set(all.flatMap((entry) => (isNamed(entry, id) ? shellPath(`${entry.file}#${id}`) : [])));
     if (names.size > 1)
@@ -160,7 +169,7 @@ export function changeEntries(ids: readonly string[], change: (entry: ListedEntr
     entries.filter((entry) => ids.some((id) => isNamed(entry, id)));
   const files = [...new Set(namedOf(all).map(({ file }) => file))];
   const changeFile = (file: string): ListedEntry[] => {
-    // Read again: the lines may have moved before the lock was taken.
+    // Read the file again, because its lines may have moved before the lock was taken.
     const named = namedOf(listFile(file));
     const lines = linesIn(file).flatMap((text, i) => {
       const entry = named.find(({ line }) => line === i + 1);

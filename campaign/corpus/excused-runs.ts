@@ -1,7 +1,9 @@
 /**
- * Repeats excused seeds without their faults, if their known entry needs faults. A repetition that fails has another
- * cause, and takes the place of its seed. So a seed still has one result, and `--resume` and `merge` need not know of
- * this. The seeds wait until all runs that were handed out have ended, so the choice does not depend on the workers.
+ * Checks that failures tolerated as known really need faults. If a failed seed matches a known failure that needs
+ * faults, the seed is repeated without faults. A repetition that fails has another cause, and replaces the seed's
+ * result. So each seed still has one result, and `--resume` and `merge` need no special handling.
+ *
+ * The seeds wait until all dispatched runs have ended, so the choice of seeds to repeat does not depend on the workers.
  */
 import type { CampaignOptions } from "../campaign-options.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
@@ -15,9 +17,9 @@ import type { RunLine } from "../store/run-line.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 import { withoutFaults } from "../../run/without-faults.ts";
 
-/** For each scenario. */
+/** Maximum number of seeds per scenario that are repeated without faults. */
 const REPEATED_MAX = 20;
-/** How long they may take after the time limit. */
+/** The fraction of the time limit by which repetitions without faults may exceed that limit. */
 const LATE_SHARE = 0.05;
 const LATE_MS_MIN = 5_000;
 
@@ -43,12 +45,15 @@ export class ExcusedRuns {
     this.#known = known;
   }
 
-  /** Takes every recorded line, also those from before an interruption. */
+  /** Counts a recorded run if it was repeated without faults. Called for every result, including resumed results. */
   count({ scenario, withoutFaults }: RunLine): void {
     if (withoutFaults !== undefined) this.#repeated.set(scenario, (this.#repeated.get(scenario) ?? 0) + 1);
   }
 
-  /** Returns whether the run now waits. */
+  /**
+   * Queues a failed run for repetition without faults if only a known failure that needs faults tolerates it. Returns
+   * true if the run was queued, in which case the caller must not record it yet.
+   */
   holds(task: Task, result: Extract<PoolResult, { type: "done" }>): boolean {
     const { run } = task;
     if (run.isCorpus || result.summary.verdict !== "failed" || result.summary.digest === null) return false;
@@ -69,7 +74,10 @@ export class ExcusedRuns {
     return this.#waiting.some((each) => !this.#hasRoom(each, this.#waiting));
   }
 
-  /** Returns the runs to record. After an interruption there are none, so that `--resume` repeats them. */
+  /**
+   * Repeats the queued runs without faults, as far as the limits allow, and returns the results to record. Returns none
+   * after an interruption, so that `--resume` runs these seeds again.
+   */
   async release(stopReason: () => StopReason | null): Promise<EndedRun[]> {
     const { workers, timeLimitMs = 0 } = this.#options;
     const lateMs = Math.max(LATE_MS_MIN, timeLimitMs * LATE_SHARE);
@@ -80,7 +88,7 @@ export class ExcusedRuns {
     for (const each of runs) if (this.#hasRoom(each, chosen) && usedMs() < budgetMs) chosen.push(each);
     const tasks = chosen.map((ended) => {
       const { run, job, index } = ended.task;
-      const input = withoutFaults(ended.details!.result.input, { keepsHealing: true }); // a failure has details
+      const input = withoutFaults(ended.details!.result.input, { keepsHealing: true }); // failed runs have details
       return { index, run: { ...run, name: ended.line.seed, input }, job: { ...job, input }, at: runs.indexOf(ended) };
     });
     if (tasks.length > 0)

@@ -1,4 +1,6 @@
-/** Reads and writes the files of corpus/: one for each scenario, with one entry a line (docs/reference/store.md). */
+/**
+ * Reads and writes the files in corpus/. Each scenario has a file, with one entry per line (docs/reference/store.md).
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -12,23 +14,23 @@ export const CORPUS_FOLDER = "corpus";
 
 export type CorpusEntry = {
   readonly repro: Repro;
-  /** The hash of its input. */
+  /** The id of the corpus entry: a hash of its repro's input. */
   readonly corpusId: string;
-  /** Its line, from 1. */
+  /** The line number in the corpus file, starting at 1. */
   readonly line: number;
-  /** The file and the line, for messages. */
+  /** The entry's file and line number, formatted for messages. */
   readonly where: string;
 };
 
-/** How users name an entry. The folder of a failed entry ends with the same digits. */
+/** Returns the short id by which users name a corpus entry. The folder of a failed entry ends with the same digits. */
 export function shortId(corpusId: string): string {
   return corpusId.slice(0, 8);
 }
 
-/** The lines of a file as they are; none if it does not exist. Throws UsageError. */
+/** Returns the unparsed lines of a corpus file, or none if the file does not exist. Throws UsageError. */
 export function linesIn(file: string): string[] {
   const text = fs.existsSync(file) ? readTextFile(file) : "";
-  // What `cp repro.json corpus/x.jsonl` gives.
+  // Detect indented JSON, which results from `cp repro.json corpus/x.jsonl`.
   if (/^\{[^\S\n]*\n/.test(text.trim()))
     throw new UsageError(
       `${file}: this is one repro over many lines; a corpus has one repro a line. Put it there with: keep REPRO.json`,
@@ -40,7 +42,7 @@ export function isBlank(line: string): boolean {
   return line.trim() === ""; // a byte order mark counts as white space
 }
 
-/** Throws UsageError for a line that is not a repro. */
+/** Parses the entries of a corpus file. Throws UsageError for a line that is not a repro. */
 export function entriesIn(file: string, lines: readonly string[] = linesIn(file)): CorpusEntry[] {
   return lines.flatMap((text, i) => {
     if (isBlank(text)) return [];
@@ -50,13 +52,13 @@ export function entriesIn(file: string, lines: readonly string[] = linesIn(file)
   });
 }
 
-/** Writes all or nothing, because every campaign would refuse a torn line. A file without entries is removed. */
+/** Writes a corpus file atomically, because every campaign would reject a torn line. Removes a file without entries. */
 export function writeLines(file: string, lines: readonly string[]): void {
   writing(file, () => {
     const attributes = path.join(path.dirname(file), ".gitattributes");
     if (lines.every(isBlank)) fs.rmSync(file, { force: true });
     else writeWhole(file, `${lines.join("\n")}\n`);
-    // Two branches that each add a line at the end would conflict.
+    // Make git use a union merge. Otherwise two branches that each append an entry would conflict.
     if (!fs.existsSync(attributes)) fs.writeFileSync(attributes, "*.jsonl merge=union\n");
   });
 }
@@ -86,12 +88,15 @@ function writing(file: string, write: () => void): void {
   }
 }
 
-/** The name of a file decides whose entries it has, so that they follow a scenario that is renamed. */
+/**
+ * Returns the name of the scenario that a corpus file belongs to. The file's name decides, not the names in its repros,
+ * so renaming the file moves its entries to a renamed scenario.
+ */
 export function scenarioOf(file: string): string {
   return path.parse(file).name;
 }
 
-/** The files that exist for a scenario. */
+/** Returns the paths of the scenario's existing corpus files in these folders. */
 export function corpusFilesOf(scenario: string, folders: readonly string[]): string[] {
   return folders.flatMap((folder) => {
     const name = corpusFileAmong(corpusFolder(folder), scenario);
@@ -104,7 +109,7 @@ export function corpusFiles(folders: readonly string[]): string[] {
   return files.filter((file) => extensionOf(file) === ".jsonl");
 }
 
-/** A folder called corpus may hold other data. */
+/** Returns true if the file seems to contain repros. A folder called corpus may also hold unrelated data. */
 export function hasRepros(file: string): boolean {
   try {
     return fs.readFileSync(file).includes('"reseeds"');
@@ -113,13 +118,16 @@ export function hasRepros(file: string): boolean {
   }
 }
 
-/** The extension may be in any letter case; of several such files the one in lower case counts. */
+/**
+ * Returns the name among `files` that is the scenario's corpus file. The extension `.jsonl` may be in any letter case,
+ * and lower case is preferred.
+ */
 export function corpusFileAmong(files: readonly string[], scenario: string): string | undefined {
   if (files.includes(`${scenario}.jsonl`)) return `${scenario}.jsonl`;
   return files.find((file) => path.parse(file).name === scenario && extensionOf(file) === ".jsonl");
 }
 
-/** The names in a folder; none if it does not exist. Throws UsageError. */
+/** Returns the sorted file names in a corpus folder, or none if it does not exist. Throws UsageError. */
 export function corpusFolder(folder: string = CORPUS_FOLDER): string[] {
   try {
     return fs.readdirSync(folder).sort();
@@ -130,7 +138,10 @@ export function corpusFolder(folder: string = CORPUS_FOLDER): string[] {
   }
 }
 
-/** Campaigns choose the design rules of an entry's run, so its failure is still the same entry. */
+/**
+ * Returns the id of a corpus entry, a hash of its input. `designRules` and `hasMonitors` are excluded, because each
+ * campaign chooses them, and a repro written by that campaign must still match the entry.
+ */
 export function corpusIdOf({ input }: Repro): string {
   return hashJson({ ...input, designRules: undefined, hasMonitors: undefined });
 }

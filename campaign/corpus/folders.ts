@@ -1,23 +1,28 @@
-/** Where a project has its corpus. A project is the nearest folder with a package.json or a .git. */
+/** Finds the corpus folders of a project. A project's root is the nearest folder with a package.json or a .git. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { packageRoot } from "../../runtime/sources/version.ts";
 import { CORPUS_FOLDER, corpusFilesOf, entriesIn, hasRepros } from "./file.ts";
 
-/** Without a project, the working folder may be a whole disk. */
+/** Maximum number of folders to scan. Outside a project, the working folder may contain a whole disk. */
 const FOLDERS_MAX = 20_000;
-/** These hold packages, or stale copies of the sources. */
+/** Names of folders that are not scanned, because they hold packages or stale copies of the sources. */
 const SKIPPED = /^(\..*|node_modules|dist|build)$/;
 
-/** The working folder's corpus, and those next to and above the file of a scenario. Relative to the working folder. */
+/**
+ * Returns the corpus folder of the working folder, and the corpus folders next to and above a scenario's file. The
+ * paths are relative to the working folder.
+ */
 export function corpusFoldersOf(file: string | null): string[] {
   return withOthers(file === null ? [] : upToProject(path.dirname(path.resolve(file))));
 }
 
-/** The files with the entries of a scenario: those near it, and any that it left behind when it moved. */
+/**
+ * Returns the corpus files of a scenario: those next to or above its source file, and any left behind when it moved.
+ */
 export function corpusFilesFor(name: string, file: string | null): string[] {
   const near = corpusFoldersOf(file);
-  // It may have moved into a package of a larger repository.
+  // Look beyond the project too: the scenario may have moved into a package of a larger repository.
   const around = file === null ? [] : reachableCorpusFolders(path.dirname(file));
   const far = around.filter((folder) => !near.includes(folder));
   const isLeftBehind = (corpus: string): boolean =>
@@ -25,7 +30,10 @@ export function corpusFilesFor(name: string, file: string | null): string[] {
   return [...corpusFilesOf(name, near), ...corpusFilesOf(name, far).filter(isLeftBehind)];
 }
 
-/** The files of scenarios that the entries record and that exist: at their paths, or moved along with the corpus. */
+/**
+ * Returns the existing scenario files that the entries of a corpus file refer to. Each is looked for at its recorded
+ * path, and relative to the corpus folder's parent in case both were moved together.
+ */
 export function recordedFilesOf(corpus: string): string[] {
   const parent = path.dirname(path.dirname(corpus));
   const places = entriesIn(corpus).flatMap(({ repro }) => repro.file ?? []);
@@ -42,12 +50,15 @@ export function projectOf(start: string): string {
   return upToProject(path.resolve(start)).at(-1)!;
 }
 
-/** The working folder's corpus, and all others of its project. */
+/** Returns the corpus folder of the working folder, and all other corpus folders in its project. */
 export function allCorpusFolders(): string[] {
   return withOthers(isSeedbed(".") ? [] : projectFolders(".").map(({ folder }) => folder));
 }
 
-/** Those, and the ones above the project in its repository, from which a campaign reads what was left behind. */
+/**
+ * Returns the project's corpus folders, plus those from `start` up to the root of its git repository. A campaign looks
+ * there for entries that a moved scenario left behind.
+ */
 export function reachableCorpusFolders(start: string): string[] {
   return [...new Set([...allCorpusFolders(), ...withOthers(upTo([".git"], path.resolve(start)))])];
 }
@@ -80,7 +91,7 @@ function upToProject(start: string): string[] {
   return upTo(["package.json", ".git"], start);
 }
 
-/** The folders from `start` up to the first that has one of these names. Only `start` if none has. */
+/** Returns the folders from `start` up to the first that contains one of `names`, or only `start` if none does. */
 function upTo(names: readonly string[], start: string): string[] {
   const folders = [start];
   for (let at = start; !names.some((name) => fs.existsSync(path.join(at, name))); folders.push(at)) {

@@ -1,4 +1,4 @@
-/** Which runs the known entries of the corpus excuse (docs/campaigns/ci.md). */
+/** Decides which failed runs are tolerated because they match a known failure in the corpus (docs/campaigns/ci.md). */
 import type { ResolvedInput } from "../../run/result.ts";
 import { isNeighbour } from "./neighbours.ts";
 import { isKindOf, isKnown, type Kinds, namesOf } from "../failures/kinds.ts";
@@ -7,10 +7,15 @@ import type { RunLine } from "../store/run-line.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
-/** The property of a run that only an unconfirmed entry would excuse. */
+/**
+ * The property reported as unknown for a run that matches a known failure whose corpus entry did not reproduce in time.
+ */
 export const UNCONFIRMED_PROPERTY = "known-failure";
 
-/** `shownAs` has today's names of the stored kind. It is empty unless the entry has shown it in this campaign. */
+/**
+ * One kind of failure that a known-failure entry of the corpus tolerates. `shownAs` has the current names of the stored
+ * `kind`. It is empty unless the entry has reproduced that kind in this campaign.
+ */
 type Excuse = { readonly repro: Repro; readonly kind: string; readonly shownAs: readonly string[] };
 type Reasons = NonNullable<RunLine["known"]>;
 
@@ -22,8 +27,9 @@ export class KnownFailures {
   }
 
   /**
-   * The reasons of the known ones among the kinds of a run. An ordinary entry's own kind is not known, because its bug
-   * may be back, unless the run is a neighbour, and another of its neighbours was kept as a known failure.
+   * Maps each of a run's kinds of failure that is a known failure to the reason stored with it. The kind for which an
+   * ordinary corpus entry was kept is not tolerated in that entry's runs, because its bug may be back. The exception is
+   * a variation of the entry, if another of its variations was kept as a known failure.
    */
   reasons(run: Omit<PlannedRun, "input">, found: Kinds, counts = (_excuse: Excuse): boolean => true): Reasons {
     const { entry, kept } = run;
@@ -35,7 +41,8 @@ export class KnownFailures {
     const own = this.#excuses.filter((each) => each.repro.scenario === entry.scenario.name && counts(each));
     const reasons = (found.kinds ?? []).flatMap((kind) => {
       const names = namesOf(found, kind);
-      // In 0.6.0, several steps of a script could have one name. The entry's own run shows which of them it means.
+      // In 0.6.0, several steps of a script could share a name. So if the entry's own run failed at a script step,
+      // match only that step, and not the stored name.
       const isNamed = (each: Excuse): boolean =>
         names.includes(each.kind) && !(isKindOf(kind, SCRIPT_PROPERTY) && each.shownAs.length > 0);
       const matching = own.filter((each) => isNamed(each) || each.shownAs.includes(kind));
@@ -44,7 +51,10 @@ export class KnownFailures {
     return Object.fromEntries(reasons);
   }
 
-  /** The line with what is known of it. */
+  /**
+   * Returns the result line, annotated with the known failures that it matches. If the run is tolerated only by an
+   * entry that has not reproduced in this campaign, its verdict becomes unknown.
+   */
   mark(run: PlannedRun, line: RunLine): RunLine {
     const { kinds = [] } = line;
     const hasFaults = run.isCorpus || Object.keys(line.faults).length + (run.input.choices?.length ?? 0) > 0;
@@ -68,14 +78,17 @@ export class KnownFailures {
   }
 }
 
-/** Whether an entry has shown this kind only in runs with faults. */
+/** Returns true if a corpus entry has shown this kind of failure only in runs with faults. */
 export function needsFaults(repro: Repro, kind: string): boolean {
   const hasFaults = ({ plan, choices }: ResolvedInput): boolean =>
     choices.length > 0 || (Array.isArray(plan?.faults) && plan.faults.some((fault) => fault?.struck !== undefined));
   return repro.kept?.kindsWithoutFaults?.includes(kind) !== true && inputsOf(repro).every(hasFaults);
 }
 
-/** A repro of an earlier release has only its property. Otherwise the anomaly decides: its check may have been renamed. */
+/**
+ * Returns true if `kind` is a kind of failure for which the corpus entry was kept. Only the anomalies are compared,
+ * because the check may have been renamed. For an old repro without kinds, the property is compared.
+ */
 export function isOwnKind({ kinds, property }: Repro, kind: string): boolean {
   const anomalyOf = (each: string): string => each.slice(each.indexOf(": ") + 1);
   if (kinds === undefined) return property !== null && isKindOf(kind, property);

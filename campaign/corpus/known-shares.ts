@@ -1,9 +1,12 @@
-/** A second bug of a known kind is excused too, and often shows only as a higher share of the runs. */
+/**
+ * Detects known failures that have become more frequent. A second bug with the same kind of failure is tolerated too,
+ * and often shows only as a higher share of failed runs.
+ */
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import type { StoredScenario } from "../store/stored-campaign.ts";
 
-/** In how many of a scenario's runs a kind occurred. */
+/** The frequency of a kind of failure: it occurred in `count` of a scenario's `runs`. */
 export type Share = { readonly count: number; readonly runs: number };
 
 /** The part of a report that a comparison of failures needs. */
@@ -12,19 +15,24 @@ export type EarlierReport = {
   readonly scenarios: readonly Pick<StoredScenario, "name" | "runs" | "corpusRuns" | "marks" | "failures">[];
 };
 
-/** A bound on the chance that an unchanged share is reported. */
+/** Significance level: the maximum probability of reporting a higher failure rate although the rate is unchanged. */
 const ERROR_MAX = 0.05;
-/** In a long campaign, even a negligible difference is significant. */
+/** Minimum factor by which a failure rate must rise. In a long campaign, even a negligible rise is significant. */
 const RATIO_MIN = 1.5;
 
-/** Undefined if the report has no kinds, or no run of the scenario. */
+/**
+ * Returns how often a kind of failure occurred in a report. Undefined if the report lists no kinds, or has no run of
+ * the scenario.
+ */
 export function shareIn({ failureKinds, scenarios }: EarlierReport, scenario: string, kind: string): Share | undefined {
   const own = scenarios.find(({ name, runs }) => name === scenario && runs > 0);
   const rows = failureKinds?.filter((each) => each.scenario === scenario && each.kind === kind);
   return own && rows && { count: rows.reduce((sum, { count }) => sum + count, 0), runs: own.runs + own.corpusRuns };
 }
 
-/** Sets `field` of each known kind whose share is clearly above the earlier one. */
+/**
+ * Returns the report with `field` set to the earlier failure rate for each known failure whose rate has clearly risen.
+ */
 export function withHigherShares(
   report: CampaignReport,
   field: "shareAtKeep" | "shareInBaseline",
@@ -39,7 +47,10 @@ export function withHigherShares(
   return { ...report, failureKinds };
 }
 
-/** At one rate, the failures fall into two campaigns in proportion to their runs. The test is Chernoff's bound. */
+/**
+ * Returns true if the failure rate `now` is significantly above `earlier`. At equal rates, failures would split between
+ * the two campaigns in proportion to their runs. The Chernoff bound limits the chance of the observed split.
+ */
 function isAbove(now: Share, earlier: Share): boolean {
   if (now.count === 0 || now.count * earlier.runs < RATIO_MIN * earlier.count * now.runs) return false;
   const rate = (now.count + earlier.count) / (now.runs + earlier.runs);

@@ -1,9 +1,10 @@
 /**
- * Neighbours of a kept failure: other schedules, and the same faults at slightly different moments or events. After a
- * change to the code, the recorded input often misses its bug by one draw or one event, and a neighbour finds it again.
+ * Generates the variations (neighbours) of a corpus entry: other schedules, and the same faults at slightly different
+ * times or events. After a code change, the recorded input often misses its bug by one random draw or one event, and a
+ * variation finds it again.
  *
- * A neighbour must be an input that the system has to survive. So it has the operations and the faults of its origin, and
- * the script of a directed scenario keeps its times.
+ * A variation must be an input that the system has to survive. So it keeps the operations and faults of the recorded
+ * run, and the plan of a directed scenario keeps its times.
  */
 import type { Fault, Plan } from "../../nemesis/index.ts";
 import { movedTo } from "../../nemesis/execute/triggers.ts";
@@ -15,24 +16,35 @@ import { aimedAnew, anchoredFaults } from "../shrink/plans.ts";
 import { isCorrection } from "../../run/definition/corrections.ts";
 import { settingsSpec } from "../../run/settings.ts";
 
-/** A stored run of an entry, whose plan has been checked. `events` is the length of today's exact replay. */
+/**
+ * A recorded run of a corpus entry, with a validated plan, from which variations are derived. `events` is the number of
+ * events in its replay on the current code.
+ */
 export type Origin = { readonly input: RunInput; readonly isShrunk: boolean; readonly events: number };
 
-/** The default number of neighbours for each entry. */
+/** The default number of variations to try for each corpus entry. */
 export const NEIGHBOURS_DEFAULT: number = 100;
 
 type Move = {
-  /** When the faults are injected: at the recorded event, at the first one from about its time on, or as first planned. */
+  /**
+   * When each fault is injected: at its recorded event ("recorded"), at the first matching event from about its
+   * recorded time ("anchored"), or as originally planned ("anew").
+   */
   readonly aim: "recorded" | "anchored" | "anew";
-  /** Which faults move: each by itself, or all from one of them on, which keeps their distances. */
+  /**
+   * How faults are moved in time: not at all, independently, or all faults from a random one onwards by the same
+   * amount.
+   */
   readonly shift: "none" | "each" | "together";
-  /** The share of the origin's events that keep their draws. */
+  /**
+   * The fraction of the recorded run's events, from its start, that keep their random draws. Later events are reseeded.
+   */
   readonly keptShare: number;
 };
 
 type FaultTime = { readonly startUs: number; readonly endUs: number };
 
-/** Taken in turn, so that any budget tries all of them. */
+/** The ways to vary a recorded run. They are used round-robin, so that a small budget also tries each of them. */
 const MOVES: readonly Move[] = [
   { aim: "anchored", shift: "none", keptShare: 0 },
   { aim: "recorded", shift: "each", keptShare: 7 / 8 },
@@ -43,7 +55,7 @@ const MOVES: readonly Move[] = [
   { aim: "anchored", shift: "each", keptShare: 3 / 4 },
 ];
 
-/** From about one latency to about one timeout. */
+/** Faults are shifted by between about one network latency (this minimum) and about one timeout (the maximum). */
 const SHIFT_US_MIN = 1_000;
 const SHIFT_US_MAX = 500_000;
 const SHIFT_EVENTS_MAX = 2;
@@ -53,7 +65,10 @@ export function isNeighbour({ seed, reseeds = [] }: RunInput): boolean {
   return reseeds.some((each) => each.seed.startsWith(seed + NEAR));
 }
 
-/** The neighbour with this number, from 0 on. It depends on the arguments alone. There must be at least one origin. */
+/**
+ * Returns the input of variation `number`, counted from 0. It depends only on the arguments. `origins` must not be
+ * empty.
+ */
 export function neighbourOf(origins: readonly Origin[], number: number, scenario: Scenario): RunInput {
   const ordered = origins.toSorted((x, y) => Number(y.isShrunk) - Number(x.isShrunk));
   const { input, isShrunk, events } = ordered[number % ordered.length]!;
@@ -61,24 +76,29 @@ export function neighbourOf(origins: readonly Origin[], number: number, scenario
   const seed = `${input.seed}${NEAR}${number}`;
   const atEvent = 1 + Math.floor(move.keptShare * events);
   const earlier = (input.reseeds ?? []).filter((reseed) => reseed.atEvent < atEvent);
-  // Choices stay: in a shrunk run they stand for a fault, and one that no draw reaches has no effect.
+  // Keep the input's forced `choices`. In a shrunk run they replace a fault, and a choice that is never drawn is
+  // harmless.
   const reseeded = { ...withCorrections(input, scenario), reseeds: [...earlier, { atEvent, seed }] };
   if (input.plan === undefined) return reseeded;
   const plan = input.plan as Plan;
   const chaosUs = input.settings?.["chaosUs"];
   if (scenario.plan !== undefined || plan.faults.length === 0 || typeof chaosUs !== "number")
     return { ...reseeded, plan: aimedAnew(plan) };
-  // Shrinking ends the faults right at the failure, which leaves no time for an event that comes later today.
+  // Extend the chaos phase of a shrunk run. Shrinking ends it right at the failure, which leaves no time for an event
+  // that now happens later.
   const addedUs = isShrunk && move.shift !== "none" ? SHIFT_US_MAX : 0;
   const settings = { ...reseeded.settings, chaosUs: chaosUs + addedUs };
-  // A scenario's own timing may forbid early faults, and the first planned one is known to be late enough.
+  // A scenario's own timing may forbid early faults. The time of the first planned fault is known to be allowed.
   const firstUs = Math.min(...aimedAnew(plan).faults.map(timeOf));
   const startUs = Math.max(SETUP_US, scenario.faults.timing === undefined ? 0 : firstUs);
   const window = { startUs, endUs: chaosEndUs(settings) };
   return { ...reseeded, settings, plan: movedPlan(plan, move, new Random(seed, "faults"), window) };
 }
 
-/** A neighbour has no digest to keep, so it runs with today's simulator and checks. */
+/**
+ * Returns the input with all correction settings turned on. A variation need not reproduce a digest, so it runs with
+ * the current simulator and checks.
+ */
 function withCorrections(input: RunInput, scenario: Scenario): RunInput {
   const today = Object.entries(settingsSpec(scenario)).flatMap((it) => (isCorrection(...it) ? [[it[0], true]] : []));
   return input.settings ? { ...input, settings: { ...input.settings, ...Object.fromEntries(today) } } : input;
@@ -89,7 +109,7 @@ function movedPlan(plan: Plan, { aim, shift }: Move, random: Random, window: Fau
   const fromUs = timeOf(random.pick(plan.faults));
   const togetherUs = drawUs();
   const faults = (aim === "anew" ? aimedAnew(plan) : plan).faults.map((fault, i) => {
-    // The first anchored form has a time in place of the trigger, and would miss the event.
+    // Skip the first alternative, which replaces the trigger with a fixed time and would miss the event.
     const anchored = aim === "anchored" ? anchoredFaults(fault).slice(1) : [];
     const aimed = anchored.length === 0 ? fault : random.pick(anchored);
     if (shift === "together" && timeOf(plan.faults[i]!) >= fromUs) return shifted(aimed, { byUs: togetherUs }, window);
@@ -103,7 +123,9 @@ function timeOf({ struck, atUs, when }: Fault): number {
   return struck?.timeUs ?? atUs ?? when?.afterUs ?? 0;
 }
 
-/** A time that would leave the time of faults stays as it is. */
+/**
+ * Moves a fault by `byUs`, and its trigger by `byEvents`. A time that would fall outside the window stays unchanged.
+ */
 function shifted(fault: Fault, { byUs = 0, byEvents = 0 }, { startUs, endUs }: FaultTime): Fault {
   const { when, struck } = fault;
   const time = (us: number): number => (us + byUs >= startUs && us + byUs < endUs ? us + byUs : us);
@@ -115,7 +137,7 @@ function shifted(fault: Fault, { byUs = 0, byEvents = 0 }, { startUs, endUs }: F
   const trigger = when.afterUs === undefined ? when : movedTo(when, time(when.afterUs));
   const moved = { ...fault, when: { ...trigger, count: count(when.count) } };
   if (struck === undefined) return moved;
-  // A fault waits for its recorded time, and would come too late for an event that is earlier today.
+  // Move the recorded time back. A fault does not fire before it, and would miss an event that now happens earlier.
   const timeUs = Math.min(struck.timeUs, startUs);
   const at = struck.at && { at: { ...struck.at, ordinal: count(struck.at.ordinal) } };
   return { ...moved, struck: { ...struck, timeUs, ...at } };

@@ -1,4 +1,4 @@
-/** Finds the operations of an entry that no longer work. Such an entry holds, and tests nothing. */
+/** Detects corpus entries whose recorded operations no longer work. Such an entry passes without testing anything. */
 import { acceptsGap } from "../../run/definition/floors.ts";
 import { resolveParts } from "../../run/resolve.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
@@ -7,12 +7,17 @@ import { alwaysThrows } from "../../run/verdict/tested.ts";
 import { quoted } from "../../runtime/command/errors.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 
-/** `error`: what the client threw, if all of many calls were lost, and no fault explains that. */
+/**
+ * An operation that never succeeded in a run. `error` is what the client threw. It is set only if every call threw, and
+ * enough of the calls were made while no fault was active.
+ */
 export type FailedOperation = { readonly f: string; readonly error?: string };
 
-/** Fewer calls can all be lost by chance. */
+/** Minimum number of calls outside faults to conclude that an operation always throws. Fewer can all fail by chance. */
 const CALLS_MIN = 5;
-/** How many new workloads must lack an operation. */
+/**
+ * Number of freshly generated workloads that must all lack an operation before it counts as removed from the scenario.
+ */
 const WORKLOADS = 50;
 
 /** The operations of the workload that were called, and never succeeded. */
@@ -23,12 +28,14 @@ export function failedOperations({ result }: RunOutcome): FailedOperation[] {
   });
 }
 
-/** Why the recorded runs of an entry test too little; undefined if their operations work. */
+/**
+ * Returns why the recorded runs of a corpus entry no longer test anything, or undefined if their operations still work.
+ */
 export function brokenOperation(
   scenario: Scenario,
   runs: readonly { readonly input: RunInput; readonly isShrunk: boolean; readonly summary: RunSummary }[],
 ): string | undefined {
-  // The run may have had calls that its failure did not need, but a shrunk one has not.
+  // Prefer the shrunk run: the original run may call actions that its failure does not need.
   const [missing] = (runs.find(({ isShrunk }) => isShrunk) ?? runs[0])?.summary.missingActions ?? [];
   if (missing !== undefined) return `it calls the action ${quoted(missing)}, which no program offers any longer.`;
   for (const { input, isShrunk, summary } of runs)
@@ -36,7 +43,7 @@ export function brokenOperation(
       if (!isGenerated(scenario, input, (each) => each.f === f))
         return `no ${quoted(f)} succeeds, and the scenario no longer has that operation.`;
       const shapes = new Set(input.workload?.flatMap((each) => (each.f === f ? shapeOf(each.value) : [])));
-      // Shrinking simplifies values.
+      // Do not compare the value types of a shrunk run, because shrinking simplifies values.
       if (!isShrunk && !isGenerated(scenario, input, (each) => each.f === f && shapes.has(shapeOf(each.value))))
         return `no ${quoted(f)} succeeds, and the scenario now gives it another type of value.`;
       if (error !== undefined && !acceptsGap(scenario, "operations", f))
@@ -45,7 +52,10 @@ export function brokenOperation(
   return runs.flatMap(({ input, isShrunk }) => (isShrunk ? [] : (replacedIn(scenario, input) ?? [])))[0];
 }
 
-/** A system or a check may ignore an operation that it does not know, so success is no evidence that it works. */
+/**
+ * Returns a message if the scenario has replaced an operation of the recorded workload with another. Success does not
+ * prove that the old operation works, because a system or a check may ignore operations that it does not know.
+ */
 function replacedIn(scenario: Scenario, input: RunInput): string | undefined {
   const recorded = new Set(input.workload?.map(formOf));
   const today = recorded.size === 0 ? [] : generated(scenario, { seed: input.seed, settings: input.settings ?? {} });

@@ -1,6 +1,7 @@
 /**
- * Finds the files of a corpus whose name no scenario has any more. An entry records the file of its scenario. If that no
- * longer exports the name, the scenario may have moved, so the project's other files of scenarios are loaded too.
+ * Finds corpus files that are named after a scenario that no longer exists. Each entry records its scenario's source
+ * file. If that file no longer exports the name, the scenario may have moved, so the project's other scenario files are
+ * loaded too.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -11,7 +12,8 @@ import { corpusFiles, corpusFilesOf, entriesIn, hasRepros, scenarioOf } from "./
 import { allCorpusFolders, corpusFoldersOf, projectFolders, projectOf, recordedFilesOf } from "./folders.ts";
 
 /**
- * One sentence for each such file, with its remedy. Another job may run those that have `moved`.
+ * Returns a message, with a remedy, for each corpus file that matches no scenario. `orphans` are the files whose
+ * scenario is gone. `moved` are those whose scenario is now in another source file, which another CI job may run.
  * Throws UsageError for a damaged corpus.
  */
 export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orphans: string[]; moved: string[] }> {
@@ -24,10 +26,10 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orpha
   for (const file of corpusFiles(folders).filter((each) => !taken.has(scenarioOf(each)) && hasRepros(each))) {
     const name = scenarioOf(file);
     const recorded = recordedFilesOf(file);
-    // The campaigns of that file read this corpus, and will report it.
+    // Skip a corpus of another scenario file. The campaigns that run that file will report the problem.
     if (recorded.length > 0 && !near.includes(path.dirname(file))) continue;
     const there = await namesIn(recorded);
-    // A file that cannot be loaded fails its own campaign.
+    // Null means that a scenario file cannot be loaded. Skip it here, because its own campaign will fail.
     if (there.includes(name) || there.includes(null)) continue;
     const places = entriesIn(file).flatMap(({ repro }) => repro.file ?? []);
     const elsewhere: (string | null)[] = [];
@@ -51,7 +53,7 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orpha
   return { orphans, moved };
 }
 
-/** Null stands for a file that cannot be loaded. */
+/** Returns the names of the scenarios that these files export, with a null for each file that cannot be loaded. */
 async function namesIn(files: readonly string[]): Promise<(string | null)[]> {
   const names: (string | null)[] = [];
   for (const file of files)
@@ -59,7 +61,10 @@ async function namesIn(files: readonly string[]): Promise<(string | null)[]> {
   return names;
 }
 
-/** Loading a file executes it, so only those that look like files of scenarios are candidates, nearest first. */
+/**
+ * Returns the files that may now define the scenario `name`, nearest first. Loading a file executes it, so only files
+ * that look like scenario files are returned.
+ */
 function candidatesFor(name: string, corpus: string, recorded: readonly string[]): string[] {
   const isCandidate = (file: string): boolean => {
     if (/\.scenarios?\.\w+$/.test(file)) return true;
@@ -68,7 +73,7 @@ function candidatesFor(name: string, corpus: string, recorded: readonly string[]
     const isMoved = recorded.some((each) => path.basename(each) === path.basename(file));
     return (isNamed || isMoved) && /\bexports?\b/.test(text) && /["']seedbed["'/]|\bchecks:/.test(text);
   };
-  // Another folder may have an unrelated scenario of the same name.
+  // Search outwards from the scenario's old folder, since a distant folder may have an unrelated scenario of that name.
   const home = path.dirname(recordedFilesOf(corpus)[0] ?? path.dirname(corpus));
   const stepsUp = (folder: string): number => path.relative(home, folder).split(path.sep).lastIndexOf("..") + 1;
   const folders = projectFolders(path.dirname(path.dirname(corpus)));

@@ -1,4 +1,4 @@
-/** Adds up what the entries of the corpus did in a campaign. */
+/** Summarizes the results of the corpus entries for a campaign's report. */
 import { compareText } from "../../checkers/values.ts";
 import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
 import { shortId } from "./file.ts";
@@ -9,49 +9,58 @@ import { isLastFailure } from "../runs/run-name.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 import type { RunLine } from "../store/run-line.ts";
 
-/** The property of an entry that its scenario cannot run. Such an entry gives exit code 64. */
+/** The property reported for a corpus entry that its scenario cannot run. Such an entry causes exit code 64. */
 export const ENTRY_PROPERTY = "corpus-entry";
 
-/** The properties that 0.5.0 checked without a declaration. */
+/** Matches the built-in properties that release 0.5.0 checked even if a scenario did not declare them. */
 const IMPLICIT = /^((scenario|system|no-uncaught)-error|(no-crash|endless)-loop|bounded|final-reads|specification)$/;
 
-/** An entry, as `corpus list` names it. */
+/** Identifies a corpus entry by its scenario and its short id, as `corpus list` does. */
 export type EntryName = { readonly scenario: string; readonly id: string };
 
-/** The arguments of a `keep --known` that would record what the entry shows now. */
+/**
+ * The arguments for a `keep --known` command that would record a corpus entry's current failure: the repro and the
+ * reason.
+ */
 export type Repair = { readonly repro?: string; readonly known?: string };
 
 export type CorpusReport = {
-  /** How many entries ran, and how many of those are known failures. */
+  /** The number of corpus entries that ran. `known` is how many of them are known failures. */
   readonly entries: number;
   readonly known: number;
-  /** The runs near entries, and how many of them had no verdict. */
+  /** The number of variations of corpus entries that ran. `unknownRuns` is how many of them had no verdict. */
   readonly nearRuns: number;
   readonly unknownRuns: number;
-  /** For how many entries the time limit ended the search. */
+  /** The number of corpus entries whose variations were cut short by the time limit. */
   readonly cut: number;
-  /** The entries that fail the campaign. `isNear`: a neighbour failed, and the recorded runs did not. */
+  /**
+   * The corpus entries that fail the campaign. `isNear` is true if a variation failed and the recorded runs did not.
+   */
   readonly failed: readonly (EntryName & Repair & { readonly isNear: boolean; readonly isOtherKind?: true })[];
-  /** The known entries that no longer reproduce, and so excuse nothing. With `kinds`, that is true only of those. */
+  /**
+   * The known failures that no longer reproduce, and so are no longer tolerated. If `kinds` is present, only those
+   * kinds of the entry no longer reproduce.
+   */
   readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[] })[];
-  /** The known entries whose search was cut before it reproduced them; absent if none. */
+  /** The known failures whose variations were cut short before they reproduced. Absent if there are none. */
   readonly unconfirmed?: readonly EntryName[];
-  /** The ordinary entries whose bug a known failure may hide; absent if none. */
+  /** The ordinary corpus entries in which a tolerated known failure may hide a regression. Absent if there are none. */
   readonly suspended?: readonly EntryName[];
-  /** The entries whose property the scenario no longer checks; absent if none. */
+  /** The corpus entries that were kept for a property that the scenario no longer checks. Absent if there are none. */
   readonly unchecked?: readonly (EntryName & { readonly property: string })[];
   /**
-   * The entries that were kept for a design rule which has been deleted; absent if none. `mayBeObligation`: the entry is
-   * too old to say whether it was kept for an obligation of the same kind instead.
+   * The corpus entries that were kept for a design rule that has been deleted. Absent if there are none.
+   * `mayBeObligation` means that the entry is too old to show whether it was instead kept for a correctness property
+   * with the same kind of failure.
    */
   readonly ofDeletedRules?: readonly (EntryName & { readonly mayBeObligation?: true })[];
-  /** A sentence for each file of entries whose scenario has moved to a file outside the campaign; absent if none. */
+  /** A message for each corpus file whose scenario has moved to a source file outside the campaign. Absent if none. */
   readonly moved?: readonly string[];
-  /** The entries that their scenario cannot run. */
+  /** The corpus entries that their scenario cannot run, each with the reason. */
   readonly refused: readonly (EntryName & { readonly reason: string })[];
-  /** The entries that were left out, and the flag that left them out. */
+  /** The number of corpus entries that were skipped, and the flag that caused it. */
   readonly skipped?: { readonly entries: number; readonly by: string };
-  /** How many entries other shards report; absent if none. */
+  /** The number of corpus entries whose results other shards report. Absent if zero. */
   readonly inOtherShards?: number;
 };
 
@@ -59,7 +68,7 @@ export function refusalOf({ properties }: RunLine): string | undefined {
   return properties.find(({ name }) => name === ENTRY_PROPERTY)?.reason;
 }
 
-/** `all`: the lines of the entries, in any order. */
+/** Builds the corpus section of a campaign's report. `all` has the result lines of the corpus entries, in any order. */
 export function corpusReport(
   all: readonly RunLine[],
   skipped: CorpusReport["skipped"],
@@ -125,14 +134,20 @@ function deletedRulesIn(line: RunLine, entries: readonly PlannedRun[]): DeletedR
   return kept === undefined ? [] : deletedRulesOf(kept, { kinds: line.kinds ?? [], digest: line.digest });
 }
 
-/** A failure is news, whatever else is wrong with the entry. */
+/**
+ * Returns the property for which a corpus entry was kept, if the scenario no longer checks it. Returns an empty list if
+ * the entry has a new failure, because reporting that takes priority.
+ */
 function lostProperty(line: RunLine, entries: readonly PlannedRun[]): string[] {
   const kept = keptOf(line, entries);
   if (!kept?.property || line.tested === undefined || (line.verdict === "failed" && !isKnown(line))) return [];
   return wasDeclared(kept) && !Object.hasOwn(line.tested.properties, kept.property) ? [kept.property] : [];
 }
 
-/** A repro of 0.5.0 or earlier does not say. There, the kind of a system's assertion has nothing after its name. */
+/**
+ * Returns true if the scenario declared the repro's failed property. Repros of 0.5.0 or earlier do not record this. In
+ * them, only a declared property has kinds of the form "property: anomaly", and a system's assertion does not.
+ */
 function wasDeclared({ isDeclared, property, kinds = [] }: Repro): boolean {
   return isDeclared ?? (!IMPLICIT.test(`${property}`) && kinds.some((kind) => kind.startsWith(`${property}: `)));
 }
@@ -144,7 +159,10 @@ export function uncheckedEntries({ unchecked = [] }: CorpusReport): string[] {
   );
 }
 
-/** A known entry must change with the fix: it would excuse the bug again if that came back. */
+/**
+ * Returns a message for each known failure that no longer fully reproduces. Its corpus entry must be updated along with
+ * the fix, or the bug would be tolerated again if it came back.
+ */
 export function outdatedKnown({ gone, failed }: CorpusReport): string[] {
   const open = gone.filter(({ id }) => !failed.some((each) => each.id === id));
   return open.map(({ id, scenario, kinds }) =>

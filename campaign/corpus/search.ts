@@ -1,10 +1,10 @@
 /**
- * Runs the entries of the corpus: each exactly, and then its neighbours in a fixed order until one fails
- * (docs/campaigns/ci.md). An entry has one result however many runs it took, so shards, `--resume` and `merge` need
- * not know of the search. The runs of an entry are numbered, and the lowest number that ends the search counts, so the
+ * Runs the corpus entries. Each entry is replayed exactly, and then its variations run in a fixed order until one fails
+ * (docs/campaigns/ci.md). An entry has one result however many runs it took, so shards, `--resume` and `merge` need no
+ * special handling. The runs of an entry are numbered, and the lowest-numbered run that ends the search counts, so the
  * result does not depend on the number of workers.
  *
- * Known entries come first: until they are done, it is not known which failures they excuse.
+ * Known failures run first, because their results determine which other failures are tolerated.
  */
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
@@ -31,20 +31,29 @@ import { namesOf } from "../failures/kinds.ts";
 import { describeKinds, formerKindsOf } from "../failures/signature.ts";
 
 export type SearchOptions = {
-  /** The budget of neighbours for each entry. Default: what the entry says, or else NEIGHBOURS_DEFAULT. */
+  /**
+   * Maximum number of variations per corpus entry. Default: the entry's `neighboursDefault`, or else
+   * NEIGHBOURS_DEFAULT.
+   */
   readonly neighboursMax: number | undefined;
   readonly workers: number;
   readonly taskOf: (index: number, run: PlannedRun) => Task;
-  /** Gets the run that stands for an entry. */
+  /** Called once for each corpus entry, with the run whose result is recorded as that of the entry. */
   readonly onEntry: (task: Task, result: PoolResult) => void;
   readonly onNotice?: (message: string) => void;
   readonly stopReason: () => StopReason | null;
 };
 
-/** Each round ends with idle workers, and runs that follow a failure in its round are wasted. */
+/**
+ * Runs per worker in one round of variations. Short rounds leave workers idle at each round's end, and long rounds
+ * waste the runs that follow a failure.
+ */
 const ROUND_RUNS_PER_WORKER = 4;
 
-/** An entry of episodes has no schedule to vary, and runs like any other run of the plan. */
+/**
+ * Returns true if the corpus search handles this run. An entry that consists of service episodes has no schedule to
+ * vary, so it runs like any other planned run.
+ */
 export function isSearchable(run: PlannedRun): run is PlacedEntry["run"] {
   return run.kept !== undefined && (run.refusal !== undefined || !runsEpisodes(run.entry.scenario, run.input.seed));
 }
@@ -53,11 +62,14 @@ export class CorpusSearch {
   readonly #options: SearchOptions;
   readonly #searches: readonly Search[];
   readonly #inHand: Map<number, { readonly search: Search; readonly number: number }> = new Map();
-  /** Complete once the known entries are done. */
+  /** The kinds of failure that are tolerated. Complete once all known-failure entries have finished running. */
   readonly known: KnownFailures = new KnownFailures();
   #isCut = false;
   #wallMs = 0;
-  /** All entries are replayed, and only the search near ordinary ones is left. Other runs may come between its rounds. */
+  /**
+   * True while all corpus entries have been replayed, and only variations of ordinary entries are left. Other runs may
+   * then take turns with the rounds of variations.
+   */
   mayWait = false;
 
   constructor(entries: readonly PlacedEntry[], options: SearchOptions) {
@@ -72,7 +84,7 @@ export class CorpusSearch {
       });
   }
 
-  /** Each round is asked for when the one before has its results. */
+  /** Yields the corpus runs in rounds. The caller must wait for all results of a round before it requests the next. */
   *rounds(): Generator<Iterable<Task>> {
     const known = this.#searches.filter(isKnownEntry);
     yield* this.#roundsOf(known, () => {});
@@ -86,12 +98,14 @@ export class CorpusSearch {
     this.mayWait = false;
   }
 
-  /** The length of a round, unless more entries are open. */
+  /**
+   * The target number of runs in one round. A round is longer if there are more unfinished corpus entries than this.
+   */
   get roundRuns(): number {
     return ROUND_RUNS_PER_WORKER * this.#options.workers;
   }
 
-  /** Takes the result if the task is one of its own. */
+  /** Records the result of a task that this search dispatched. Returns false, and does nothing, for any other task. */
   take(task: Task, result: PoolResult): boolean {
     const { search, number } = this.#inHand.get(task.job.id) ?? {};
     if (search === undefined || number === undefined) return false;
@@ -102,14 +116,17 @@ export class CorpusSearch {
     const found = details === null ? { kinds: [] } : { kinds: describeKinds(details), ...formerKindsOf(details) };
     const hasHeld = result.type === "done" && result.summary.verdict === "held";
     if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, ...found });
-    // An entry does not wait for the end of its round, which may be the whole corpus.
+    // Finish a corpus entry as soon as it is decided, without waiting for its round, which may span the whole corpus.
     const isDecided = this.#endOf(search) !== undefined || this.#isExhausted(search);
     if (isDecided && isWhole(search) && !isKnownEntry(search)) this.#finish(search);
     else if (number < search.recorded.length && isLastFailure(search.run)) this.#noteFix(search);
     return true;
   }
 
-  /** After an edit, the user should not have to wait for the neighbours to learn that a fix works. */
+  /**
+   * In `--watch`, notifies the user as soon as the recorded runs of the last failure pass, without waiting for its
+   * variations.
+   */
   #noteFix({ recorded, attempts, run }: Search): void {
     const results = recorded.map((_, number) => attempts.get(number)?.result);
     if (!results.every((result) => result?.type === "done" && result.summary.verdict === "held")) return;
@@ -130,7 +147,10 @@ export class CorpusSearch {
     };
   }
 
-  /** For a task that will get no result. Returns whether the caller is to record it, in place of its entry. */
+  /**
+   * Gives up on a task that will never get a result. Returns true if the caller should record the task, which then
+   * replaces the result of its corpus entry.
+   */
   release({ job }: Task): boolean {
     const { search } = this.#inHand.get(job.id) ?? {};
     if (search === undefined) return true;
@@ -139,7 +159,10 @@ export class CorpusSearch {
     return isRecorded;
   }
 
-  /** Hands out no more neighbours. Returns a test for those that may still be waiting. */
+  /**
+   * Stops dispatching variations. Returns a predicate that selects the variations already dispatched, so that the
+   * caller can withdraw those still queued.
+   */
   cut(): (task: Task) => boolean {
     this.#isCut = true;
     return ({ job }) => {
@@ -182,19 +205,22 @@ export class CorpusSearch {
   #runsMax(search: Search): number {
     const { kept } = search.run;
     const { result } = search.attempts.get(0) ?? {};
-    // A repro that was kept although it did not fail has no neighbours until its run changes.
+    // A repro that was kept although it did not fail gets no variations as long as its digest is unchanged.
     const isSame = kept.verdict !== "failed" && result?.type === "done" && result.summary.digest === kept.digest;
     const budget = this.#options.neighboursMax ?? search.run.neighboursDefault ?? NEIGHBOURS_DEFAULT;
-    // A small budget must not make a known failure look fixed.
+    // A known failure gets at least the default number of variations, so that a small budget cannot make it look fixed.
     const neighbours = Math.max(budget, isKnownEntry(search) ? NEIGHBOURS_DEFAULT : 0);
     return search.recorded.length + (isSame ? 0 : neighbours);
   }
 
-  /** The number of the run that ends the search. A run that was killed ends it, since the next may take as long. */
+  /**
+   * Returns the number of the run that ends an entry's search, or undefined if no run has yet. A new failure ends it,
+   * and so does a run that was killed or threw, since the next run may do the same.
+   */
   #endOf(search: Search): number | undefined {
     const isBroken = ({ result }: Attempt): boolean => result.type !== "done";
     if (!isKnownEntry(search)) return firstOf(search, (attempt) => isBroken(attempt) || this.#isNew(attempt));
-    // A known entry must show each of its kinds.
+    // The search for a known failure ends only when each of its kinds has been reproduced.
     const shown = (search.run.kept.kinds ?? []).map((kind) => firstWith(search, kind) ?? Infinity);
     const end = Math.min(firstOf(search, isBroken) ?? Infinity, Math.max(0, ...shown));
     return end === Infinity ? undefined : end;
@@ -208,7 +234,7 @@ export class CorpusSearch {
     return this.#endOf(search) === undefined && search.results >= this.#runsMax(search);
   }
 
-  /** Only a search that has used its whole budget shows that a kind is gone. */
+  /** Returns the entry's kinds of failure that no run reproduced. Empty unless the search has used its whole budget. */
   #goneKinds(search: Search): string[] {
     const { kinds = [] } = search.run.kept;
     return this.#isExhausted(search) ? kinds.filter((kind) => firstWith(search, kind) === undefined) : [];
@@ -228,7 +254,10 @@ export class CorpusSearch {
     return { known: "open", ...(goneKinds.length > 0 && { goneKinds }) };
   }
 
-  /** How the run that stands for an entry relates to the entry's own kinds, and to the known ones. */
+  /**
+   * Compares the failure of run `number`, which represents a corpus entry, with the entry's own kinds of failure and
+   * with the known failures.
+   */
   #relation(search: Search, number: number, runs: number): Pick<EntryResult, "isOtherKind" | "isSuspended" | "reason"> {
     const { entry, kept } = search.run;
     const attempt = search.attempts.get(number)!;
@@ -236,7 +265,7 @@ export class CorpusSearch {
       each.kinds.flatMap((kind) => namesOf(each, kind)).some((kind) => isOwnKind(kept, kind));
     const hasSame = kept.kinds?.some((kind) => shownAs(attempt, kind).length > 0) ?? hasOwn(attempt);
     const isOtherKind = this.#isNew(attempt) && !hasSame;
-    // If a recorded run has a known kind, that may be its own under a new description.
+    // If a recorded run fails with a tolerated kind, that may be the entry's own bug under a new description.
     const isExcused = [...search.attempts].some(
       ([at, each]) =>
         at < runs && each.kinds.length > 0 && !this.#isNew(each) && (at < search.recorded.length || hasOwn(each)),
@@ -255,12 +284,13 @@ export class CorpusSearch {
     if (search.isFinished) return;
     search.isFinished = true;
     const end = this.#endOf(search);
-    // Only the time limit may cut a search. After any other stop the entry counts as not run, and `--resume` runs it.
+    // Only the time limit may cut an entry's variations short. After any other stop, the entry counts as not run, and
+    // `--resume` runs it.
     const mayBeCut = [null, "time"].includes(this.#options.stopReason());
     if (search.index < 0 || !search.attempts.has(0) || !(mayBeCut || this.#isExhausted(search) || end !== undefined))
       return;
     const failure = firstOf(search, (attempt) => this.#isNew(attempt));
-    // A known entry that has lost a kind is updated from a run that has the others.
+    // If only some kinds of a known failure still reproduce, report a failing run, from which the entry can be updated.
     const shown = this.#goneKinds(search).length > 0 ? firstOf(search, ({ kinds }) => kinds.length > 0) : undefined;
     const number = failure !== undefined && failure <= (end ?? failure) ? failure : (end ?? shown ?? 0);
     const runs = end === undefined ? search.results : end + 1;
@@ -275,7 +305,7 @@ export class CorpusSearch {
       ...this.#relation(search, number, runs),
     };
     const { task, result } = search.attempts.get(number)!;
-    // A failure is news, whatever else is wrong with the entry.
+    // Report broken operations only if the entry does not fail, because a failure takes priority.
     const refusal = failure === undefined && entry.known !== "open" ? brokenIn(search) : undefined;
     const outcome = refusal === undefined ? { entryResult: entry } : { refusal };
     this.#options.onEntry({ ...task, run: { ...task.run, ...outcome } }, result);

@@ -1,4 +1,7 @@
-/** baseline.json: all that a later campaign needs to compare itself with this one. It has nothing that is timed. */
+/**
+ * Reads and writes baseline.json, which has all that a later campaign needs to compare itself with this one. It
+ * contains no wall-clock measurements.
+ */
 import { z } from "zod";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { parseJson } from "../../runtime/files/json-document.ts";
@@ -10,7 +13,7 @@ import type { CampaignReport } from "../summary/campaign-report.ts";
 import type { Sample, Samples } from "./samples.ts";
 import { NEWEST_CORRECTION } from "../../sim/behaviours.ts";
 
-/** The flags that shape the input of a run, and all that change a run. */
+/** The flags that determine a run's input. RUN_FLAGS adds the other flags that affect a run. */
 export const INPUT_FLAGS: readonly string[] = ["set", "plan", "nemesis", "strategy"];
 export const RUN_FLAGS: readonly string[] = [...INPUT_FLAGS, "monitors", "designRules", "validation"];
 
@@ -21,14 +24,17 @@ export type BaselineFile = {
   readonly scenarios: readonly SavedScenario[];
 };
 
-/** Each list has one value for each seed. */
+/** The saved costs of one scenario. `inputHashes`, `operations` and each list in `costs` have one value per seed. */
 export type SavedScenario = {
   readonly name: string;
   readonly runs: number;
   readonly corpusRuns: number;
-  /** The newest setting of sim/behaviours.ts that its runs had. Absent in 0.8.0. */
+  /** The newest setting in sim/behaviours.ts that the saved runs had. Absent in files written by 0.8.0. */
   readonly behaviours?: string;
-  /** A scenario that a later campaign has kept in the file has those of the campaign that saved it. */
+  /**
+   * The Seedbed version that measured this scenario. Set, like `flags`, only if a later campaign rewrote the file and
+   * carried this scenario over.
+   */
   readonly version?: string;
   readonly flags?: StoredFlags;
   readonly profile?: Profile | undefined;
@@ -71,7 +77,7 @@ const schema = z
     "a kind of failure belongs to no scenario",
   );
 
-/** Throws UsageError. */
+/** Reads and validates a file written by `--save-baseline`. Throws UsageError. */
 export function readBaselineFile(file: string): BaselineFile {
   const value = parseJson(readTextFile(file), file, "Expected a file written by --save-baseline.");
   demandStored("baseline", schema, value, file);
@@ -79,7 +85,7 @@ export function readBaselineFile(file: string): BaselineFile {
 }
 
 export function samplesIn({ seeds, inputHashes, operations, costs }: SavedScenario): Sample[] {
-  // The schema has checked the lengths.
+  // The schema guarantees that every list has one value per seed.
   return seeds.map((seed, i) => ({
     seed,
     inputHash: inputHashes[i]!,
@@ -118,7 +124,7 @@ export function baselineFileOf(report: CampaignReport, { flags, samples, profile
 
 export function formatBaselineFile(baseline: BaselineFile): string {
   const file = { tool: "seedbed", format: FORMAT_VERSIONS.baseline, ...baseline };
-  // A list takes one line, so that a diff shows which costs have changed.
+  // Put each list on one line, so that a diff shows which costs have changed.
   const text = JSON.stringify(file, null, 1).replace(/\[\n[^[\]{}]*\n *\]/g, (list) => list.replace(/\n */g, ""));
   return `${text}\n`;
 }

@@ -1,6 +1,6 @@
 /**
- * Continues a campaign, or a merge, with the runs that a comparison of costs needs. They take the path of all other runs,
- * so they get result lines and repros, known failures excuse them, and any other failure fails the campaign.
+ * Continues a campaign, or a merge, with the extra runs that a cost comparison needs. They are handled like all other
+ * runs: they get result lines and repros, known failures are tolerated, and any other failure fails the campaign.
  */
 import { Campaign } from "../campaign.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
@@ -12,7 +12,7 @@ import type { BaselineRun } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
 
 export class BaselineRuns {
-  /** That of the campaign, with the runs so far. */
+  /** The campaign's outcome, updated to include the extra runs executed so far. */
   conclusion: Conclusion;
   readonly #options: ConductedOptions;
   readonly #executor: Executor;
@@ -25,16 +25,20 @@ export class BaselineRuns {
     this.#endMs = performance.now() + comparisonMs(options.timeLimitMs, conclusion.wallMs);
   }
 
-  /** Null if the run failed or was killed, and undefined if it has no result. */
+  /** Returns the costs of a run. Returns null if the run failed or was killed, and undefined if it has no result. */
   resultOf({ entry, name }: BaselineRun): Sample | null | undefined {
     return this.conclusion.aggregate.samples.ofBaseline(entry.scenario.name, name);
   }
 
-  /** Skips the runs that have a result, as after `--resume`. It executes none once the campaign must stop. */
+  /**
+   * Executes the wanted runs that have no result yet, as some may after `--resume`. Does nothing if the campaign was
+   * interrupted, or has reached its limit of time or failures.
+   */
   async execute(wanted: readonly BaselineRun[]): Promise<void> {
     const before = this.conclusion;
     const { aggregate } = before;
-    // A queue has stopped with the seeds, and `--until` applies only to those.
+    // Run locally and without `--until`: the Redis queue stopped after the campaign's seeds, and `--until` applies only
+    // to them.
     const { elsewhere: _, newPerRunMin: __, ...options } = this.#options;
     const runs = wanted.filter((run) => this.resultOf(run) === undefined);
     const timeLimitMs = this.#endMs - performance.now();

@@ -1,24 +1,25 @@
 /**
- * Compares the costs of each seed with its own earlier costs. Seeds differ tenfold, so only ratios within a seed count.
- * A harmless edit makes each run take another course, and then a ratio is as likely as its inverse.
+ * Compares the costs of each seed with the same seed's costs in the baseline. Seeds differ tenfold, so only ratios
+ * within a seed count. A harmless edit makes each run take another course, and then a ratio is as likely as its
+ * inverse.
  */
 import { type CostKind, costNamed } from "../../run/costs/kinds.ts";
 import type { Pair } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
 import type { CostRow } from "./cost-report.ts";
 
-/** With fewer seeds, most changes would pass unnoticed. */
+/** Minimum number of seeds for a cost comparison. With fewer, most changes would pass unnoticed. */
 export const SEEDS_MIN = 8;
-/** Fewer differences say too little about their spread. */
+/** Minimum number of seeds with a changed cost for the t-test. Fewer give too poor an estimate of the variance. */
 const DIFFERENCES_MIN = 5;
-/** The accepted chance of reporting any change although there is none. */
+/** Significance level: the accepted probability of reporting any change in cost although there is none. */
 const ERROR_MAX = 0.02;
-/** In the test, one seed counts as at most this ratio, so that an outlier neither hides a change nor makes one. */
+/** The t-test clamps each seed's log ratio to this bound, so that an outlier neither hides nor fakes a change. */
 const LOG_RATIO_MAX = Math.log(4);
-/** A smaller change is not worth a line, however certain it is. */
+/** Minimum cost ratio that is reported as a change, however significant a smaller ratio is. */
 const RATIO_MIN = 1.05;
 
-/** The largest changes come first, and then the other costs. */
+/** Returns a row for each cost of each scenario. Significant changes come first, largest first. */
 export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limit: number = RATIO_MIN): CostRow[] {
   const all = [...pairsOf].flatMap(([scenario, pairs]) => {
     const names = new Set(pairs.flatMap(({ before, after }) => Object.keys({ ...before.costs, ...after?.costs })));
@@ -30,7 +31,7 @@ export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limi
     const isChanged = chance < 1 && chance * tests < ERROR_MAX && sizeOf(row) >= Math.min(RATIO_MIN, limit);
     return isChanged ? { ...row, change: isNew ? "new" : row.ratio > 1 ? "more" : "less" } : row;
   });
-  // Of two equal changes, the longer name is the more specific one.
+  // Between costs with equal changes, rank the longer name first, because it is more specific.
   const rankOf = (row: CostRow): number => (row.change === undefined ? 0 : sizeOf(row) + row.cost.length / 1e6);
   return rows.sort((x, y) => rankOf(y) - rankOf(x));
 }
@@ -44,7 +45,7 @@ function measure(scenario: string, cost: string, pairs: readonly Pair[]): Measur
   const points = kind === undefined ? [] : pairs.flatMap((pair) => pointOf(pair, cost, kind) ?? []);
   if (points.length === 0) return null;
   const logRatio = meanOf(points.map(({ log }) => log));
-  // A seed with a typical ratio and much of the cost shows more than one with an extreme ratio of small values.
+  // Choose an example seed. A typical ratio of large values is more informative than an extreme ratio of small values.
   const showing = points.filter(({ log }) => log * logRatio >= 0.99 * logRatio * logRatio);
   const { seed } = showing.reduce((best, each) => (each.growth > best.growth ? each : best), showing[0] ?? points[0]!);
   const before = rounded(meanOf(points.map((each) => each.before)));
@@ -58,7 +59,10 @@ function measure(scenario: string, cost: string, pairs: readonly Pair[]): Measur
   };
 }
 
-/** `grain` is the uncertainty of a ratio of small counts, and `growth` the absolute difference in the whole run. */
+/**
+ * One cost of one seed, before and after. `log` is the logarithm of their ratio, `grain` is the ratio's uncertainty due
+ * to small counts, and `growth` is the absolute difference over the whole run.
+ */
 type Point = {
   seed: string;
   before: number;
@@ -88,7 +92,10 @@ export function pointOf({ before, after }: Pair, cost: string, kind: CostKind): 
   };
 }
 
-/** A two-sided t-test of the logarithms. The seeds without a difference are left out: a change may affect only some. */
+/**
+ * Returns the p-value of a two-sided t-test on the log ratios. The caller omits seeds whose cost is unchanged, because
+ * a change may affect only some seeds.
+ */
 function chanceOf(points: readonly Point[]): number {
   const { length } = points;
   if (length < DIFFERENCES_MIN) return 1;
@@ -99,7 +106,10 @@ function chanceOf(points: readonly Point[]): number {
   return tailOfStudent(Math.abs(mean) / Math.sqrt(Math.max(variance, grain * grain) / length), length - 1);
 }
 
-/** The chance of a value beyond t or -t (Abramowitz and Stegun, 26.7.3 and 26.7.4). */
+/**
+ * Returns the two-sided tail probability of Student's t-distribution with `freedom` degrees of freedom (Abramowitz and
+ * Stegun, 26.7.3 and 26.7.4).
+ */
 export function tailOfStudent(t: number, freedom: number): number {
   const angle = Math.atan(t / Math.sqrt(freedom));
   const cosine = Math.cos(angle);

@@ -1,4 +1,7 @@
-/** Compares a campaign with a baseline: runs the seeds that it lacks, compares their costs, and follows up outliers. */
+/**
+ * Compares a campaign with a baseline: runs the baseline's seeds that the campaign lacks, compares the costs, and
+ * reruns outliers.
+ */
 import { inputHashOf, SUBJECTS_MAX } from "../../run/costs/costs.ts";
 import { costNamed } from "../../run/costs/kinds.ts";
 import { countsOf } from "../../checkers/values.ts";
@@ -27,12 +30,12 @@ export type Comparison = {
   readonly flags: StoredFlags;
 };
 
-/** A scenario that both sides have. */
+/** A scenario that is in both the campaign and the baseline, with its saved costs. */
 type Subject = Cataloged & { readonly saved: SavedScenario };
 
 const STATUS_ORDER: readonly Outlier["status"][] = ["confirmed", "open", "unconfirmed", "noise"];
 
-/** Undefined without a baseline, and after an interruption. */
+/** Returns the cost comparison, or undefined if there is no baseline or the campaign was interrupted. */
 export async function compareWithBaseline(runs: BaselineRuns, comparison: Comparison): Promise<CostReport | undefined> {
   const { baseline, limit, selected, choice, flags } = comparison;
   if (baseline === undefined || runs.conclusion.stopReason === "interrupted") return undefined;
@@ -66,7 +69,7 @@ export async function compareWithBaseline(runs: BaselineRuns, comparison: Compar
   const outliers: Outlier[] = [];
   for (const subject of compared) {
     const own = rows.filter(({ scenario }) => scenario === subject.ref.name);
-    // Single seeds add nothing to a rise that the whole scenario shows.
+    // Do not look for outlier seeds if a cost has already risen above the limit for the whole scenario.
     if (own.some((row) => isOverLimit(row, limit ?? LIMIT_MIN))) continue;
     outliers.push(...(await followUp(findOutliers(own, subject.pairs, limit), subject, comparison, runs)));
   }
@@ -76,8 +79,9 @@ export async function compareWithBaseline(runs: BaselineRuns, comparison: Compar
 }
 
 /**
- * The built-in scenarios of the core, which are those that draw independently, cannot run as they did before 0.10.0.
- * A seed may still have the same input, so a comparison would report the newer work as a rise in cost.
+ * Returns true for a built-in core scenario whose baseline is older than 0.10.0. These scenarios, which have
+ * `drawsIndependently`, can no longer run as they did then. A seed may still have the same input, so a comparison would
+ * report their newer work as a rise in cost.
  */
 function hasOtherPrograms({ ref, scenario, saved }: Subject): boolean {
   const isCore = ref.file === null && scenario.drawsIndependently === ref.name;
@@ -96,12 +100,12 @@ async function pairUp({ ref, saved }: Subject, choice: RunChoice, runs: Baseline
     if (run === null) return { before, lack: "input" };
     const after = run === undefined ? own(before) : runs.resultOf(run);
     if (!after) return { before, lack: after === null ? "failure" : "time" };
-    // A shard or an interrupted campaign may have run this seed for another baseline.
+    // Check the input's hash: a shard or an interrupted campaign may have run this seed for a different baseline.
     return run && inputHashOf(run.input) !== after.inputHash ? { before, lack: "input" } : { before, after };
   });
 }
 
-/** Reruns the seeds of the open outliers with other timing, until one is confirmed. */
+/** Reruns the seeds of the undecided ("open") cost outliers with different timing, until one outlier is confirmed. */
 async function followUp(
   found: Outlier[],
   { ref, saved }: Subject,
@@ -113,7 +117,7 @@ async function followUp(
   const draw = await drawer(ref, saved, choice);
   let outliers = found;
   for (const seed of seeds) {
-    const before = samplesIn(saved).find((each) => each.seed === seed)!; // an outlier is a seed of the baseline
+    const before = samplesIn(saved).find((each) => each.seed === seed)!; // the baseline has every outlier
     const run = draw(before);
     if (run === null) continue;
     const reruns = Array.from({ length: RERUNS }, (_, i): BaselineRun => {
@@ -130,7 +134,7 @@ async function followUp(
   return outliers;
 }
 
-/** How many seeds are compared, and why the others are not. */
+/** Returns the number of seeds whose costs are compared, and the reason why any others are left out. */
 function coverageOf(
   pairs: readonly Pair[],
   difference: string,
@@ -139,7 +143,8 @@ function coverageOf(
   const open = pairs.filter(({ after }) => after === undefined);
   const seeds = pairs.length - open.length;
   if (open.length === 0) return { seeds };
-  // Otherwise the seeds that are left would not stand for the test.
+  // Compare only if at least half of the seeds are comparable. Otherwise the remaining seeds would not be
+  // representative.
   const isEnough = seeds >= SEEDS_MIN && 2 * open.filter(({ lack }) => lack !== "time").length <= pairs.length;
   const reasons = { input: difference, failure: "runs fail", time: "the campaign had ended" };
   const advice = open.some(({ lack }) => lack === "input") ? `. ${renewal}` : "";
@@ -148,7 +153,9 @@ function coverageOf(
   return { seeds: isEnough ? seeds : 0, omission };
 }
 
-/** Another version or flag matters only if it has changed the inputs. */
+/**
+ * Returns the likely reason why a seed's input differs from the baseline's: a flag, the Seedbed version or the test.
+ */
 function differenceOf(file: BaselineFile, flags: StoredFlags): string {
   const others = INPUT_FLAGS.filter((name) => JSON.stringify(flags[name]) !== JSON.stringify(file.flags[name]));
   if (others.length > 0) return `the baseline had another ${others.map((name) => `--${name}`).join(" and ")}`;

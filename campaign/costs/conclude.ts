@@ -1,4 +1,4 @@
-/** The last step of a campaign or a merge: apply the limit on its costs, and write its own baseline. */
+/** The last step of a campaign or a merge: applies `--cost-limit`, and writes the campaign's own baseline file. */
 import * as fs from "node:fs";
 import { exitOfVerdict, UsageError, worstExit } from "../../runtime/command/errors.ts";
 import { type Store, withStoreError, writeWhole } from "../store/store.ts";
@@ -13,7 +13,7 @@ import type { Samples } from "./samples.ts";
 import { isGuided } from "../search/strategy.ts";
 
 export type CostRequest = Pick<Comparison, "baseline" | "limit"> & {
-  /** A file that gets the scenarios of the campaign's own baseline. */
+  /** The file in which to save this campaign's costs as a baseline (`--save-baseline`). */
   readonly saveTo?: string | undefined;
 };
 
@@ -55,7 +55,10 @@ export function concludeCosts(ended: Ended, costs: CostReport | undefined, conte
   return { report: { ...ended.report, verdict, ...vacuous, ...(costs && { costs }) }, exitCode };
 }
 
-/** The file keeps each scenario of which this campaign has too few seeds, or whose limit is `unchecked`. */
+/**
+ * Merges the campaign's costs into a baseline file. A scenario keeps its earlier costs if this campaign has too few
+ * seeds for it, or if it is in `unchecked` because its cost limit could not be checked.
+ */
 function save(own: BaselineFile, file: string, unchecked: ReadonlySet<string>, onNotice: Context["onNotice"]): void {
   const earlier = readToReplace(file, onNotice);
   const sources = new Map(earlier?.scenarios.map(({ name }) => [name, earlier]));
@@ -76,7 +79,10 @@ function save(own: BaselineFile, file: string, unchecked: ReadonlySet<string>, o
   onNotice(`--save-baseline wrote ${file}.`);
 }
 
-/** A damaged file, such as one with a merge conflict, may be the very reason to save a new one. */
+/**
+ * Reads the baseline file that is about to be replaced. A damaged file, such as one with a merge conflict, is backed up
+ * and not an error, because it may be the very reason for saving a new baseline.
+ */
 function readToReplace(file: string, onNotice: Context["onNotice"]): BaselineFile | undefined {
   if (!fs.statSync(file, { throwIfNoEntry: false })?.size) return undefined;
   try {

@@ -1,46 +1,60 @@
-/** The comparison of costs, as report.json has it. */
+/** The types of the cost comparison in report.json. */
 
 /** The comparison of costs with a baseline (docs/campaigns/costs.md). */
 export type CostReport = {
   /** The path of the baseline. */
   readonly baseline: string;
-  /** With --cost-limit. */
+  /** The highest allowed cost ratio. Present only if `--cost-limit` was given. */
   readonly limit?: number;
-  /** `seeds` were compared: none if too few were comparable. `omission` says why some or all were not. */
+  /**
+   * For each scenario, `seeds` is the number of seeds compared, or 0 if too few were comparable. `omission` explains
+   * why some or all seeds were left out.
+   */
   readonly scenarios: readonly { readonly name: string; readonly seeds: number; readonly omission?: string }[];
-  /** The largest changes come first. */
+  /** One row for each cost of each scenario, with the largest changes first. */
   readonly rows: readonly CostRow[];
-  /** The single seeds that have risen far above the limit, the confirmed ones first. Absent before 0.9.0. */
+  /** Individual seeds in which a cost has risen far above the limit, confirmed rises first. Absent before 0.9.0. */
   readonly outliers?: readonly Outlier[];
-  /** What else the comparison could not take into account. */
+  /** Messages about anything else that the comparison could not take into account. */
   readonly notes?: readonly string[];
 };
 
-/** One cost of one scenario. */
+/** The comparison of one cost of one scenario with the baseline. */
 export type CostRow = {
   readonly scenario: string;
-  /** Its name in `RunResult.costs`, or "marks" and the name of a mark. */
+  /** The name of the cost: a key of `RunResult.costs`, or "marks" followed by the name of a mark. */
   readonly cost: string;
   /** The number of seeds that have this cost. */
   readonly seeds: number;
-  /** The means over those seeds, for each successful operation if the cost grows with their number. */
+  /**
+   * The cost's mean over the compared seeds in the baseline. `after` is the current mean. A cost that grows with the
+   * number of operations is given per successful operation.
+   */
   readonly before: number;
   readonly after: number;
-  /** The geometric mean of the seeds' ratios. */
+  /** The geometric mean, over the seeds, of the current cost divided by the baseline cost. */
   readonly ratio: number;
   /** The geometric means whose quotient is `ratio`. Absent for a single seed, and before 0.9.0. */
   readonly geometric?: { readonly before: number; readonly after: number };
-  /** The scenario lists this mark in `limits.exemptMarks`. */
+  /**
+   * Set if the cost is a mark listed in the scenario's `limits.exemptMarks`. A rise then does not fail the campaign.
+   */
   readonly isExempt?: true;
-  /** The seed that shows the change best. */
+  /** The seed that best illustrates the change in this cost. */
   readonly seed: string;
-  /** Absent if chance may explain the ratio. "new": the baseline has no cost of this subject, which may be renamed. */
+  /**
+   * How the cost has changed. Absent if chance may explain the ratio. "new" means that the baseline lacks this named
+   * cost, as after a message type is renamed.
+   */
   readonly change?: "more" | "less" | "new";
 };
 
-/** One cost of one seed. It has a `change` if reruns have confirmed the rise. */
+/** A large rise of one cost in a single seed. `change` is set only if reruns have confirmed the rise. */
 export type Outlier = CostRow & {
-  /** "noise": chance can explain it. "open": it was not rerun. "unconfirmed": most reruns did not show it. */
+  /**
+   * "confirmed": reruns showed the rise too. "open": the seed was not rerun. "unconfirmed": most reruns did not show
+   * the rise. "noise": chance can explain the rise.
+   */
   readonly status: "confirmed" | "open" | "unconfirmed" | "noise";
 };
 

@@ -1,6 +1,7 @@
 /**
- * The seeds of an older baseline run as in the release that saved it, so that their costs compare. That includes the
- * mistakes of that release, such as an API which it refused, so only a run with today's corrections may fail a campaign.
+ * Repeats a baseline run that did not pass with the current correction settings, and returns the outcome that counts.
+ * The seeds of an older baseline run as in the release that saved it, so that their costs are comparable. That includes
+ * the mistakes of that release, such as rejecting a valid API call, so only a corrected run may fail a campaign.
  */
 import type { RunOutcome } from "../../run/result.ts";
 import { correctionsAfter } from "../../sim/behaviours.ts";

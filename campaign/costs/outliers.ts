@@ -1,6 +1,7 @@
 /**
- * Finds the single seeds whose costs have risen far above the limit. A slowdown of recovery or of large runs touches
- * few seeds, so the mean hides it. A harmless edit can make one run unlucky too, so only reruns confirm such a rise.
+ * Finds individual seeds whose costs have risen far above the limit. A slowdown of recovery or of large runs affects
+ * few seeds, so the mean hides it. A harmless edit can also make one run unlucky, so a rise must be confirmed by
+ * reruns.
  */
 import { costNamed } from "../../run/costs/kinds.ts";
 import { pointOf, rounded } from "./compare.ts";
@@ -8,19 +9,26 @@ import type { CostRow, Outlier } from "./cost-report.ts";
 import type { Pair } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
 
-/** It stands in for a limit that is absent or lower. Single runs vary too much for a stricter one. */
+/**
+ * The cost limit (a ratio) used for single seeds if `--cost-limit` is absent or lower. Single runs vary too much for a
+ * stricter limit.
+ */
 export const LIMIT_MIN = 1.25;
-/** An outlier has this multiple of the limit, and most of its reruns must have the second one. */
+/**
+ * A seed is an outlier if its cost ratio is at least FAR times the limit. The outlier is confirmed if most reruns reach
+ * CONFIRMING times the limit.
+ */
 const FAR = 2;
 const CONFIRMING = 1.5;
-/** One run says little about a small value, so here it counts as at least this multiple of the usual floor. */
+/** In single seeds, small costs are rounded up to this multiple of their usual floor, because they are mostly noise. */
 const FLOOR_FACTOR = 20;
 export const RERUNS = 5;
 
-/** Takes the rows and pairs of one scenario. Returns the largest rises first, with the status "open" or "noise". */
+/** Returns the outlier seeds of one scenario, largest rise first, each with the status "open" or "noise". */
 export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], limit: number = LIMIT_MIN): Outlier[] {
   const far = FAR * Math.max(limit, LIMIT_MIN);
-  // A subject that only one side has may have been renamed. The total of its kind still counts.
+  // Skip a named cost, such as one message type, that only one campaign has, since it may have been renamed. The total
+  // over all names is still compared.
   const comparable = rows.filter(
     ({ cost, before, after, isExempt }) => !isExempt && ((before > 0 && after > 0) || isTotal(cost)),
   );
@@ -34,7 +42,7 @@ export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], l
     for (const pair of pairs) {
       const rise = pair.after === undefined ? 1 : riseOf(cost, pair.before, pair.after);
       if (rise < far) continue;
-      const { seed, before, after, log } = pointOf(pair, cost, costNamed(cost)!)!; // it has risen
+      const { seed, before, after, log } = pointOf(pair, cost, costNamed(cost)!)!; // not null: the cost rose
       const values = { before: rounded(before), after: rounded(after), ratio: rounded(Math.exp(log)) };
       const status = rise < far * noiseOf(cost, falls) ? "noise" : "open";
       outliers.push({ scenario, cost, seeds: 1, seed, ...values, status });
@@ -43,7 +51,10 @@ export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], l
   return outliers.sort((x, y) => y.ratio - x.ratio);
 }
 
-/** `reruns` have the input of the seed and other timing. The outlier stays open unless most of them agree. */
+/**
+ * Returns the outlier with the status that its reruns give it. `reruns` have the seed's input and different timing. The
+ * status stays "open" unless a majority of the reruns agree.
+ */
 export function judgeOutlier(
   outlier: Outlier,
   before: Sample,
@@ -56,9 +67,12 @@ export function judgeOutlier(
   return 2 * (reruns.length - showing) > RERUNS ? { ...outlier, status: "unconfirmed" } : outlier;
 }
 
-/** Work must have risen both in all and per operation, because the faults alone can change how many of those succeed. */
+/**
+ * Returns the factor by which a cost rose: the smaller of its rise in total and its rise per successful operation. Both
+ * must rise, because faults alone can change how many operations succeed.
+ */
 function riseOf(cost: string, before: Sample, after: Sample): number {
-  const usual = costNamed(cost)!; // a row has a known cost
+  const usual = costNamed(cost)!; // rows exist only for known costs
   const kind = { ...usual, floor: usual.floor * FLOOR_FACTOR };
   const logOf = (operations: number): number =>
     pointOf({ before, after: { ...after, operations } }, cost, kind)?.log ?? 0;
@@ -67,14 +81,18 @@ function riseOf(cost: string, before: Sample, after: Sample): number {
 
 const isTotal = (cost: string): boolean => costNamed(cost)?.subject === "";
 
-/** The factor by which chance may have raised this cost in one seed. Chance is as likely to cause the `falls`. */
+/**
+ * Returns the factor by which chance may have raised this cost in one seed. It is estimated from `falls`, the largest
+ * single-seed decrease of each cost, because chance lowers a cost as often as it raises it.
+ */
 function noiseOf(cost: string, falls: ReadonlyMap<string, number>): number {
-  const { kind, subject } = costNamed(cost)!; // a row has a known cost
-  // One call that happens to wait for the end of a fault multiplies these.
+  const { kind, subject } = costNamed(cost)!; // rows exist only for known costs
+  // Latencies during faults are too noisy: one call that happens to wait for the end of a fault multiplies them.
   if (kind === "faultMeanUs" || kind === "faultMedianUs") return Number.POSITIVE_INFINITY;
   const isSteady = kind === "requests" ? !subject.includes(" ") : isTotal(cost) && !kind.endsWith("Us");
   if (isSteady) return falls.get(cost) ?? 1;
-  // A few events decide a time or a single subject, so its own falls say little about how far it can jump.
+  // A duration, or a count for one name, depends on few events, so its own decreases underestimate its noise. Use the
+  // square of the largest decrease of any cost.
   const largest = Math.max(1, ...falls.values());
   return largest * largest;
 }

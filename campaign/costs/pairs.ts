@@ -1,4 +1,4 @@
-/** Pairs each seed of a baseline with the run that has the same input today. */
+/** Pairs each seed of a cost baseline with the current run that has the same input. */
 import { inputHashOf } from "../../run/costs/costs.ts";
 import { learnTiming } from "../../run/execute.ts";
 import { needsProfile } from "../../run/fitted/draws.ts";
@@ -11,17 +11,21 @@ import type { PlannedRun } from "../runs/run-plan.ts";
 import type { SavedScenario } from "./baseline-file.ts";
 import type { Sample } from "./samples.ts";
 
-/** `after` is absent if the seed has no comparable run, and `lack` then has the reason. */
+/**
+ * A seed's costs in the baseline (`before`) and now (`after`). If the seed has no comparable run, `after` is absent and
+ * `lack` gives the reason.
+ */
 export type Pair = { readonly before: Sample; readonly after?: Sample; readonly lack?: "input" | "failure" | "time" };
 
 export type BaselineRun = PlannedRun & { readonly name: string; readonly input: WholeInput };
 
-/** Null stands for a seed whose input is no longer the same. */
+/** Returns the run that repeats a seed of the baseline, or null if that seed no longer generates the same input. */
 export type Draw = (before: Sample) => BaselineRun | null;
 
 /**
- * Draws whole inputs as the baseline's campaign did: with its profile, because an edit can change the learned timing and
- * so every plan, and with the behaviours of its release.
+ * Returns a function that generates a seed's complete input as the baseline's campaign did. It uses the behaviours of
+ * the baseline's release, and the baseline's timing profile, because an edit can change the learned timing and so every
+ * plan.
  */
 export async function drawer(ref: ScenarioRef, saved: SavedScenario, choice: RunChoice): Promise<Draw> {
   const { profile } = saved;
@@ -30,7 +34,8 @@ export async function drawer(ref: ScenarioRef, saved: SavedScenario, choice: Run
   const [entry = { ref, scenario }] = narrowed([{ ref, scenario }], choice.kinds, () => {});
   const later = correctionsAfter(saved.behaviours);
   const settings = { ...choice.settings, ...Object.fromEntries(later.map((name) => [name, "false"])) };
-  // That release had neither these corrections, nor the features that require one.
+  // The baseline's release had neither the `later` corrections nor the features that require them, so its input hashes
+  // exclude those settings.
   const features = Object.entries(scenario.settings ?? {}).filter(
     ([, setting]) => setting.kind === "boolean" && later.some((name) => setting.requires?.[name] !== undefined),
   );
@@ -43,7 +48,7 @@ export async function drawer(ref: ScenarioRef, saved: SavedScenario, choice: Run
       if (inputHashOf({ ...input, settings: Object.fromEntries(earlier) }) !== inputHash) return null;
       return { entry, input, name: seed, origin: "baseline", isCorpus: false };
     } catch {
-      // The profile of another release, or of a test with other hosts, may not fit.
+      // The saved timing profile may not fit the scenario, if it is from another release or a test with other hosts.
       return null;
     }
   };

@@ -1,16 +1,19 @@
-/** The command that replaces a baseline which can no longer be compared. */
+/** Builds the command that replaces a cost baseline that is no longer comparable. */
 import * as fs from "node:fs";
 import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
 
-/** `flags` are those of the current campaign, whose scenarios and inputs the new baseline must have. */
+/**
+ * Returns the command line that saves a new baseline. `flags` are the current campaign's, so that the new baseline has
+ * the same scenarios and inputs.
+ */
 export function renewalCommand(baselinePath: string, seeds: readonly string[], flags: StoredFlags): string {
   const valueFlags = (["grep", "nemesis", "strategy"] as const).flatMap((name) => {
     const value = flags[name];
     return value === undefined ? [] : [shellFlag(`--${name}`, value)];
   });
-  // A campaign's folder can be a baseline too, but only a file can be saved.
+  // `--baseline` also accepts a campaign's folder, but `--save-baseline` needs a file.
   const isFolder = fs.statSync(baselinePath, { throwIfNoEntry: false })?.isDirectory() === true;
   return [
     `${seedbedCommand()} campaign`,
@@ -19,7 +22,7 @@ export function renewalCommand(baselinePath: string, seeds: readonly string[], f
     `--seeds ${seedsLike(seeds)}`,
     ...(flags.set ?? []).map((pair) => shellFlag("--set", pair)),
     ...valueFlags,
-    // The flags hold the content of a plan, and not the name of its file.
+    // Print a placeholder, because the stored flags hold the plan's content and not its file name.
     ...(flags["plan"] === undefined ? [] : ["--plan FILE"]),
     ...(flags["monitors"] === false ? ["--no-monitors"] : []),
     ...(flags["validation"] === "none" ? ["--no-validate"] : []),
@@ -27,7 +30,7 @@ export function renewalCommand(baselinePath: string, seeds: readonly string[], f
   ].join(" ");
 }
 
-/** The same range if the seeds were numbered from 1, and otherwise as many fresh seeds. */
+/** Returns a value for `--seeds`: the same range if the seeds were numbered from 1, and otherwise their count. */
 function seedsLike(seeds: readonly string[]): string {
   return seeds.every((seed, i) => seed === String(i + 1)) ? `1..${seeds.length}` : String(seeds.length);
 }

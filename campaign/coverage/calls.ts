@@ -1,6 +1,6 @@
 /**
- * With `--verbose` or `--coverage`, V8 notes which functions of the imported packages are called in a worker's first
- * runs of each workload.
+ * Finds which functions of imported packages a test calls. With `--verbose` or `--coverage`, V8 counts the calls in
+ * each worker's first runs of each scenario.
  */
 import { type Profiler, Session } from "node:inspector";
 import type { Tested } from "../../run/result.ts";
@@ -9,27 +9,34 @@ import { post } from "./collector.ts";
 import { type Counted, publicFunctions } from "./public-functions.ts";
 import { forgettable } from "../../runtime/user-code/reload.ts";
 
-/** While V8 counts, it optimizes less and keeps more memory. */
+/**
+ * Limits on counting calls, during which V8 optimizes less and uses more memory. At most `measuredMax` runs are
+ * measured per scenario, and counting stops after `idleMax` unmeasured runs in a row.
+ */
 const RUNS = { measuredMax: 12, idleMax: 3 };
 
-/** By scenario: its measured runs, and the functions by their source text. */
+/**
+ * For each scenario, the number of runs measured and the functions that V8 has reported, keyed by their source text.
+ */
 const measured = forgettable(new Map<string, { runs: number; readonly counted: Map<string, Counted> }>());
 let session: Session | null = null;
 let idleRuns = 0;
 
 /**
- * To be called after each run, with its scenario if it counts. `taken` are the run's counts, if code coverage has read
- * them. Otherwise the first run only shows that there is a package.
+ * Returns which public functions of imported packages have been called. Call it after each run, with the scenario's
+ * name, or null if the run should not be measured. `taken` has V8's counts if code coverage has already read them.
+ * Otherwise the first run that imports a package only starts the counting.
  */
 export function measureCalls(
   scenario: string | null,
   taken?: readonly Profiler.ScriptCoverage[],
 ): Pick<Tested, "functions" | "measuredRuns"> {
-  // V8 resets its counts at each report, so those of a run that does not count are read too.
+  // Read the counts even after an unmeasured run, because reading is what resets them.
   const scripts =
     taken ?? (session && post<Profiler.TakePreciseCoverageReturnType>(session, "Profiler.takePreciseCoverage").result);
   const ownCode = [...ownModules].map((name) => guestScriptsByName.get(name)?.code).join("\n");
-  // Another scenario may have imported what is here only the dependency of a package.
+  // Keep only the packages that the test's own code names. Another scenario may have imported a package that is only an
+  // indirect dependency here.
   const packages = [...importedPackages.values()].filter(
     ({ name, exports }) => exports !== undefined && [`"${name}"`, `'${name}'`].some((each) => ownCode.includes(each)),
   );
@@ -49,7 +56,7 @@ export function measureCalls(
   const functions: { [name: string]: number } = {};
   for (const each of packages)
     for (const [name, isCalled] of publicFunctions(each, usage)) {
-      // The subpaths of a package lead to the same functions.
+      // Use the package's name without a subpath, since its subpaths export the same functions.
       const key = `${/^(?:@[^/]+\/)?[^/]+/.exec(each.name)![0]} ${name}`;
       functions[key] ||= Number(isCalled);
     }
@@ -60,8 +67,8 @@ function startCounting(): Session {
   const started = new Session();
   started.connect();
   post(started, "Profiler.enable");
-  // Without counts, V8 never reports a function that it had compiled before, and that the next run does not call.
-  // With counts of functions alone, it turns its optimizer off.
+  // Both options are needed. Without `callCount`, V8 never reports a function that it compiled earlier and that the
+  // next run does not call. Without `detailed`, V8 turns its optimizer off.
   post(started, "Profiler.startPreciseCoverage", { callCount: true, detailed: true });
   return started;
 }
@@ -71,7 +78,7 @@ function addCounts(counted: Map<string, Counted>, scripts: readonly Profiler.Scr
     const guest = guestScriptsByName.get(script.url.replace("file://", ""));
     if (guest === undefined) continue;
     for (const { functionName, ranges } of script.functions) {
-      const { startOffset, endOffset, count } = ranges[0]!; // the whole function
+      const { startOffset, endOffset, count } = ranges[0]!; // the first range covers the whole function
       const text = guest.code.slice(startOffset - guest.offset, endOffset - guest.offset);
       const isCalled = count > 0 || counted.get(text)?.isCalled === true;
       counted.set(text, { name: functionName.split(".").at(-1)!, file: guest.file, isCalled });

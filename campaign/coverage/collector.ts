@@ -1,4 +1,6 @@
-/** Reads V8's block counters in a runner. Nothing is instrumented, so a run executes the same code as without it. */
+/**
+ * Reads V8's block coverage counters in a worker process. No code is instrumented, so measuring does not change a run.
+ */
 import { createHash } from "node:crypto";
 import { type Debugger, type Profiler, Session } from "node:inspector";
 import { guestScriptOf } from "../../runtime/guest-bridge/guest-scripts.ts";
@@ -6,14 +8,17 @@ import { stepsOf } from "./counts.ts";
 import { guestOriginOf, originOf, type ScriptCounts } from "./script.ts";
 import { isSelected, type Selection } from "./selection.ts";
 
-/** V8 counts only in code that it compiles after this object is created. */
+/** Collects V8's coverage counts. V8 counts only in code that it compiles after this object is created. */
 export class Collector {
   readonly #session: Session = new Session();
   /** Scripts that were compiled since the last call of `take`. */
   #parsed: Debugger.ScriptParsedEventDataType[] = [];
-  /** The scripts that hold selected files, by script id. `offset`: where their code begins, after a guest's wrapper. */
+  /**
+   * The scripts that contain selected files, by script id. `offset` is where the code begins after a guest module's
+   * wrapper.
+   */
   readonly #scripts = new Map<string, { readonly key: string; readonly offset: number }>();
-  /** What the last call of `take` has read, of all scripts. */
+  /** V8's counts for all scripts, as read by the latest call of `take`. */
   latest: readonly Profiler.ScriptCoverage[] = [];
 
   constructor() {
@@ -21,14 +26,15 @@ export class Collector {
     this.#session.on("Debugger.scriptParsed", ({ params }) => {
       if (params.url !== "" && !params.url.startsWith("node:")) this.#parsed.push(params);
     });
-    // Only the debugger knows the text that a loader gave to V8. It stays enabled: disabling it discards the counters.
+    // Enable the debugger, which alone knows the text that a loader gave to V8. Never disable it, since that discards
+    // the counters.
     post(this.#session, "Debugger.enable");
     post(this.#session, "Debugger.setSkipAllPauses", { skip: true });
     post(this.#session, "Profiler.enable");
     post(this.#session, "Profiler.startPreciseCoverage", { callCount: true, detailed: true });
   }
 
-  /** What was executed since the last call. The selection must be the same in every call. */
+  /** Returns the execution counts since the previous call. `selection` must be the same in every call. */
   take(selection: Selection): ScriptCounts[] {
     const counts = this.#newScripts(selection);
     this.latest = post<Profiler.TakePreciseCoverageReturnType>(this.#session, "Profiler.takePreciseCoverage").result;
@@ -59,7 +65,7 @@ export class Collector {
   }
 }
 
-/** A session in the same thread answers before `post` returns. */
+/** Calls an inspector method synchronously. This works because a session in the same thread responds immediately. */
 export function post<Result>(session: Session, method: string, parameters: object = {}): Result {
   let answer: { error: Error | null; result: unknown } = {
     error: new Error(`${method} got no answer`),

@@ -1,9 +1,9 @@
 /**
- * From the counts of scripts to the coverage of source files.
+ * Converts the execution counts of compiled scripts to the coverage of source files.
  *
- * A script is not a faithful list of a file's code: bundlers drop unused functions and add helpers, and one file may be
- * part of several scripts. So the statements, functions and branches of a file come from the file alone, and each script
- * adds its counts to those that start at the same place.
+ * A script does not mirror a file's code: bundlers drop unused functions and add helpers, and one file may be part of
+ * several scripts. So the statements, functions and branches of a file are listed from the file alone. Each script then
+ * adds its counts to the items that start at the same position.
  */
 import * as fs from "node:fs";
 import { pathToFileURL } from "node:url";
@@ -13,12 +13,15 @@ import { makeIgnore, type SyntaxNode } from "./ignored.ts";
 import type { FileCoverage, Libraries, Location } from "./libraries.ts";
 import { parseMap, type Script } from "./script.ts";
 
-/** The file with all counts 0; undefined if a comment excludes it. Throws if it cannot be parsed. */
+/**
+ * Returns the file's coverage with all counts at 0, or undefined if an ignore comment excludes the file. Throws if the
+ * file cannot be parsed.
+ */
 export async function emptyCoverage(file: string, libraries: Libraries): Promise<FileCoverage | undefined> {
   const found = (await coverageOf(await asScript(file), [], libraries)).get(file);
   if (found === undefined) return undefined;
   const { path, statementMap, fnMap, branchMap, s, f, b } = found;
-  // A compiler adds a constructor to initialize fields.
+  // Remove constructors that are not in the source. The compiler adds them to initialize fields.
   const lines = fs.readFileSync(file, "utf8").split("\n");
   for (const [id, { name, decl }] of Object.entries(fnMap))
     if (name === "constructor" && !lines[decl.start.line - 1]?.includes("constructor"))
@@ -29,7 +32,7 @@ export async function emptyCoverage(file: string, libraries: Libraries): Promise
 async function asScript(file: string): Promise<Script> {
   const text = fs.readFileSync(file, "utf8");
   if (/\.[cm]?js$/.test(file)) return { files: [file], code: text, map: null };
-  // Unlike `transform`, `build` reads tsconfig.json. Nothing is written.
+  // Use esbuild's `build`, because `transform` does not read tsconfig.json. No file is written.
   const { outputFiles } = await (await loadEsbuild()).build({
     entryPoints: [file],
     outfile: `${file}.js`,
@@ -41,11 +44,11 @@ async function asScript(file: string): Promise<Script> {
   });
   const [map, code] = [".map", ".js"].map((end) => outputFiles.find(({ path }) => path.endsWith(end))!.text);
   const parsed = parseMap(map!, pathToFileURL(file).href);
-  // The library finds the ranges to ignore in the content.
+  // Include the source text, in which ast-v8-to-istanbul looks for ignore comments.
   return { files: [file], code: code!, map: { ...parsed, sourcesContent: parsed.sources.map(() => text) } };
 }
 
-/** By source file. */
+/** Converts a script's execution counts to Istanbul coverage, keyed by source file. */
 export async function coverageOf(
   { files, code, map }: Script,
   ranges: readonly Range[],
@@ -60,7 +63,7 @@ export async function coverageOf(
     ast = parseAs("script");
   }
   const converted = await convert({
-    // The library would follow a map that the text names.
+    // Disable the sourceMappingURL comment, or ast-v8-to-istanbul would load the map that it names.
     code: code.replaceAll("sourceMappingURL=", "sourceMappingURL:"),
     ast,
     sourceMap: map ?? undefined,
@@ -70,11 +73,11 @@ export async function coverageOf(
   return new Map(Object.entries(converted));
 }
 
-/** Adds the counts that one script has for a file. */
+/** Adds the counts that one script has for a file (`part`) to that file's `total`. */
 export function addCounts(total: FileCoverage, part: FileCoverage): void {
   for (const [to, from] of pairs(statementsOf(total), statementsOf(part))) total.s[to]! += part.s[from]!;
   for (const [to, from] of pairs(functionsOf(total), functionsOf(part))) total.f[to]! += part.f[from]!;
-  // An implicit else is a difference of two counts, which an exception can make negative.
+  // Clamp branch counts at 0. The count of an implicit else is a difference, which an exception can make negative.
   for (const [to, from] of pairs(branchesOf(total), branchesOf(part)))
     total.b[to] = total.b[to]!.map((count, arm) => count + Math.max(0, part.b[from]![arm] ?? 0));
 }
@@ -93,7 +96,10 @@ function branchesOf({ branchMap }: FileCoverage): Place[] {
   return Object.entries(branchMap).map(([id, { type, loc }]) => ({ id, kind: type, at: loc }));
 }
 
-/** Pairs ids by line and column, and the rest by their order in the line: a rewritten `import.meta` moves columns. */
+/**
+ * Matches the ids of two lists of source positions by line and column. Positions left over are matched by their order
+ * within the line, because rewriting `import.meta` shifts columns.
+ */
 function pairs(wanted: readonly Place[], given: readonly Place[]): (readonly [string, string])[] {
   const found: (readonly [string, string])[] = [];
   const pairBy = (keyOf: (place: Place) => string, some: readonly Place[], others: readonly Place[]) => {

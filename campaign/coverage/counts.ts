@@ -3,13 +3,15 @@
  * exactly, whichever functions each run reported.
  */
 
-/** A range of V8's coverage. The innermost range that holds an offset gives its count. */
+/** A range of V8's coverage. Ranges nest, and the count at an offset is that of the innermost range containing it. */
 export type Range = { readonly startOffset: number; readonly endOffset: number; readonly count: number };
 
-/** Offsets, each with the change of the count at that offset. */
+/** A step function over a script's text: the offsets at which the execution count changes, each with the change. */
 export type Steps = readonly (readonly [offset: number, change: number])[];
 
-/** Of two ranges with the same extent, the later one is the inner one. */
+/**
+ * Converts V8's nested ranges to a step function. Of two ranges with the same extent, the later counts as the inner.
+ */
 export function stepsOf(ranges: readonly Range[]): Steps {
   const counts = new Counts();
   const open: Range[] = [];
@@ -39,7 +41,7 @@ export class Counts {
     return [...this.#changes].filter(([, change]) => change !== 0).sort(([a], [b]) => a - b);
   }
 
-  /** Ranges that do not overlap, in order. The count is 0 outside of them. */
+  /** Returns the counts as sorted ranges that do not overlap. The count outside these ranges is 0. */
   ranges(): Range[] {
     const steps = this.steps();
     let count = 0;

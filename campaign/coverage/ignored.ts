@@ -1,6 +1,6 @@
 /** The syntax nodes that coverage does not count. */
 
-/** The fields of ESTree nodes that are read here. */
+/** The fields of an ESTree syntax node that this module reads. */
 export type SyntaxNode = {
   readonly type: string;
   readonly name?: string;
@@ -22,20 +22,21 @@ export type Ignore = (
 const HELPER = /^(?:__export|__name|__decorateClass|_ts_decorate)\d*$/;
 
 /**
- * For one walk over one script. esbuild maps its own code to the nearest source, mostly to the first line of a file,
- * where it would lend its counts to a real statement or function.
+ * Returns a filter that excludes compiler-generated code from coverage. Use it for one traversal of one script. esbuild
+ * maps its own code to the nearest source, mostly a file's first line, where its counts would be credited to real code.
  */
 export function makeIgnore(): Ignore {
   const wrappers = new Set<SyntaxNode>();
   return (node, kind) => {
-    // V8 has no counter for a default value, so it would count as taken whenever its function is called.
+    // Ignore default values. V8 has no counter for them, so they would count as taken whenever their function is
+    // called.
     if (kind === "branch") return node.type === "AssignmentPattern";
     if (kind === "function") return wrappers.has(node);
     if (node.type === "ExpressionStatement")
       return isCallOf(node.expression?.right ?? node.expression, HELPER) && "ignore-this-and-nested-nodes";
     if (node.type !== "VariableDeclarator") return false;
     if (isEnum(node)) return "ignore-this-and-nested-nodes";
-    // What compilers make of a class declaration, which is not counted as a statement.
+    // Compilers turn a class declaration, which does not count as a statement, into a variable with a class expression.
     if (node.init?.type === "ClassExpression") return true;
     if (isCallOf(node.init, /^__(commonJS|esm)$/)) {
       for (const method of node.init?.arguments?.[0]?.properties ?? []) wrappers.add(method);
@@ -45,7 +46,7 @@ export function makeIgnore(): Ignore {
   };
 }
 
-/** `var E = ((E2) => { … })(E || {})`. A bundle has the values in its place. */
+/** Returns true for a compiled enum: `var E = ((E2) => { … })(E || {})`. A bundle inlines the enum's values instead. */
 function isEnum({ id, init }: SyntaxNode): boolean {
   const name = init?.arguments?.[0]?.left?.name;
   return init?.callee?.type === "ArrowFunctionExpression" && name !== undefined && name === id?.name;

@@ -1,4 +1,4 @@
-/** The optional packages of coverage, with the types of the parts that are used. */
+/** Loads the optional packages that code coverage needs, and declares the types of the parts that are used. */
 import { createRequire } from "node:module";
 import { type InstalledPackage, importPackage, requirePackages } from "../../runtime/packages/packages.ts";
 import type { Range } from "./counts.ts";
@@ -8,7 +8,7 @@ import type { SourceMap } from "./script.ts";
 export type Location = { readonly start: { readonly line: number; readonly column: number } };
 type ById<T> = { [id: string]: T };
 
-/** Istanbul's format: the places in one file, and their counts. */
+/** The coverage of one file in Istanbul's format: its statements, functions and branches, and their counts. */
 export type FileCoverage = {
   readonly path: string;
   readonly statementMap: ById<Location>;
@@ -43,7 +43,7 @@ const NAMES = [
   "istanbul-reports",
 ] as const;
 
-/** Throws PackageError, with the install command. */
+/** Loads the coverage packages. If any is missing, throws a PackageError that includes the install command. */
 export async function loadLibraries(): Promise<Libraries> {
   const found = requirePackages("--coverage", NAMES);
   const named = (name: (typeof NAMES)[number]): InstalledPackage => found[NAMES.indexOf(name)]!;

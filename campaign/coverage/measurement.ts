@@ -25,14 +25,17 @@ export class Measurement {
     this.#libraries = libraries;
   }
 
-  /** Without globs the runs determine the files. Throws UsageError for a missing package or a glob without a match. */
+  /**
+   * Creates the measurement. Without globs, it covers the files that the runs load. Throws UsageError for a missing
+   * package, or for a glob that matches nothing.
+   */
   static async prepare(globs: readonly string[], scenarios: readonly ScenarioRef[]): Promise<Measurement> {
     const libraries = await loadLibraries();
     const hasBuiltIn = scenarios.some(({ file }) => file === null);
     return new Measurement(globs.length === 0 ? { hasBuiltIn } : { files: await filesOf(globs, libraries) }, libraries);
   }
 
-  /** Adds one run. */
+  /** Adds the execution counts of one run. */
   add(run: readonly ScriptCounts[]): void {
     this.#runs++;
     for (const { key, script, steps } of run) {
@@ -41,7 +44,10 @@ export class Measurement {
     }
   }
 
-  /** Writes the reports to `folder`. Null, with a notice, if there is nothing to report. Throws StoreError. */
+  /**
+   * Writes the coverage reports to `folder`, and returns their summary. If there is nothing to report, calls `notice`
+   * and returns null. Throws StoreError.
+   */
   async write(folder: string, notice: (message: string) => void): Promise<CodeCoverage | null> {
     const files = await this.#files(notice);
     if (files.length === 0) {
@@ -67,7 +73,7 @@ export class Measurement {
       : "the runs loaded only packages and Seedbed itself. Select files with --coverage-files.";
   }
 
-  /** Those with code, sorted by path. */
+  /** Returns the coverage of each selected file that contains executable code, sorted by path. */
   async #files(notice: (message: string) => void): Promise<FileCoverage[]> {
     const scripts = [...this.#scripts.values()];
     if (scripts.length === 0) return [];
@@ -99,7 +105,10 @@ export class Measurement {
   }
 }
 
-/** Real paths. A glob that starts with `!` excludes files. Packages count only where a glob names node_modules. */
+/**
+ * Returns the real paths of the source files that match the globs. A glob that starts with `!` excludes files. Files in
+ * node_modules match only a glob that names node_modules.
+ */
 async function filesOf(globs: readonly string[], { glob }: Libraries): Promise<string[]> {
   const excluded = globs.filter((each) => each.startsWith("!"));
   const included = globs.filter((each) => !each.startsWith("!"));

@@ -1,4 +1,4 @@
-/** Which functions of a package are public: those that its exports lead to, and those that it documents. */
+/** Determines the public functions of a package: those reachable from its exports, and those that it documents. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isProxy } from "node:util/types";
@@ -6,19 +6,30 @@ import type { ImportedPackage } from "../../runtime/guest-bridge/guest-scripts.t
 
 export type Counted = { readonly name: string; readonly file: string; isCalled: boolean };
 
-/** The getter of a compiled export. Any other could run a guest's code outside its run. */
+/**
+ * Matches the trivial getter that a compiler generates for an export. Calling any other getter could execute a guest's
+ * code outside its run.
+ */
 const PLAIN_GETTER = /^[\w\s]*\(\)\s*(?:=>|\{\s*return)[\w\s$.[\]"';}]+$/;
 const HIDDEN = /^(?:_|(?:constructor|prototype|toString|toJSON|on|once|off|emit|eventNames)$|.*[lL]istener)/;
 
-/** A package with more functions in one place is a collection of builders or commands, which are no actions. */
+/**
+ * Maximum number of standalone functions reported for one object or file. A larger group is assumed to be a collection
+ * of builders or commands, and is left out.
+ */
 const LOOSE_FUNCTIONS_MAX = 40;
 
-/** `counted` has the functions that V8 has reported, by their source text. `words` are those of the test's own files. */
+/**
+ * Evidence of which functions a test uses. `counted` has the functions that V8 has reported, keyed by source text.
+ * `words` has every word in the test's own files.
+ */
 export type Usage = { readonly counted: ReadonlyMap<string, Counted>; readonly words: ReadonlySet<string> };
 
 type Member = { readonly name: string; readonly isCalled: boolean };
 
-/** Whether each was called, for the objects of a package that the test's own files use. */
+/**
+ * Maps each public function of a package to whether it was called. Includes only objects that the test's own files use.
+ */
 export function publicFunctions({ file: entry, exports }: ImportedPackage, usage: Usage): Map<string, boolean> {
   const { counted, words } = usage;
   const found = new Map<string, boolean>();
@@ -42,7 +53,7 @@ export function publicFunctions({ file: entry, exports }: ImportedPackage, usage
   const names = new Map([[exports, "default"]]);
   for (const [key, value] of membersOf(exports))
     if ((names.get(value) ?? "default") === "default") names.set(value, key);
-  // Packages also export their internals. A README that names any export is taken to name the public ones.
+  // Packages also export internals. If the README mentions any export, treat only the mentioned exports as public.
   const hasNames = [...names.values()].some((key) => key !== "default" && readme.includes(key));
   const isPublic = (key: string): boolean => !hasNames || key === "default" || readme.includes(key);
   for (const [value, key] of names) {
@@ -55,16 +66,18 @@ export function publicFunctions({ file: entry, exports }: ImportedPackage, usage
       addLoose("", members.length > LOOSE_FUNCTIONS_MAX ? [] : members.filter((each) => isPublic(each.name)));
     else addLoose(owner, members);
     const isBuilt = countOf(value, counted)?.isCalled === true;
-    // The calls of inherited methods would make an unused class look used.
+    // Consider only the class's own methods. Calls of inherited methods would make an unused class look used.
     if (isBuilt || methods.some((each) => each.isCalled && Object.hasOwn(prototype, each.name)))
       addIfUsed(owner, methods, isBuilt && (key === "default" || words.has(key)));
   }
-  // No export leads to the methods of what a factory returns. Those of one file are taken for one object.
+  // The methods of an object that a factory returns are not reachable from the exports. Find them among the documented
+  // functions, and treat the functions of one file as one object.
   const files = new Map<string, Member[]>();
   for (const { name, file, isCalled } of counted.values()) {
     if (!file.startsWith(folder + path.sep) || !/^[a-z]\w+$/.test(name) || reached.has(name) || HIDDEN.test(name))
       continue;
-    // Several functions may have this name, and the test has then called another.
+    // If the test mentions the name of an uncalled function, it has probably called another function with the same
+    // name.
     if (!isCalled && words.has(name)) continue;
     const declaration = new RegExp(`interface .*\\{\\r?\\n(?:(?:[ \\t].*)?\\r?\\n)*?[ \\t]+${name}(?:: )?[(<]`);
     if (declaration.test(typesOf(file)) || new RegExp(`(?:[.#\`]|# )${name}\\(`).test(readme))
@@ -89,8 +102,9 @@ function countOf(value: unknown, counted: Usage["counted"]): Counted | undefined
 }
 
 /**
- * Functions that a loop has made share their source text, and so their count. If one was called, then the test has
- * called those that its files name. Nothing is known if they name none, or if there are very many.
+ * Returns the methods of `owner`, each with whether it was called. Functions created in a loop share their source text,
+ * and so their count. If that count is not zero, those that the test's files mention are assumed to be called.
+ * `isKnown` is false if the files mention none of them, or if there are very many.
  */
 function countedMembers(
   owner: unknown,
@@ -110,7 +124,7 @@ function countedMembers(
   });
 }
 
-/** With the inherited ones. */
+/** Returns the names and values of an object's members, including inherited members. */
 function membersOf(value: unknown): [string, unknown][] {
   if (Object(value) !== value || isProxy(value) || ArrayBuffer.isView(value)) return [];
   const own = Object.entries(Object.getOwnPropertyDescriptors(value)).map(([name, it]): [string, unknown] => {
@@ -122,7 +136,7 @@ function membersOf(value: unknown): [string, unknown][] {
 
 const texts = new Map<string, string>();
 
-/** Empty for a missing file. */
+/** Returns the cached text of a file, or an empty string if it cannot be read. */
 function textOf(file: string): string {
   return texts.get(file) ?? texts.set(file, attempt(() => fs.readFileSync(file, "utf8")) ?? "").get(file)!;
 }

@@ -1,4 +1,7 @@
-/** The runner process of a campaign that measures coverage: it starts V8's counters, then loads the usual runner. */
+/**
+ * The entry point of a worker process when code coverage is measured. It starts V8's counters, and then loads the usual
+ * runner.
+ */
 import { Collector } from "./collector.ts";
 
 const collector = new Collector();

@@ -15,30 +15,33 @@ export type SourceMap = {
 };
 
 export type Origin = {
-  /** The selected source files. */
+  /** The paths of the script's source files that are selected for coverage. */
   readonly files: readonly string[];
-  /** Null: the script is the text of its one file. */
+  /** The script's source map, or null if the script is the unchanged text of a single file. */
   readonly map: SourceMap | null;
 };
 
 export type Script = Origin & { readonly code: string };
 
-/** What one run has executed of one script. */
+/** The execution counts of one script in one run. */
 export type ScriptCounts = {
-  /** The same for the same script in every process. */
+  /** A hash that identifies the script across processes. */
   readonly key: string;
-  /** Only the first time that a process reports the script. */
+  /** The script's code and sources. Present only the first time that a process reports the script. */
   readonly script?: Script;
   readonly steps: Steps;
 };
 
-/** Null if the script holds no selected file. `mapUrl` is its `sourceMappingURL`, or empty. */
+/**
+ * Returns the wanted source files of a script and its source map, or null if it contains no wanted file. `mapUrl` is
+ * the script's `sourceMappingURL`, or empty.
+ */
 export function originOf(url: string, mapUrl: string, isWanted: (file: string) => boolean): Origin | null {
   const own = path.isAbsolute(url) ? pathToFileURL(url).href : url;
   return originWith(own, mapUrl === "" ? null : readMap(mapUrl, own), isWanted);
 }
 
-/** The same for the code of a guest's module. */
+/** Returns the wanted source files of a guest's module and its source map, or null if it contains no wanted file. */
 export function guestOriginOf({ file, map }: GuestScript, isWanted: (file: string) => boolean): Origin | null {
   const found = map();
   return originWith(pathToFileURL(file).href, found && parseMap(found.text, pathToFileURL(found.file).href), isWanted);
@@ -56,7 +59,7 @@ function originWith(own: string, map: SourceMap | null, isWanted: (file: string)
   return itself.length > 0 ? { files: itself, map: null } : null;
 }
 
-/** Null if it is missing or damaged, as the maps that published files name often are. */
+/** Reads a source map. Returns null if it is missing or damaged, which is common in published packages. */
 function readMap(mapUrl: string, scriptUrl: string): SourceMap | null {
   try {
     if (!mapUrl.startsWith("data:")) {
@@ -69,14 +72,17 @@ function readMap(mapUrl: string, scriptUrl: string): SourceMap | null {
   }
 }
 
-/** `base` is the URL to which its sources are relative. */
+/** Parses a source map, and resolves its sources against the URL `base`. */
 export function parseMap(text: string, base: string): SourceMap {
   const { sources, sourceRoot, names = [], mappings } = JSON.parse(text) as SourceMap & { sourceRoot?: string };
   const root = sourceRoot ? sourceRoot.replace(/\/?$/, "/") : "";
   return { version: 3, sources: sources.map((source) => sourceUrl(`${root}${source}`, base)), names, mappings };
 }
 
-/** Tools write either URLs or plain paths, which differ where a name has a character such as `#` or `%`. */
+/**
+ * Resolves a source map's `source` to a URL. Tools write either URLs or plain paths, which differ if a name has a
+ * character such as `#` or `%`.
+ */
 function sourceUrl(source: string, base: string): string {
   const plain = path.resolve(path.dirname(fileURLToPath(base)), source);
   return fs.existsSync(plain) ? pathToFileURL(plain).href : new URL(source, base).href;

@@ -1,19 +1,22 @@
-/** Which files are the code under test. */
+/** Selects the files whose code coverage is measured. */
 import * as path from "node:path";
 import { layerOf } from "../../runtime/sources/layers.ts";
 import { PROGRAMS_FOLDER } from "../../runtime/packages/package-table.ts";
 import { toolRoot } from "../../runtime/sources/version.ts";
 
 export type Selection =
-  /** Real paths. A file that no run loads is reported as not executed. */
+  /** An explicit list of real paths. A file that no run loads is reported as not executed. */
   | { readonly files: readonly string[] }
-  /** The user's files that the runs load, and with `hasBuiltIn` Seedbed's systems and guest programs. */
+  /** The user's files that the runs load. If `hasBuiltIn` is true, also Seedbed's own systems and guest programs. */
   | { readonly hasBuiltIn: boolean };
 
 const CODE = /(?<!\.d)\.(?:[cm]?[jt]s|[jt]sx)$/;
 const BUILT_IN: readonly string[] = ["systems/", `${PROGRAMS_FOLDER}/`];
 
-/** Every process loads the declarations of the built-in systems, which are data for the tool. */
+/**
+ * Matches the declaration files of the built-in systems. They are data that every process loads, and not code under
+ * test.
+ */
 const DECLARATION = /^systems\/(declarations|[^/]+\/declaration)\.[jt]s$/;
 
 export function isCode(file: string): boolean {

@@ -1,9 +1,9 @@
-/** The figures of code coverage, as report.json has them. */
+/** Summarizes code coverage for report.json. */
 import * as path from "node:path";
 import { portable } from "../../runtime/sources/sources.ts";
 import type { FileCoverage } from "./libraries.ts";
 
-/** How many of a kind were executed at least once, and how many there are. */
+/** The number of lines, branches or functions that were executed at least once, and their total number. */
 export type CoveredCount = { readonly covered: number; readonly total: number };
 
 export type CoverageFigures = {
@@ -13,15 +13,15 @@ export type CoverageFigures = {
 };
 
 export type FileFigures = CoverageFigures & {
-  /** Relative to the working directory. */
+  /** The file's path, relative to the working directory. */
   readonly file: string;
-  /** Lines on which statements start, none of which was executed. A range has no executed line in it. */
+  /** Ranges of lines on which statements start, none of which was executed. A range contains no executed line. */
   readonly uncoveredLines: readonly (readonly [first: number, last: number])[];
-  /** The other lines that have a branch that was never taken. */
+  /** Lines outside `uncoveredLines` that have a branch that was never taken. */
   readonly partialLines: readonly number[];
 };
 
-/** What the runs of a campaign executed of the code under test. */
+/** The code coverage of a campaign, in total and for each file. */
 export type CodeCoverage = CoverageFigures & { readonly runs: number; readonly files: readonly FileFigures[] };
 
 export function summarize(coverages: readonly FileCoverage[], runs: number): CodeCoverage {
@@ -44,7 +44,7 @@ function figuresOf(coverage: FileCoverage): FileFigures {
     else if (count === 0) uncoveredLines.push([line, line]);
     isInRange = count === 0;
   }
-  // An implicit else has no place of its own.
+  // An implicit else has no position of its own, so use the line of its `if`.
   const untaken = Object.entries(coverage.branchMap).flatMap(([id, { loc, locations }]) =>
     coverage.b[id]!.flatMap((count, arm) => (count === 0 ? [locations[arm]?.start.line ?? loc.start.line] : [])),
   );

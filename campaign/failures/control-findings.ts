@@ -1,19 +1,27 @@
-/** What a control run has shown about a failure (controls.ts), as data and as text. */
+/** The result of a control run, which repeats a failure under milder conditions (controls.ts), as data and as text. */
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import { type Origin, runLabel } from "../runs/run-name.ts";
 import type { FaultWindow, RunOutcome } from "../../run/result.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
-/** The run violates `properties` without any fault too; or, if it has `disk`, it holds on a disk with these options. */
+/**
+ * What a control run showed about a failure. Without `disk`, the run also violates `properties` without any fault. With
+ * `disk`, the run passes on a disk with those options.
+ */
 export type ControlFinding = {
   readonly scenario: string;
   readonly seed: string;
   readonly origin?: Origin;
   readonly properties: readonly string[];
-  /** The first lines of the failure without faults, if they differ from those of the seed itself. */
+  /**
+   * The first lines of the violation in the run without faults. Absent if they resemble those of the original failure.
+   */
   readonly reason?: readonly string[];
-  /** Whether the run without faults holds with one call at a time. Absent if that is not known. */
+  /**
+   * True if the run without faults passes when calls are made one at a time, false if it still fails, absent if
+   * unknown.
+   */
   readonly needsOverlap?: boolean;
   readonly disk?: Pick<HostDiskOptions, "tearPerMillion" | "syncCommitsNames">;
 };
@@ -54,7 +62,10 @@ type FailedRun = Pick<RunOutcome, "verdicts"> & {
   readonly result: { readonly input?: { readonly choices: readonly unknown[] } };
 };
 
-/** A node that healing kept down counts as a fault, unless every violation came before that. */
+/**
+ * Returns true if no fault was injected in a failed run. A node that healing kept down counts as a fault, unless every
+ * violation happened before that.
+ */
 export function hasNoFault({ faultWindows, result, verdicts }: FailedRun): boolean {
   const invalid = verdicts.filter(({ verdict }) => verdict.kind === "invalid");
   const isHarmless = ({ isKeptDown, startUs }: FaultWindow): boolean =>

@@ -1,7 +1,8 @@
 /**
- * Control runs for the failures of a user's scenario: the first failure again without any fault, and the first of each
- * kind on a more lenient disk. Both point to the set-up more often than to a bug, so a failure is reported only once
- * they are done. A failure of a workload that needs no fault is also tried with one call at a time.
+ * Control runs repeat the failures of a user's scenario under milder conditions: the first failure without any fault,
+ * and the first failure of each kind on a more lenient disk. A finding more often points to the test's set-up than to a
+ * bug, so a failure is reported only after its control runs. If a workload fails without faults, it is also tried with
+ * one call at a time.
  */
 import { setImmediate } from "node:timers/promises";
 import type { RunInput } from "../../run/result.ts";
@@ -26,20 +27,26 @@ import { readyOperations } from "../../run/definition/optional-parts.ts";
 
 type Failure = Extract<CampaignEvent, { type: "failure" }>;
 
-/** Each option, with the marks of a power loss that it can rule out. */
+/**
+ * The lenient disk options to try, each with a pattern for the marks of the power-loss damage that the option prevents.
+ */
 const LENIENT_DISKS: readonly (readonly [HostDiskOptions, RegExp])[] = [
   [{ syncCommitsNames: true }, /^disk\.(create|mkdir|rename|unlink|rmdir)-lost$/],
   [{ tearPerMillion: 0 }, /^disk\.torn-sector$/],
 ];
 const SERIAL_CALLS_MAX = 2_000;
-/** For a check whose every failure is a kind of its own. */
+/**
+ * Maximum number of kinds of failure that are retried on lenient disks. A check may give every failure its own kind.
+ */
 const DISK_CONTROLS_MAX = 20;
 /**
- * A lenient disk may avoid a failure by luck. With other seeds, the same plan and workload must therefore never fail on
- * it, and must fail again on the strict one.
+ * Suffixes of the extra seeds that confirm a control run, which may avoid a failure by luck. With these seeds, the same
+ * plan and workload must never fail on the lenient disk, and must fail again on the strict disk.
  */
 const OTHER_SEEDS = [1, 2, 3, 4, 5, 6];
-/** A race needs this many of those seeds to fail with overlapping calls, and none with one call at a time. */
+/**
+ * A race is reported if this many of OTHER_SEEDS fail with overlapping calls, and none fails with one call at a time.
+ */
 const CONCURRENT_FAILURES_MIN = 3;
 const REASON_LINES = 2;
 
@@ -50,7 +57,7 @@ export class Controls {
   readonly #executor: Executor;
   readonly #rerunWithoutFaults: Set<string> = new Set();
   readonly #rerunOnDisks: Set<string> = new Set();
-  /** By scenario and kind, the first run that failed and had no fault. */
+  /** The earliest seed that failed without any fault, keyed by scenario and kind of failure. */
   readonly #calm: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
 
@@ -70,7 +77,9 @@ export class Controls {
     return this.#reported;
   }
 
-  /** One kind may cover two bugs, so a run that had no fault becomes a second example of its kind. */
+  /**
+   * Adds to a kind's report row a second example that failed without any fault, because one kind may cover two bugs.
+   */
   withCalmExample(row: FailureKindReport): FailureKindReport {
     const line = this.#calm.get(`${row.scenario} ${row.kind}`);
     if (!line?.repro || line.repro === row.repro || row.known !== undefined) return row;
@@ -94,7 +103,7 @@ export class Controls {
   }
 
   async #withoutFaults({ ref, scenario }: Cataloged, { details }: Failure): Promise<Found | null> {
-    // An empty plan does not remove the faults of `watch`.
+    // Skip runs with faults that the scenario's `watch` injected itself, because an empty plan would not remove those.
     if (!canRunWithoutFaults(scenario) || unplannedIn(details).length > 0) return null;
     if (this.findings.some((each) => each.scenario === ref.name && each.disk === undefined)) return null;
     const { result } = details;
@@ -105,7 +114,8 @@ export class Controls {
     const [calm] = hadNone ? [result] : await this.#run(as, [withoutFaults(result.input)]);
     const properties = calm === undefined ? [] : violated(calm);
     if (properties.length === 0) return null;
-    // The operations of other scenarios may wait for each other, or only observe the system.
+    // Try serial calls only for ready workloads with writes. The operations of other scenarios may wait for each other,
+    // or only observe the system.
     const mayBeSerial = readyOperations(scenario) && scenario.floors?.writes?.length && as.knownLoop === undefined;
     const input = mayBeSerial && calm!.operations.ok > 0 ? serialInput(result.input, calm!) : null;
     const needsOverlap = input === null ? undefined : await this.#needsOverlap(as, result.input, input, calm!);
@@ -113,7 +123,10 @@ export class Controls {
     return { properties, ...(needsOverlap !== undefined && { needsOverlap }), ...(reason && { reason }) };
   }
 
-  /** One run on each side could differ by chance. Undefined if the reruns do not decide it. */
+  /**
+   * Returns true if the failure needs overlapping calls, false if it also occurs with serial calls, and undefined if
+   * the reruns are inconclusive. Several seeds are used, because two single runs could differ by chance.
+   */
   async #needsOverlap(as: RunsAs, failed: RunInput, serial: RunInput, calm: RunSummary): Promise<boolean | undefined> {
     const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => violated(calm).includes(name));
     const reseeded = (input: RunInput): RunInput[] =>
@@ -121,7 +134,7 @@ export class Controls {
     for (const input of [serial, ...reseeded(serial)]) {
       const [run] = await this.#run({ ...as, isSerial: true }, [input]);
       if (run !== undefined && failsAlike(run)) return false;
-      // A run that got through far fewer calls may not have reached the failure.
+      // A run that completed far fewer calls may not have reached the failure, so it is inconclusive.
       if (run?.verdict !== "held" || 2 * run.operations.ok < calm.operations.ok) return undefined;
     }
     let failures = 0;
@@ -158,7 +171,8 @@ export class Controls {
   }
 
   async #run(as: RunsAs, inputs: readonly RunInput[]): Promise<RunSummary[]> {
-    // If this failure ends the campaign, its runner is free after this turn, and has the scenario compiled.
+    // Wait one turn of the event loop. If this failure ends the campaign, its worker is then free, and already has the
+    // scenario compiled.
     await setImmediate();
     const laboratory = this.#executor.laboratory({ workers: 1, use: "any" });
     try {
@@ -171,7 +185,10 @@ export class Controls {
 
 type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap" | "reason">;
 
-/** The first lines of a violation in the run without faults, unless the failure's own description has the like. */
+/**
+ * Returns the first lines of a violation in the run without faults (`calm`) that the original failure does not have, or
+ * undefined if there is none.
+ */
 function otherReason(calm: RunSummary, failed: RunSummary): string[] | undefined {
   const reasonsOf = ({ properties }: RunSummary): string[][] =>
     properties.filter(({ verdict }) => verdict === "invalid").map(({ reason }) => reason.split("\n"));
@@ -181,7 +198,10 @@ function otherReason(calm: RunSummary, failed: RunSummary): string[] | undefined
   return lines?.filter((line) => !line.startsWith(NOTE)).slice(0, REASON_LINES);
 }
 
-/** The same calls without bursts, and with time for each. Null if they are too many. */
+/**
+ * Returns an input without faults that has the same calls, but no bursts, and enough time to make them one by one.
+ * Returns null if there are too many calls.
+ */
 function serialInput(failed: RunInput, { operations: { ok, fail, info } }: RunSummary): RunInput | null {
   const { workload = [], settings = {}, ...rest } = withoutFaults(failed);
   const count = Math.min(workload.length, ok + fail + info);

@@ -8,68 +8,88 @@ import type { Origin } from "../runs/run-name.ts";
 export type FailureKind = {
   readonly kind: string;
   readonly formerKinds?: readonly string[];
-  /** The example: a run with a repro and with as few other kinds as possible; of those, the cheapest. */
+  /**
+   * The example run of this kind. Preferred are, in order, a run with a repro, with few other kinds, and with few
+   * events.
+   */
   readonly first: RunLine;
   readonly runs: number;
-  /** How many of the runs are entries of the corpus. */
+  /** The number of runs with this kind of failure that are corpus entries. */
   readonly corpusRuns: number;
   /** The reason given to `keep --known`; absent if these failures are not known. */
   readonly known?: string;
 };
 
-/** A row of the table of kinds. */
+/** One row of a campaign report's table of kinds of failure. */
 export type FailureKindReport = {
   readonly scenario: string;
-  /** The property, followed by the anomaly if the property has several. */
+  /** The violated property, followed by the anomaly if the property has several. */
   readonly kind: string;
   /** The other names that earlier releases gave these failures. */
   readonly formerKinds?: readonly string[];
   readonly property: string;
-  /** The number of runs with this kind, and how many of them are entries of the corpus. */
+  /** The number of runs with this kind of failure. `corpusCount` is how many of them are corpus entries. */
   readonly count: number;
   readonly corpusCount: number;
-  /** `count` as a share of the scenario's runs, from 0 to 1. */
+  /** The fraction of the scenario's runs that had this kind of failure, from 0 to 1. */
   readonly share: number;
-  /** The seed, the description and the repro of one of these runs. */
+  /**
+   * The seed of the example run of this kind. `reason` describes its violation, and `repro` is the path of its repro.
+   */
   readonly seed: string;
   readonly reason: string;
   readonly repro: string | null;
-  /** Another run of this kind, which had no fault. Its cause may be a different one. */
+  /**
+   * A second example of this kind of failure, in which no fault was injected. Its cause may differ from the first's.
+   */
   readonly withoutFaults?: {
     readonly seed: string;
     readonly origin?: Origin;
     readonly reason: string;
     readonly repro: string;
   };
-  /** That run came from the corpus. */
+  /** Set if the example run is a corpus entry. */
   readonly isCorpus?: true;
-  /** Absent for a seed, and for an entry of the corpus. */
+  /** Why the example run was part of the campaign. Absent for an ordinary seed and for a corpus entry. */
   readonly origin?: Origin;
   /** The command that replays the repro. Only the command line adds it. */
   readonly replay?: string;
   /** The reason given to `keep --known`; absent if these failures are not known. */
   readonly known?: string;
-  /** The kind is also known, but these runs are ordinary entries of the corpus that were kept for it. */
+  /**
+   * Set if this kind is a known failure, but is not tolerated here, because these runs are regression entries of the
+   * corpus that were kept for this kind.
+   */
   readonly isRegression?: true;
-  /** The reason of a known failure of this kind that needs faults, if the example has none. */
+  /**
+   * If the example run had no fault, the reason of a known failure of the same kind that is tolerated only with faults.
+   */
   readonly knownWithFaults?: string;
-  /** For a known kind: its example's signature, and the earlier shares that `share` is clearly above. */
+  /**
+   * For a known failure, the signature of the example run. `shareAtKeep` and `shareInBaseline` are earlier failure
+   * rates, present only if `share` is clearly above them.
+   */
   readonly signature?: string;
   readonly shareAtKeep?: number;
   readonly shareInBaseline?: number;
-  /** Only with a baseline: whether that campaign had the kind too. */
+  /**
+   * Whether the baseline campaign also had this kind of failure ("persisting") or not ("new"). Absent without a
+   * baseline.
+   */
   readonly status?: "new" | "persisting";
 };
 
 type Failed = Pick<RunLine, "verdict" | "kinds" | "known" | "signature" | "properties">;
 
-/** Lines of earlier releases have only a signature, or not even that. */
+/**
+ * Returns a run's kinds of failure. For results of earlier releases, it falls back to the signature or the property.
+ */
 export function kindsOfLine({ verdict, kinds, signature, properties }: Failed): readonly string[] {
   if (verdict !== "failed") return [];
   return kinds ?? [signature ?? properties.find((each) => each.verdict === "invalid")?.name ?? "unknown"];
 }
 
-/** Whether the run failed, and all its kinds are known. */
+/** Returns true if the run failed, and each of its kinds of failure is a known failure. */
 export function isKnown(line: Failed): boolean {
   return line.known !== undefined && kindsOfLine(line).every((kind) => knownReason(line, kind) !== undefined);
 }
@@ -80,7 +100,9 @@ export function knownReason({ known }: Pick<RunLine, "known">, kind: string): st
 
 export type Kinds = Pick<RunLine, "kinds" | "formerKinds">;
 
-/** Returns the names under which a corpus or a baseline may have one of a run's kinds, today's first. */
+/**
+ * Returns the names under which a corpus or a baseline may store a run's kind of failure: current first, then former.
+ */
 export function namesOf({ formerKinds = {} }: Kinds, kind: string): string[] {
   return Object.hasOwn(formerKinds, kind) ? [kind, formerKinds[kind]!] : [kind];
 }
@@ -89,10 +111,13 @@ export function isKindOf(kind: string, property: string): boolean {
   return kind === property || kind.startsWith(`${property}: `);
 }
 
-/** A former name may contain an id, and so differ in every run. */
+/**
+ * Maximum number of former names kept for one kind of failure. A former name may contain an id that differs in every
+ * run.
+ */
 const FORMER_KINDS_MAX = 100;
 
-/** Sorts failures by kind as they come, in any order. It keeps one line for each kind. */
+/** Groups failed runs by kind of failure, and keeps one example of each kind. The order of the runs does not matter. */
 export class FailureKinds {
   readonly #kinds: Map<string, FailureKind> = new Map();
 
@@ -120,7 +145,10 @@ export class FailureKinds {
     });
   }
 
-  /** By scenario; known kinds last, and otherwise the most frequent first. */
+  /**
+   * Returns the kinds of failure, sorted by scenario. Within a scenario, known failures come last, and the most
+   * frequent kinds first.
+   */
   list(): readonly FailureKind[] {
     return [...this.#kinds.values()].sort(
       (x, y) =>
@@ -131,7 +159,10 @@ export class FailureKinds {
     );
   }
 
-  /** The kinds that are not known and have a repro. A run that is the example of several stands for its first. */
+  /**
+   * Returns the kinds of failure that are not known and have a repro. If one run is the example of several kinds, only
+   * the first of them is returned.
+   */
   open(): readonly FailureKind[] {
     const open = this.list().filter(({ first, known }) => known === undefined && first.repro !== null);
     return open.filter(
@@ -145,10 +176,13 @@ function keyOf(line: RunLine, kind: string): string {
   return JSON.stringify([line.scenario, kind, knownReason(line, kind) !== undefined]);
 }
 
-/** Runs with fewer events all shrink quickly. */
+/** Runs with fewer events than this all shrink quickly, and so are equally good examples. */
 const CHEAP_EVENTS = 4096;
 
-/** In doublings, so that few repros are written for a kind. Among equals, the first seed is the example. */
+/**
+ * Returns a run's size on a log2 scale. The coarse scale means that a kind's example is rarely replaced, so few repros
+ * are written.
+ */
 const costOf = ({ events }: RunLine): number => 32 - Math.clz32(events / CHEAP_EVENTS);
 
 function isBetter(line: RunLine, than: RunLine): boolean {

@@ -1,6 +1,6 @@
 /**
- * Where the scenario of a repro is now. A repro names a user's file relative to the project it was recorded in, so that
- * it works in a copy, on another machine and from another folder of the project.
+ * Finds the current location of a repro's scenario file. A repro stores the path relative to the project in which it
+ * was recorded, so that it also works in a copy, on another machine, and from another folder of the project.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -9,20 +9,21 @@ import type { Repro } from "./repro.ts";
 import { changedSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
 import { isSameHash } from "../../runtime/sources/line-endings.ts";
 
-/** Characters of a path in a message. */
+/** Maximum number of characters of a path in an error message. */
 const PLACE_MAX = 200;
 
 export type ScenarioLocation = {
-  /** Absolute; null for a scenario that comes with the tool. */
+  /** The absolute path of the scenario's file, or null for a built-in scenario. */
   readonly file: string | null;
-  /** Hashes of that file and its imports; empty for a scenario of the tool. */
+  /** Hashes of the scenario's file and its imports. Empty for a built-in scenario. */
   readonly sources: Sources;
 };
 
 /**
- * Looks under the working folder, then under each folder above the repro, then at the recorded place, each time also
- * for the file's name alone. The first that is as it was recorded wins, else the first that exists. `given`
- * (--scenario) stands above all of this. Throws UsageError naming where was looked.
+ * Finds the scenario file of a repro, unless `given` (`--scenario`) names it. Tries the recorded path if it is
+ * absolute, then the working folder, then each folder above the repro, each also with the file's base name alone.
+ * Returns the first file whose hashes match the repro, or else the first that exists. Throws a UsageError that lists
+ * the paths tried.
  */
 export function locateScenario(repro: Repro, reproFile: string, given?: string): ScenarioLocation {
   if (given !== undefined) {
@@ -47,7 +48,10 @@ function shortened(place: string): string {
   return plain.length > PLACE_MAX ? `${plain.slice(0, PLACE_MAX - 1)}…` : plain;
 }
 
-/** False also for what can be no path (a name that is too long, or has a zero byte): a repro may hold any text. */
+/**
+ * Returns true if `place` is a file. An invalid path (too long, or with a zero byte) gives false, since a repro may
+ * contain any text.
+ */
 function isFile(place: string): boolean {
   try {
     return fs.statSync(place).isFile();
@@ -77,7 +81,7 @@ function candidates(recorded: string, reproFile: string): string[] {
   return [...new Set(isAbsolute ? [recorded, ...places] : places)];
 }
 
-/** What is not as it was when a repro was recorded, of the code: one sentence each. */
+/** Returns messages that describe which source files have changed since the repro was recorded. */
 export function changedCode(repro: Repro, tool: Sources, located: ScenarioLocation): string[] {
   const changed: string[] = [];
   const others: string[] = [];

@@ -1,4 +1,7 @@
-/** The failures of a campaign in the order of its output. Their numbers stand for their repros on the command line. */
+/**
+ * Numbers the failures of a campaign in the order of its output. On the command line, a number can replace a repro's
+ * path.
+ */
 import * as path from "node:path";
 import { placeIn } from "../../checkers/design-rule.ts";
 import { Aggregate } from "../summary/aggregate.ts";
@@ -8,10 +11,15 @@ import { StoredCampaign, type StoredReport } from "../store/stored-campaign.ts";
 
 type Report = Pick<StoredReport, "failureKinds" | "scenarios">;
 
-/** The kinds that have the same run or design rule as their example. The first is the one that shrinking keeps. */
+/**
+ * Kinds of failure that share an example run, or that violate the same design rule. Shrinking preserves the first kind.
+ */
 export type KindGroup = readonly [FailureKindReport, ...FailureKindReport[]];
 
-/** Without known failures, and without the findings of episodes, which are grouped by their cause. */
+/**
+ * Groups a report's kinds of failure by their example. Omits known failures, and the findings of episodes, which are
+ * grouped by their cause instead.
+ */
 export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[] {
   const all = scenarios.flatMap(({ name, episodes, failures }) => {
     const groups = new Map<string, FailureKindReport[]>();
@@ -28,7 +36,7 @@ export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[
       return [first!, ...others] as const;
     });
   });
-  // A design rule gets one example, whichever scenarios have departed from it.
+  // Merge the groups that violate the same design rule, so that the rule has one example across all scenarios.
   const byRule = new Map<string | KindGroup, KindGroup>();
   for (const group of all) {
     const key = placeIn(group[0].reason) ?? group;
@@ -38,7 +46,7 @@ export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[
   return [...byRule.values()];
 }
 
-/** The kinds of a group that also occurred without any fault, each with that run as its example. */
+/** Returns the kinds of failure in a group that also occurred without any fault, each with that run as its example. */
 export function calmExamples(group: KindGroup): FailureKindReport[] {
   if (placeIn(group[0].reason) !== undefined) return [];
   return group.flatMap(({ isCorpus: _, origin: __, ...row }) =>
@@ -47,14 +55,14 @@ export function calmExamples(group: KindGroup): FailureKindReport[] {
 }
 
 /**
- * The paths that the report has: findings, other failures, unknown runs, then second examples, which are not always
- * printed. A number is an index plus one.
+ * Returns the repro paths of a report in numbered order: findings of episodes, other failures, unknown runs, and then
+ * second examples, which are not always printed. A repro's number is its index plus one.
  */
 export function numberedRepros(report: Report): string[] {
   const runs = [
     ...report.scenarios.flatMap(({ episodes }) => episodes?.findings ?? []),
     ...kindGroups(report).map(([first]) => first),
-    // The report of an earlier release has no kinds.
+    // A report of an earlier release has no `failureKinds`, so use its list of failed runs.
     ...(report.failureKinds === undefined ? report.scenarios.flatMap(({ failures }) => failures) : []),
     ...report.scenarios.flatMap(({ unknowns }) => unknowns.filter(({ property }) => property !== ENTRY_PROPERTY)),
     ...kindGroups(report).flatMap(calmExamples),
@@ -62,7 +70,9 @@ export function numberedRepros(report: Report): string[] {
   return [...new Set(runs.flatMap(({ repro }) => repro ?? []))];
 }
 
-/** A campaign that is still running, or was killed, has only its results. */
+/**
+ * Returns the stored report. For a campaign that is still running or was killed, builds one from the results so far.
+ */
 export function reportSoFar(stored: StoredCampaign): Report {
   if (stored.has("report")) return stored.report();
   const aggregate = new Aggregate([]);
@@ -70,7 +80,10 @@ export function reportSoFar(stored: StoredCampaign): Report {
   return { failureKinds: aggregate.failureKinds(), scenarios: aggregate.scenarios() };
 }
 
-/** The kind that this repro, or its shrunk form, is the example of. Undefined outside of a campaign that has ended. */
+/**
+ * Returns the kind of failure whose example is this repro, or its shrunk form. Undefined unless the file belongs to a
+ * finished campaign.
+ */
 export function exampleKindOf(file: string): string | undefined {
   const folder = path.dirname(path.resolve(file));
   const stored = new StoredCampaign(path.dirname(path.dirname(folder)));

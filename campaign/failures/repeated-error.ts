@@ -1,6 +1,6 @@
 /**
- * Recognizes a scenario that is broken for most seeds in the same way, or in which no operation ever succeeds. More of its
- * runs would show nothing new.
+ * Detects a scenario that throws the same error for most seeds, or in which no operation ever succeeds. Further runs of
+ * such a scenario would show nothing new.
  */
 import { SETUP_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";
@@ -11,11 +11,11 @@ import type { RunLine } from "../store/run-line.ts";
 export const REPEATED_ERRORS_MIN = 5;
 
 export class RepeatedError {
-  /** By the first line of the error, without its numbers and the value that was found. */
+  /** How often each error occurred, keyed by its first line without numbers and without the ", found …" part. */
   readonly #counts: Map<string, number> = new Map();
   #runs = 0;
   #fruitlessRuns = 0;
-  /** A run with the error, once it has occurred often enough. */
+  /** A run with the repeated error, or null until the error has occurred often enough. */
   example: RunLine | null = null;
 
   add(line: RunLine): void {
@@ -32,7 +32,10 @@ export class RepeatedError {
   }
 }
 
-/** Faults alone can leave a run unknown, and then other seeds may still find a failure. */
+/**
+ * Returns true if no operation succeeded in a run, and the scenario itself seems to be the cause. Faults alone can
+ * leave a run unknown, and then other seeds may still find a failure.
+ */
 function isFruitless(line: RunLine): boolean {
   const { operations, verdict, faults, properties, episodes } = line;
   // A program that throws while it loads ends its run before the first fault.

@@ -1,4 +1,4 @@
-/** What a repro file may contain (docs/reference/store.md). */
+/** The schema of a repro file (docs/reference/store.md). */
 import { z } from "zod";
 
 const verdict = z.enum(["held", "failed", "unknown"]);
@@ -28,12 +28,13 @@ const size = z.strictObject({
 const input = z.strictObject({
   seed: z.string().min(1),
   settings: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])),
-  // Absent where the scenario's own function for it failed: then it is drawn again.
+  // The plan and the workload are absent if the scenario's function that generates them failed. A replay then generates
+  // them again.
   plan: json.optional(),
   workload: z.array(planned).optional(),
   choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
   reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
-  // `demandTape` validates it.
+  // The tape is validated separately, by `demandTape`.
   tape: z.unknown().optional(),
   hasMonitors: z.literal(false).optional(),
   designRules: z.enum(["current", "warn", "off"]).optional(),
@@ -48,8 +49,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   nodeLibraries: z.record(z.string(), z.string()).optional(),
   scenario: z.string(),
   /**
-   * The file of a user that exports the scenario, relative to the working folder of the campaign; null for one that
-   * comes with the tool.
+   * The user's file that exports the scenario, relative to the campaign's working folder. Null for a built-in scenario.
    */
   file: z.string().nullable(),
   input,
@@ -59,17 +59,17 @@ export const reproSchema: z.ZodType = z.strictObject({
   property: z.string().nullable(),
   isDeclared: z.boolean().optional(),
   kinds: z.array(z.string()).optional(),
-  /** The run was validated against its specification, which ends it at the first mismatch. */
+  /** True if the run was validated against its specification, in which case it ends at the first mismatch. */
   isValidated: z.boolean().optional(),
   runMsMax: z.number().positive().optional(),
-  /** A hash of the project's own specification that it was validated against. */
+  /** A hash of the project's own specification, if the run was validated against one. */
   specificationHash: z.string().optional(),
-  /** A SHA-256 for each part of what was recorded: tells an edit by hand from a run that is not deterministic. */
+  /** A SHA-256 of each recorded part of the repro. It distinguishes a manual edit from a nondeterministic run. */
   recorded: z.record(z.string(), z.string()).optional(),
-  /** Guests that ran, with the hash of the files of each. */
+  /** The guest programs that ran, each with a hash of its files. */
   programs: z.record(z.string(), z.string()).optional(),
   packages: z.record(z.string(), z.looseObject({ version: z.string(), files: count, hash: z.string() })).optional(),
-  /** How a shrunk repro came to be (docs/campaigns/shrinking.md). */
+  /** Present in a shrunk repro: the record of its shrinking (docs/campaigns/shrinking.md). */
   shrunk: z
     .strictObject({
       signatures: z.array(z.strictObject({ property: z.string(), anomaly: z.string() })).min(1),
@@ -91,6 +91,6 @@ export const reproSchema: z.ZodType = z.strictObject({
       shares: z.record(z.string(), z.strictObject({ count, runs: count.min(1) })).optional(),
     })
     .optional(),
-  /** For a catalogued bug. */
+  /** The catalogued bug that was patched in when the run was recorded: its id and the hash of its patch. */
   bug: z.strictObject({ id: z.string(), patch: z.string() }).optional(),
 });

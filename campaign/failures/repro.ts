@@ -1,4 +1,7 @@
-/** A repro: everything that is needed to run a failure again, and to say what differs when it does not come back. */
+/**
+ * Creates and reads repros. A repro has everything needed to run a failure again, and to report what has changed if the
+ * failure does not recur.
+ */
 import { createHash } from "node:crypto";
 import * as path from "node:path";
 import type { ScenarioRef } from "../catalog.ts";
@@ -32,7 +35,7 @@ export type Repro = {
   readonly commit: Commit | null;
   readonly sources: Sources;
   readonly node: string;
-  /** The versions of the libraries in that build of Node whose output a program can see. Absent before 0.7.0. */
+  /** The versions of Node's bundled libraries whose output a program can observe, such as zlib. Absent before 0.7.0. */
   readonly nodeLibraries?: { readonly [name: string]: string };
   readonly scenario: string;
   readonly file: string | null;
@@ -40,17 +43,22 @@ export type Repro = {
   readonly digest: string | null;
   readonly verdict: RunVerdict;
   readonly property: string | null;
-  /** The scenario declared that property. An assertion of the system, in contrast, shows only when it fails. */
+  /**
+   * True if the scenario declared the failed `property`. An assertion in the system is undeclared, and appears only
+   * when it fails.
+   */
   readonly isDeclared?: boolean;
-  /** The kinds of its failure; absent in repros of earlier releases, and in those of `makeRepro`. */
+  /** The run's kinds of failure. Absent in repros of earlier releases, and in repros from `makeRepro`. */
   readonly kinds?: readonly string[];
   readonly isValidated?: boolean;
-  /** The `--run-timeout` of its campaign. Runs that repeat or vary it get at least this much time. */
+  /**
+   * The `--run-timeout` of the recording campaign, in milliseconds. Replays and variations get at least this much time.
+   */
   readonly runMsMax?: number;
   readonly specificationHash?: string;
   readonly recorded?: { readonly [part: string]: string };
   readonly programs?: { readonly [name: string]: string };
-  /** The code that its guests loaded, by package. Absent before 0.10.0. */
+  /** The version, file count and hash of each package that the run's guests loaded. Absent before 0.10.0. */
   readonly packages?: RunOutcome["packages"];
   readonly shrunk?: ShrinkRecord;
   readonly bug?: { readonly id: string; readonly patch: string };
@@ -59,20 +67,20 @@ export type Repro = {
 
 type Packages = NonNullable<RunOutcome["packages"]>;
 
-/** What only an entry of the corpus has. */
+/** The fields that a repro has only as an entry of the corpus. */
 export type Kept = {
   readonly format: 1;
   /** The reason given to `keep --known`. */
   readonly known?: string;
-  /** The input of the shrunk run of this failure, or of the full one if the repro is the shrunk one. */
+  /** The input of this failure's shrunk run, or of its original run if the repro itself is the shrunk run. */
   readonly other?: RunResult["input"];
-  /** For a known failure: the kinds that it also showed without its faults, when it was kept. */
+  /** For a known failure, the kinds of failure that also occurred without faults when the entry was kept. */
   readonly kindsWithoutFaults?: readonly string[];
   /** For a known failure: how often each kind occurred in the campaign that found it. */
   readonly shares?: { readonly [kind: string]: { readonly count: number; readonly runs: number } };
 };
 
-/** The recorded runs of an entry. */
+/** Returns the inputs stored in a corpus entry: the repro's own, and its shrunk or unshrunk counterpart if present. */
 export function inputsOf({ input, kept }: Repro): RunResult["input"][] {
   return kept?.other === undefined ? [input] : [input, kept.other];
 }
@@ -80,7 +88,7 @@ export function inputsOf({ input, kept }: Repro): RunResult["input"][] {
 /** The size of a run's input. */
 export type InputSize = {
   readonly faults: number;
-  /** How many individual messages are lost or delayed by choices; absent if none. */
+  /** The number of individual messages that the input's `choices` drop or delay. Absent if zero. */
   readonly messages?: number;
   readonly operations: number;
   readonly clients: number;
@@ -89,18 +97,21 @@ export type InputSize = {
 };
 
 export type ShrinkRecord = {
-  /** How the run fails, both before and after shrinking. The first is the primary one. */
+  /** The kinds of failure that the run has both before and after shrinking. The first is the primary kind. */
   readonly signatures: readonly Signature[];
   readonly attempts: number;
-  /** False if a limit ended the search, so that a smaller run may exist. */
+  /** False if a limit ended the shrinking, so that a smaller failing run may exist. */
   readonly isComplete: boolean;
-  /** If it was cut from a small run of the same kind: the seed of the campaign's failure, which repro.json keeps. */
+  /**
+   * The seed of the campaign's original failure, which repro.json keeps. Present only if shrinking started from a
+   * different, smaller run with the same kind of failure.
+   */
   readonly originalSeed?: string;
   /** The violation of the shrunk run, in one line. Absent before 0.10.0. */
   readonly reason?: string;
   readonly before: InputSize;
   readonly after: InputSize;
-  /** For each part of the input: how many attempts were made, and how many succeeded. */
+  /** For each part of the input, the number of shrinking attempts and how many of them gave a smaller failing run. */
   readonly tried: { readonly [part: string]: { readonly attempts: number; readonly smaller: number } };
 };
 
@@ -128,7 +139,7 @@ export type CodeVersion = { readonly sources: Sources; readonly commit: Commit |
 
 const NODE_LIBRARIES = ["zlib", "brotli", "zstd", "icu", "tz", "openssl", "nghttp2", "llhttp", "ada", "sqlite"];
 
-/** The repro of a run. `from` describes the code that ran. */
+/** Creates the repro of a run. `from` describes the code that ran. */
 export function makeRepro(
   ref: ScenarioRef,
   result: PublicRunResult,
@@ -160,7 +171,7 @@ export function makeRepro(
   return { ...repro, recorded: hashParts(repro) };
 }
 
-/** The repro of a run with its evidence, which also has the kinds of its failure. */
+/** Creates the repro of a run like `makeRepro`, and adds its kinds of failure, its packages and its time limit. */
 export function failureRepro(
   { scenario: ref, runMsMax }: { readonly scenario: ScenarioRef; readonly runMsMax?: number | undefined },
   run: JudgedRun & { readonly result: RunResult; readonly packages?: RunOutcome["packages"] },
@@ -176,13 +187,15 @@ export function failureRepro(
   };
 }
 
-/** The parts that decide what a replay must come to, each by its own hash. */
+/**
+ * Returns a separate hash of the scenario's name, the digest and each part of the input, so that edits can be detected.
+ */
 function hashParts({ scenario, input, digest }: Repro): { readonly [part: string]: string } {
   const parts = Object.entries({ scenario, digest, ...input });
   return Object.fromEntries(parts.map(([name, value]) => [name, hashJson(value)]));
 }
 
-/** The same for two values that are equal as JSON, whatever the order of their keys. */
+/** Returns a SHA-256 that is the same for values that are equal as JSON, whatever the order of their keys. */
 export function hashJson(value: unknown): string {
   const plain: unknown = JSON.parse(JSON.stringify(value ?? null));
   const text = JSON.stringify(plain, (_key, inner: unknown) => (isRecord(inner) ? sortedKeys(inner) : inner));
@@ -200,8 +213,8 @@ function sortedKeys(value: Record<string, unknown>): [string, unknown][] {
 }
 
 /**
- * Names the parts of a repro that are not as they were written: "input.plan". Empty too where an old repro does not
- * say.
+ * Returns the parts of a repro that were edited after it was written, such as "input.plan". Returns none for an old
+ * repro that has no hashes.
  */
 export function editedParts(repro: Repro): string[] {
   if (repro.recorded === undefined) return [];
@@ -211,7 +224,10 @@ export function editedParts(repro: Repro): string[] {
     .map((part) => (part === "scenario" || part === "digest" ? part : `input.${part}`));
 }
 
-/** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
+/**
+ * Returns messages about the guest programs and servers that have changed since the repro was recorded. `now` comes
+ * from a replay, because programs are known only once they have booted.
+ */
 export function changedPrograms(
   { programs = {}, packages: recorded = {} }: Repro,
   now: RunResult["programs"] = {},
@@ -236,7 +252,10 @@ export function changedPrograms(
   ];
 }
 
-/** Whether a package or the guests' own code is known to have changed. Other loaded files may only show another path. */
+/**
+ * Returns true if a package or the guests' own code has certainly changed. A different number of loaded files is not
+ * proof, because the run may only have taken another path.
+ */
 export function hasEditedCode({ packages: recorded = {} }: Repro, now: Packages = {}): boolean {
   const before = recorded[OWN_CODE];
   const own = now[OWN_CODE];
@@ -248,7 +267,10 @@ function packagesWithOtherFiles(recorded: Packages, now: Packages): string[] {
   return names.length === 0 ? [] : [`the run has loaded other files of ${names.join(", ")} than the recorded one`];
 }
 
-/** A run that takes another path may load other files of a package, so only hashes of as many files are compared. */
+/**
+ * Returns a message for each package whose version or code has changed. Hashes are compared only if the file counts
+ * match, because a run that takes another path may load other files.
+ */
 function changedPackages(recorded: Packages, now: Packages): string[] {
   return Object.entries(now).flatMap(([name, { version, files, hash }]) => {
     const before = name !== OWN_CODE && Object.hasOwn(recorded, name) ? recorded[name] : undefined;
@@ -259,10 +281,11 @@ function changedPackages(recorded: Packages, now: Packages): string[] {
 }
 
 /**
- * A shrunk repro asks whether one property still fails: it is too small for the others to say anything when it holds.
+ * Returns the run option that makes a shrunk repro's verdict depend only on the property that failed. A shrunk run is
+ * too small for the other checks to reach a verdict.
  */
 export function soleOf({ shrunk }: Pick<Repro, "shrunk">): { readonly soleProperty?: string } {
-  return shrunk === undefined ? {} : { soleProperty: shrunk.signatures[0]!.property }; // by the schema there is one
+  return shrunk === undefined ? {} : { soleProperty: shrunk.signatures[0]!.property }; // the schema requires one
 }
 
 export function firstInvalid(result: Pick<RunResult, "properties">): string | null {
@@ -274,7 +297,9 @@ export function readRepro(file: string): Repro {
   return parseRepro(readTextFile(file), file);
 }
 
-/** `where` stands before every message: the file, or the file and line. */
+/**
+ * Parses and validates a repro, or throws UsageError. `where` (a file, or a file and line) prefixes the error message.
+ */
 export function parseRepro(text: string, where: string): Repro {
   const value = parseJson(text, where);
   demandVersion("repro", value, where);
@@ -287,7 +312,7 @@ export function parseRepro(text: string, where: string): Repro {
   return value as Repro;
 }
 
-/** Of two choices at one address one would be ignored. */
+/** Throws UsageError if two choices have the same address, because one of them would be ignored. */
 function demandOnce(choices: Repro["input"]["choices"], where: string): void {
   const seen = new Map<string, number>();
   choices.forEach(({ at }, i) => {

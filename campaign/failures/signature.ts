@@ -1,11 +1,12 @@
 /**
- * The signature of a failure: which property failed, and in which way. It is the failure's kind unless the evidence
- * names kinds or errors. Earlier releases have stored signatures as kinds, so their words must not change.
+ * The signature of a failure says which property failed, and in which way. It serves as the kind of failure unless the
+ * evidence names kinds or errors. Earlier releases stored signatures as kinds, so their wording must not change.
  *
- * It has no names of hosts, no keys, values, times or counts, so that it stays what it is when a run is made smaller. A
- * claim of the system is an invariant, and its name says all; a monitor has the name of its rule, or else what its
- * sentence says before the details; a check has the sentence of its proof, which names the roles (the read, the write);
- * an error that nobody caught has the place that it came from.
+ * A signature has no host names, keys, values, times or counts, so that it stays the same when a run is shrunk.
+ * - For an assertion of the system, it is the assertion's name.
+ * - For a monitor, it is the name of the violated rule, or else the monitor's message up to the details.
+ * - For a check, it is the sentence that states the violation, which names roles such as "the read" and "the write".
+ * - For an uncaught error, it includes the place that threw the error.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { SAME_TERM, SAME_TOKEN } from "../../checkers/holders.ts";
@@ -15,11 +16,11 @@ import { errorKind, placeKind, sentenceKind } from "../../run/verdict/text-kinds
 
 export type Signature = {
   readonly property: string;
-  /** The kind of the anomaly; empty where the property itself says it. */
+  /** The way in which the property was violated. Empty if the property's name is specific enough. */
   readonly anomaly: string;
 };
 
-/** What signatures are made of: a run with its evidence. */
+/** The parts of a finished run from which the signatures of its failure are computed. */
 export type JudgedRun = {
   readonly result: { readonly properties: readonly PropertyResult[] };
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
@@ -27,8 +28,9 @@ export type JudgedRun = {
 };
 
 /**
- * One for each property that failed; empty for a run that did not fail. Monitors come first: one of them has stopped
- * the run, and whether a client had seen something by then is chance. A design rule stops nothing, and comes last.
+ * Returns a signature for each violated property, or none if the run did not fail. Monitors come first, because a
+ * monitor stops the run, and it is chance whether a client has seen the violation by then. Design rules do not stop a
+ * run, so they do not sort first.
  */
 export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly Signature[] {
   const keys = new Set(history.flatMap(({ key }) => key ?? []));
@@ -36,21 +38,24 @@ export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly
   const ordered = [...result.properties.entries()].sort(([x], [y]) => leads(y) - leads(x));
   return ordered.flatMap(([i, judged]) => {
     if (judged.verdict !== "invalid") return [];
-    const found = verdicts[i]!.verdict; // the two lists are made together
+    const found = verdicts[i]!.verdict; // `verdicts` and `properties` are parallel lists
     const anomaly = found.kind === "invalid" ? anomalyOf(found.evidence, judged, keys) : "";
     return [{ property: judged.name, anomaly }];
   });
 }
 
 /**
- * The kinds of a failure: one for each anomaly that the evidence names, and the signature where it names none. Campaigns
- * group and excuse failures by kind, and the shrinker keeps it.
+ * Returns a run's kinds of failure: one for each anomaly that the evidence names, or else the signature. Campaigns
+ * group and tolerate failures by kind, and shrinking preserves the kind.
  */
 export function kindsOf(run: JudgedRun): readonly Signature[] {
   return namedKinds(run).map(({ property, anomaly }) => ({ property, anomaly }));
 }
 
-/** Maps each kind to the name that an earlier release gave it, if that differs. Corpora and baselines may have it. */
+/**
+ * Maps each kind of failure to the name that an earlier release gave it, if that differs. Stored corpora and baselines
+ * may still use the former name.
+ */
 export function formerKindsOf(run: JudgedRun): { readonly formerKinds?: { readonly [kind: string]: string } } {
   const pairs = namedKinds(run)
     .filter(({ anomaly, former }) => anomaly !== former)
@@ -92,6 +97,6 @@ function anomalyOf(evidence: Evidence, { name, monitor }: PropertyResult, keys: 
   if (frame > 0) return `${sentenceKind(lines[frame - 1]!, keys)} ${placeKind(lines[frame]!)}`;
   // A monitor may watch several invariants, each with a name of its own.
   if (monitor && property !== name) return property;
-  if (monitor) return sentence === undefined ? "" : sentenceKind(sentence.split(": ")[0]!, keys); // there is a first part
+  if (monitor) return sentence === undefined ? "" : sentenceKind(sentence.split(": ")[0]!, keys); // never empty
   return sentenceKind(signatureLine ?? lines[0] ?? "", keys);
 }

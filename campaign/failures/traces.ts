@@ -1,6 +1,6 @@
 /**
- * The failures of a campaign that are executed again for their traces: the first of the plan, in whatever order they
- * end. With `limits.hasBriefFollowUp`, and in a round of `--watch`, only the example of each kind counts.
+ * Selects the failed runs that are executed again to record their traces: the first in plan order, whichever finish
+ * first. With `limits.hasBriefFollowUp`, and in `--watch`, only the example of each kind of failure is traced.
  */
 import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/executor.ts";
@@ -9,7 +9,7 @@ import { FailureKinds } from "./kinds.ts";
 import type { Repeated } from "../verify.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
-/** Each trace costs a second execution and some megabytes. */
+/** Maximum number of traces per campaign. Each trace costs a second execution and some megabytes. */
 export const TRACES_MAX = 20;
 
 export class Traces {
@@ -26,7 +26,8 @@ export class Traces {
   }
 
   wants(task: Task, line: RunLine): boolean {
-    // Findings say more than the trace of hundreds of episodes.
+    // Do not trace a run of service episodes that has findings. They are more useful than a trace of hundreds of
+    // episodes.
     if (line.episodes !== undefined && line.episodes.findings.length > 0) return false;
     if (this.#isBrief(task)) return this.#kinds.wants(line);
     return this.#wanted.length < TRACES_MAX || task.index < this.#wanted.at(-1)!.task.index;
@@ -35,7 +36,7 @@ export class Traces {
   add(task: Task, input: RunInput, line: RunLine): void {
     const { digest, programs, properties } = line;
     const isUncaught = properties.some(({ name }) => name === "no-uncaught-error");
-    // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
+    // Setting `untilUs` skips the overtime after a missed deadline, which affects neither the trace nor the digest.
     const how = isUncaught ? {} : { untilUs: Number.MAX_SAFE_INTEGER };
     const job = {
       ...task.job,

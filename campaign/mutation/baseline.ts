@@ -1,4 +1,7 @@
-/** The campaign without any mutant: it must pass, and it shows which runs reach which mutants. */
+/**
+ * The baseline of a mutation test is the campaign without any mutant. It must pass, and it shows which runs execute the
+ * code of which mutants.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Bench } from "./bench.ts";
@@ -6,27 +9,30 @@ import type { Outcome } from "./protocol.ts";
 import type { Subject } from "./subject.ts";
 import { runLabel } from "../runs/run-name.ts";
 
-/** `index` is the number of a run, or null for the loading of a scenario. */
+/** The outcome of one step without a mutant. `index` is the number of the run, or null for loading the scenario. */
 export type BaselineEntry = Outcome & { readonly scenario: string; readonly index: number | null };
 
-/** Processor time for one run, or for loading one scenario, without a mutant. */
+/** Limit on the processor time for one run, or for loading one scenario, without a mutant. */
 export const UNMUTATED_MS_MAX: number = 60_000;
-/** The baseline ends before its budget once every mutant was reached by this many runs … */
+/** The unmutated campaign may end before its budget is used once this many runs have executed each mutant's code. */
 const REACHING_RUNS_ENOUGH = 20;
-/** … and every scenario has had this many. */
+/** Minimum number of runs of each scenario before the unmutated campaign may end early. */
 const SCENARIO_RUNS_ENOUGH = 5;
 
-/** Hits are recorded for at most this many runs of a mutant, which bounds the memory and the store. */
+/** Maximum number of runs recorded as executing one mutant's code. This bounds the memory and the store. */
 const REACHING_RUNS_MAX = 500;
 
 export class Baseline {
   readonly runs: Map<number, BaselineEntry> = new Map();
-  /** The numbers of the files that were loaded. */
+  /** The indexes of the instrumented files that some run or scenario has loaded. */
   readonly loaded: Set<number> = new Set();
   /** The numbers of the mutants that are executed while modules load, and so can affect every run. */
   readonly statics: Set<number> = new Set();
   cpuMs = 0;
-  /** The slowest of any scenario: the one that came first has paid for a cold process, as any may with a mutant. */
+  /**
+   * The highest processor time for a load and for a run, over all scenarios. The first scenario to run paid for a cold
+   * process, and under a mutant any scenario may be first.
+   */
   readonly slowest: { loadMs: number; runMs: number } = { loadMs: 0, runMs: 0 };
   readonly #reaching: { readonly run: BaselineEntry; readonly hits: number }[][];
   readonly #scenarios: Map<string, { runs: number; held: number }>;
@@ -52,7 +58,9 @@ export class Baseline {
     for (const [mutant, hits] of entry.hits) this.#reaching[mutant]!.push({ run: entry, hits });
   }
 
-  /** The runs that a mutant can change, those that execute it most often for their processor time first. */
+  /**
+   * Returns the unmutated runs that a mutant can affect, ordered by hits of its code per processor time, highest first.
+   */
   reaching(mutant: number): BaselineEntry[] {
     const runs = this.#reaching[mutant]!.toSorted(
       (a, b) => b.hits * a.run.cpuMs - a.hits * b.run.cpuMs || a.run.index! - b.run.index!,
@@ -60,7 +68,7 @@ export class Baseline {
     return this.statics.has(mutant) ? [...new Set([...runs, ...this.runs.values()])] : runs;
   }
 
-  /** The entry without the hits of mutants that enough runs have reached. */
+  /** Returns the entry without the hit counts of mutants for which REACHING_RUNS_MAX runs are already recorded. */
   trimmed(entry: BaselineEntry): BaselineEntry {
     const isNeeded = (mutant: number): boolean =>
       entry.index === null || this.#reaching[mutant]!.length < REACHING_RUNS_MAX;
@@ -71,7 +79,10 @@ export class Baseline {
     return this.#scenarios.get(scenario)!.runs;
   }
 
-  /** Whatever the budget, every scenario runs once. */
+  /**
+   * Returns true if the unmutated campaign can end: the budget is used, or every mutant was reached often enough. Every
+   * scenario runs at least once, whatever the budget.
+   */
   isEnough(budgetMs: number): boolean {
     const fewest = Math.min(...[...this.#scenarios.values()].map(({ runs }) => runs));
     if (this.cpuMs >= budgetMs) return fewest > 0;
@@ -80,7 +91,9 @@ export class Baseline {
     return fewest >= SCENARIO_RUNS_ENOUGH && this.#reaching.every(isReached);
   }
 
-  /** Throws UsageError for a scenario that had no run that passed, since only such a run can kill a mutant. */
+  /**
+   * Throws UsageError if some scenario has no passing run, since only a run that passes unmutated can kill a mutant.
+   */
   demandPassing(): void {
     for (const [name, { held }] of this.#scenarios) {
       if (held > 0) continue;
@@ -96,7 +109,7 @@ export function reasonOf({ properties: [first] }: Outcome): string {
   return first === undefined ? "no reason" : `${first.name}: ${first.reason}`;
 }
 
-/** A run fails without any mutant. */
+/** Thrown if a run of a mutation test fails although no mutant is active. */
 export class BaselineError extends UsageError {
   readonly index: number;
 
@@ -108,7 +121,10 @@ export class BaselineError extends UsageError {
   }
 }
 
-/** Executes one run without a mutant; `onLoad` hears if its scenario had to be loaded. Throws UsageError if it cannot be. */
+/**
+ * Executes one run without a mutant. Calls `onLoad` if the scenario had to be loaded first, and throws UsageError if it
+ * cannot be loaded.
+ */
 export async function runUnmutated(
   bench: Bench,
   subject: Subject,
@@ -124,7 +140,10 @@ export async function runUnmutated(
   return { ...(await subject.run(job, UNMUTATED_MS_MAX)), scenario, index };
 }
 
-/** Executes runs in their order until the baseline has enough, or `count` of them. Throws BaselineError. */
+/**
+ * Executes the pending runs without a mutant, until the baseline has enough or `count` have run. Throws BaselineError
+ * if a run fails.
+ */
 export async function extendBaseline(
   bench: Bench,
   baseline: Baseline,
@@ -149,7 +168,10 @@ export async function extendBaseline(
   }
 }
 
-/** Repeats one run of each scenario. It notices changes that no hash of the sources covers, such as a guest's files. */
+/**
+ * Repeats one run of each scenario on resuming, and throws UsageError if its result differs. This detects changes that
+ * the source hashes do not cover, such as a guest's files.
+ */
 export async function demandSameRuns(bench: Bench, baseline: Baseline, subject: Subject): Promise<void> {
   const samples = new Map([...baseline.runs.values()].toReversed().map((run) => [run.scenario, run]));
   for (const { scenario, index, digest, programs } of samples.values()) {
@@ -161,7 +183,10 @@ export async function demandSameRuns(bench: Bench, baseline: Baseline, subject: 
   }
 }
 
-/** The numbers of the runs that the baseline lacks, in order; of one scenario, if it is given. */
+/**
+ * Yields, in order, the indexes of the planned runs that the baseline has not executed, optionally for one scenario
+ * only.
+ */
 export function* runsBeyond({ runs }: Pick<Bench, "runs">, baseline: Baseline, scenario?: string): Generator<number> {
   for (let index = 0; index < runs.length; index++) {
     if (baseline.runs.has(index)) continue;

@@ -1,20 +1,23 @@
-/** What the baseline and the trials of mutants share. */
+/** The context that a mutation test's unmutated runs and its trials of mutants share. */
 import type { Job } from "../workers/protocol.ts";
 import type { RunPlan } from "../runs/run-plan.ts";
 import type { Subject } from "./subject.ts";
 
 export type Bench = {
-  /** The campaign that is the test. Its runs are known by their numbers. */
+  /** The runs of the campaign against which mutants are tested. A run is identified by its index in this plan. */
   readonly runs: RunPlan;
-  /** Processor time for the baseline, and for each mutant. */
+  /** The budget of processor time for the unmutated runs together, and for the runs of each mutant. */
   readonly budgetMs: number;
   readonly jobAt: (index: number) => Omit<Job, "id">;
-  /** A new process with the mutant of this number, or with none. */
+  /** Creates a process in which the mutant with this number is active, or no mutant if `active` is null. */
   readonly subject: (active: number | null) => Subject;
   readonly notice: (message: string) => void;
 };
 
-/** Runs `work` so many times at once. After an error `stop` must end the others; the first error is thrown when they have. */
+/**
+ * Runs `count` calls of `work` concurrently. If one throws, `stop` is called and must end the others. The first error
+ * is rethrown once all calls have ended.
+ */
 export async function inParallel(count: number, work: () => Promise<void>, stop: () => void): Promise<void> {
   const errors: unknown[] = [];
   const onError = (error: unknown): void => {

@@ -1,4 +1,4 @@
-/** Takes a mutation test through its steps: the baseline, then each mutant, then the reports. */
+/** Runs a mutation test: first the campaign without mutants (the baseline), then each mutant, and then the reports. */
 import { setMaxListeners } from "node:events";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -24,7 +24,7 @@ export type MutationEvent =
 export type Conduct = {
   readonly store: MutationStore;
   readonly workers: number;
-  /** Stops the test. The report then has the mutants that were finished. */
+  /** Aborting this signal stops the mutation test. The report then has the mutants that were finished. */
   readonly signal: AbortSignal;
   readonly onEvent: (event: MutationEvent) => void;
 };
@@ -32,7 +32,10 @@ export type Conduct = {
 export const REPORT_FILE = "report.json";
 export const STANDARD_REPORT_FILE = "mutation-report.json";
 
-/** Continues from what the store has. Throws UsageError, and BaselineError for a run that fails without mutants. */
+/**
+ * Runs a mutation test, skipping the work that the store already records. Throws UsageError, or BaselineError if a run
+ * fails without mutants.
+ */
 export async function conductMutation(prepared: Prepared, conduct: Conduct): Promise<MutationReport> {
   const test = new MutationTest(prepared, conduct);
   try {
@@ -118,7 +121,8 @@ class MutationTest {
       tell(false);
     };
     const pending = runsBeyond(bench, baseline);
-    // The first process builds what all share. That is no part of a mutant's budget, also when a test is resumed.
+    // Use a single process first, since it builds what all processes share. That work must not count against a mutant's
+    // budget, even in a resumed test.
     if (baseline.runs.size === 0) await extendBaseline(bench, baseline, { subject: first, pending, onEntry }, 1);
     else if (this.#trials.size < this.#prepared.mutants.length) await demandSameRuns(bench, baseline, first);
     const idle = [first];
@@ -146,7 +150,7 @@ class MutationTest {
       this.#bench.notice(`no scenario loads ${listed(this.#unloaded)}: mutants there count as never reached`);
   }
 
-  /** Runs without a mutant share one process, and each is executed once. */
+  /** Returns a function that executes runs without a mutant, one at a time in one process, and caches each outcome. */
   #oneAtATime(subject: Subject): Unmutated {
     const outcomes = new Map<number, Promise<Outcome>>();
     let last: Promise<unknown> = Promise.resolve();

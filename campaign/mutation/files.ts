@@ -1,4 +1,4 @@
-/** The source files that `--files` names. */
+/** Finds and reads the source files that `--files` selects for mutation. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
@@ -15,7 +15,10 @@ const SOURCE_BYTES_MAX = 4 * MIB;
 const CODE = /(?<!\.d)\.[cm]?[jt]sx?$/;
 const TEST = /\.(test|spec|fixture)\.[^./]+$|(^|\/)(fixtures|__tests__)\//;
 
-/** Patterns that start with "!" exclude. Throws UsageError if another pattern contributes no file. */
+/**
+ * Returns the sorted relative paths of the files to mutate. A pattern that starts with "!" excludes files. Throws
+ * UsageError if any other pattern matches no file.
+ */
 export async function findFiles(patterns: readonly string[]): Promise<string[]> {
   const excluded = patterns.filter((pattern) => pattern.startsWith("!")).map((pattern) => pattern.slice(1));
   const included = patterns.filter((pattern) => !pattern.startsWith("!"));
@@ -33,7 +36,10 @@ export async function findFiles(patterns: readonly string[]): Promise<string[]> 
   return [...new Set(files.map((file) => portable(path.relative(process.cwd(), fs.realpathSync(file)))))].sort();
 }
 
-/** A file that is named exactly counts even if it looks like a test, or if its name has characters of a glob. */
+/**
+ * Returns the source files that match a pattern. A file named exactly is included even if it looks like a test, or its
+ * name contains glob characters.
+ */
 function matching(pattern: string, excluded: readonly string[], globSync: Glob): string[] {
   const isFile = fs.existsSync(pattern) && fs.statSync(pattern).isFile();
   if (isFile) {
@@ -43,14 +49,14 @@ function matching(pattern: string, excluded: readonly string[], globSync: Glob):
   }
   const hasPackages = pattern.includes("node_modules");
   const ignore = [...excluded, ...(hasPackages ? [] : ["**/node_modules/**"])];
-  // `ignore` spares the walk, but its globs match nothing outside the working directory.
+  // Filter out packages again: `ignore` shortens the search, but its globs match nothing outside the working directory.
   const isOwn = (file: string): boolean => hasPackages || !file.includes("node_modules/");
   return globSync(pattern, { ignore }).filter((file) => CODE.test(file) && !TEST.test(file) && isOwn(file));
 }
 
-/** Throws UsageError. */
+/** Reads the files to mutate. Throws UsageError if a file is unreadable or too large. */
 export function readSources(files: readonly string[]): SourceTexts {
   const options = { bytesMax: SOURCE_BYTES_MAX, escapesInvalidBytes: true };
-  // Node reads a byte that is not UTF-8 as the replacement character.
+  // Turn each invalid UTF-8 byte into U+FFFD, as Node does when it loads the file.
   return new Map(files.map((file) => [file, readTextFile(file, options).replace(/\p{Surrogate}/gu, "\uFFFD")]));
 }

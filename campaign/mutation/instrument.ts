@@ -1,4 +1,7 @@
-/** Lists the mutants of source files, and compiles chosen ones into them behind a switch, with StrykerJS's instrumenter. */
+/**
+ * Uses StrykerJS's instrumenter to list the mutants of source files, and to compile the chosen mutants into the files.
+ * A runtime switch selects the active mutant.
+ */
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { SourceTexts } from "./files.ts";
 import { loadLibrary } from "./libraries.ts";
@@ -25,14 +28,14 @@ type Library = { readonly Instrumenter: new (logger: object) => Instrumenter };
 
 const SILENT = { debug() {}, info() {}, warn() {}, isDebugEnabled: (): boolean => false };
 const NOT_CHOSEN = "not chosen";
-/** What must stay at the top of a file: the line of the interpreter, and "use strict" behind any comments. */
+/** Matches the text that must stay at the top of a file: a shebang line, and a "use strict" after any comments. */
 const PROLOGUE = /^(?:#!.*\n)?(?:(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*["']use strict["'];?)?/;
 
-/** Every mutant of the files, except those that a `// Stryker disable` comment excludes. Throws UsageError. */
+/** Returns all mutants of the files, except those that a `// Stryker disable` comment excludes. Throws UsageError. */
 export async function listMutants(sources: SourceTexts): Promise<Mutant[]> {
   const all: Mutant[][] = [];
   for (const [file, text] of sources) {
-    // Ignored mutants are listed without being placed, which is much quicker.
+    // Ignore every mutant: Stryker then lists them without inserting them into the code, which is much faster.
     const { mutants } = await instrumentFile(file, text, true, { shouldIgnore: () => NOT_CHOSEN });
     const mutations = mutants.filter((each) => each.statusReason === NOT_CHOSEN).map((each) => mutationOf(file, each));
     all.push(identify([...new Map(mutations.map((each) => [keyOf(each), each])).values()], text));
@@ -40,7 +43,10 @@ export async function listMutants(sources: SourceTexts): Promise<Mutant[]> {
   return all.flat();
 }
 
-/** The text of each file with the chosen mutants behind the switch, and with a report that the file was loaded. */
+/**
+ * Returns each file's text with the chosen mutants inserted behind the runtime switch, and with a statement that
+ * records that the file was loaded.
+ */
 export async function instrument(sources: SourceTexts, chosen: readonly Mutant[]): Promise<SourceTexts> {
   const numbers = new Map(chosen.map((mutant, number) => [keyOf(mutant), number]));
   const texts = new Map<string, string>();
@@ -67,7 +73,8 @@ async function withSwitches(
   const { files, mutants } = await instrumentFile(file, text, ranges, ignorer);
   const numberOf = new Map(mutants.map((each) => [each.id, numbers.get(keyOf(mutationOf(file, each)))]));
   const placed = new Set<number>();
-  // Stryker's helpers look up strings at every call, and it also places the other mutants of a chosen node.
+  // Replace the calls of Stryker's helpers, which look up a string each time. This also disables the unchosen mutants
+  // that Stryker inserted for a chosen node.
   const switched = files[0]!.content
     .replace(/\bstryMutAct_9fa48\("(\d+)"\)/g, (_call, id: string) => {
       const number = numberOf.get(id);

@@ -1,4 +1,4 @@
-/** From what was asked to the runs, the files and the mutants of a mutation test. It starts and writes nothing. */
+/** Resolves the options of a mutation test to its runs, files and mutants. It executes no run and writes no file. */
 import * as fs from "node:fs";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { changedSources, hashSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
@@ -14,21 +14,24 @@ export type Prepared = {
   readonly choice: MutationChoice;
   readonly scenarios: readonly Cataloged[];
   readonly runs: RunPlan;
-  /** The files that have mutants, as they are and as they run. */
+  /** The original text of each file that has mutants. `instrumented` has the text with the mutants inserted. */
   readonly texts: SourceTexts;
   readonly instrumented: SourceTexts;
-  /** How many mutants the files have. */
+  /** The total number of mutants in the files, before sampling. */
   readonly total: number;
   readonly mutants: readonly Mutant[];
-  /** Hashes of everything that can change a run. */
+  /** Hashes of all code and corpus entries that can affect a run. A resumed mutation test must have the same hashes. */
   readonly sources: Sources;
 };
 
-/** More than any budget allows. */
+/** The seed count used if `--seeds` is not given. It is more than any time budget allows. */
 const SEEDS_UNLIMITED = 1_000_000_000;
 const NAMES_SHOWN_MAX = 5;
 
-/** `earlier` are the sources of a test that is resumed. Throws UsageError. */
+/**
+ * Selects the runs and mutants of a mutation test, and instruments the files. When resuming, `earlier` has the stored
+ * source hashes, which must still match. Throws UsageError.
+ */
 export async function prepare(
   choice: MutationChoice,
   earlier: Sources | null,
@@ -85,8 +88,8 @@ function hashScenarios(scenarios: readonly Cataloged[]): Sources {
 }
 
 /**
- * Throws UsageError if a file was edited that each new process reads from disk: a mutant would be blamed for the edit.
- * The mutated files come from the overlay, and may be edited.
+ * Throws UsageError if a scenario file or one of its imports was edited during the test. Each new process reads them
+ * from disk, so a mutant would be blamed for the edit. The mutated files are loaded from copies, and may be edited.
  */
 export function demandUnedited({ scenarios, sources, texts }: Prepared): void {
   const gone = scenarios.flatMap(({ ref: { file } }) => (file === null || fs.existsSync(file) ? [] : [file]));
@@ -98,7 +101,7 @@ export function demandUnedited({ scenarios, sources, texts }: Prepared): void {
     );
 }
 
-/** The first few names. */
+/** Joins the first few names for a message, followed by "and N more" if there are others. */
 export function listed(names: readonly string[]): string {
   const more = names.length - NAMES_SHOWN_MAX;
   return `${names.slice(0, NAMES_SHOWN_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;

@@ -1,4 +1,4 @@
-/** What a mutation test and its runner processes say to each other; all of it JSON. */
+/** The JSON messages between a mutation test and its runner processes. */
 import type { RunResult, RunVerdict } from "../../run/result.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { Job } from "../workers/protocol.ts";
@@ -7,20 +7,23 @@ export type Request =
   | { readonly type: "load"; readonly scenario: ScenarioRef }
   | { readonly type: "run"; readonly job: Omit<Job, "id"> };
 
-/** The result of a request. A scenario that loads has "held". */
+/** A runner's response to a request. For a "load" request, the verdict "held" means success. */
 export type Outcome = {
-  /** Besides the verdicts of a run: something was thrown outside of it, or the process ended or was killed. */
+  /**
+   * The run's verdict, or why there is none: an exception outside the run or an exit of the process ("error"), or an
+   * exceeded limit ("timeout", "memory").
+   */
   readonly verdict: RunVerdict | "error" | "timeout" | "memory";
   readonly digest: string | null;
   /** The hash of each guest's files. */
   readonly programs?: RunResult["programs"];
-  /** The properties that decided a verdict other than "held", each with the start of its reason. */
+  /** The properties that caused a verdict other than "held", each with the start of its reason. */
   readonly properties: readonly { readonly name: string; readonly reason: string }[];
   /** Processor time of the runner since its previous outcome. */
   readonly cpuMs: number;
-  /** For each mutant that was reached: its number, and how often. */
+  /** A pair for each mutant whose code was reached: the mutant's number, and how often it was reached. */
   readonly hits: readonly (readonly [number, number])[];
-  /** The numbers of the files that were loaded for the first time. */
+  /** The indexes of the instrumented files that this process loaded for the first time during the request. */
   readonly loaded: readonly number[];
 };
 

@@ -6,22 +6,22 @@ import type { Prepared } from "./prepare.ts";
 import type { MutationChoice } from "./store.ts";
 import type { Trial } from "./trial.ts";
 
-/** A mutant is pending if the test was interrupted before its trial ended. */
+/** A mutant with its diff and its result. Its status is "pending" if the test was interrupted before it was decided. */
 export type ReportedMutant = Mutant & { readonly diff: string } & (Trial | { readonly status: "pending" });
 
 export type MutationReport = {
   readonly format: number;
   readonly choice: MutationChoice;
   readonly scenarios: readonly string[];
-  /** The files that have mutants, and those of them that no scenario loaded. */
+  /** The files that have mutants. `unloaded` lists those that no scenario loaded. */
   readonly files: readonly string[];
   readonly unloaded: readonly string[];
-  /** How many mutants the files have. */
+  /** The total number of mutants in the files, before sampling. */
   readonly total: number;
   readonly baseline: { readonly runs: number; readonly cpuMs: number };
-  /** The first three are kills. */
+  /** The number of mutants with each result. `check`, `exception` and `timeout` count killed mutants, by cause. */
   readonly counts: Readonly<Record<"check" | "exception" | "timeout" | "survived" | "unreached" | "pending", number>>;
-  /** The killed share of the finished mutants, in per cent; null if there is none. */
+  /** The percentage of finished mutants that were killed, or null if no mutant is finished. */
   readonly score: number | null;
   readonly mutants: readonly ReportedMutant[];
 };

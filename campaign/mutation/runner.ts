@@ -13,7 +13,10 @@ const reported = new Set<number>();
 const scenarios = new Map<string, Scenario>();
 let reportedCpuMs = 0;
 
-/** Imported late, because Seedbed's own modules may be instrumented and need the switch. */
+/**
+ * Imports Seedbed's own modules. They may be instrumented too, so this must happen after the mutant switch is
+ * installed.
+ */
 async function loadTool(): Promise<typeof import("../catalog.ts") & typeof import("../../run/execute.ts")> {
   (await import("../../runtime/guards/guards.ts")).installGuards();
   return { ...(await import("../catalog.ts")), ...(await import("../../run/execute.ts")) };
@@ -45,7 +48,10 @@ function thrown(error: unknown): Judged {
   return { verdict: "error", digest: null, properties: [{ name: "error", reason }] };
 }
 
-/** Without stack frames, whose lines are those of the instrumented files. */
+/**
+ * Shortens an error message to one line. Stack frames are dropped, since their line numbers refer to instrumented
+ * files.
+ */
 function shortened(text: string): string {
   const lines = text.split("\n").filter((line) => !/^\s*at /.test(line));
   return lines

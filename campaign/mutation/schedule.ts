@@ -3,9 +3,10 @@ import { type Baseline, runsBeyond } from "./baseline.ts";
 import type { Bench } from "./bench.ts";
 
 /**
- * First the runs of the baseline that reach the mutant, a scenario at a time in turn. Then new seeds of those scenarios,
- * in proportion to how often their runs reach it. The other runs of their baseline come only when the seeds run out:
- * they can differ if the mutant is executed once in a process, as in filling a cache.
+ * Yields the indexes of the runs to try on a mutant. First come the baseline's runs that reach the mutant, taking the
+ * scenarios in turn. New seeds of those scenarios follow, in proportion to how often their runs reach it. The remaining
+ * baseline runs of those scenarios come last: they can still differ if the mutated code runs once per process, as when
+ * it fills a cache.
  */
 export function* scheduleOf(bench: Pick<Bench, "runs">, baseline: Baseline, mutant: number): Generator<number> {
   const known = new Map<string, number[]>();

@@ -4,7 +4,9 @@ import type { SourceTexts } from "./files.ts";
 import type { MutationReport, ReportedMutant } from "./report.ts";
 
 const STATUSES = { killed: "Killed", survived: "Survived", unreached: "NoCoverage", pending: "Pending" } as const;
-/** The scores from which viewers show green and yellow: Stryker's defaults. */
+/**
+ * The mutation scores from which report viewers show green (`high`) and yellow (`low`). They are Stryker's defaults.
+ */
 const THRESHOLDS = { high: 80, low: 60 };
 
 export function standardReportOf({ mutants }: MutationReport, texts: SourceTexts): object {

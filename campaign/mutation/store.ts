@@ -1,4 +1,4 @@
-/** The folder of a mutation test: what was asked, and a line for each run of the baseline and each finished mutant. */
+/** Stores a mutation test in a folder: its options, and a log line for each unmutated run and each finished mutant. */
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -16,23 +16,23 @@ import type { BaselineEntry } from "./baseline.ts";
 import { hashOf } from "./mutant.ts";
 import type { Trial } from "./trial.ts";
 
-/** Everything that decides the result. */
+/** All options that determine the result of a mutation test. */
 export type MutationChoice = {
   readonly scenarios: readonly string[];
   readonly all: boolean;
   readonly grep: string | null;
   readonly set: { readonly [name: string]: string };
   readonly validate: ValidationMode;
-  /** The repros of the corpus run first. */
+  /** True if the corpus entries run before the seeds. */
   readonly corpus: boolean;
   readonly files: readonly string[];
-  /** Null: every mutant. */
+  /** The number of mutants to sample, or null to test every mutant. */
   readonly sample: number | null;
   readonly sampleSeed: string;
-  /** If there are any, these mutants are tested instead of a sample. */
+  /** The mutants to test instead of a sample, by id or `file:line`. Empty if a sample is used. */
   readonly only: readonly string[];
   readonly base: string;
-  /** For each scenario; null: as many as the budget allows. */
+  /** Maximum number of seeds per scenario, or null for as many as the budget allows. */
   readonly seeds: number | null;
   readonly budgetMs: number;
 };
@@ -71,7 +71,7 @@ export function mutationFolder(out: string | undefined): string {
   return path.resolve(out ?? path.join(".seedbed", "mutations", name));
 }
 
-/** Throws UsageError. */
+/** Reads the stored options and source hashes of the mutation test in `folder`. Throws UsageError. */
 export function readConfig(folder: string): MutationConfig {
   const file = path.join(folder, CONFIG);
   if (!fs.existsSync(file)) throw new UsageError(`--resume: ${folder} contains no mutation test: it has no ${CONFIG}.`);
@@ -83,11 +83,14 @@ export function readConfig(folder: string): MutationConfig {
 
 export class MutationStore {
   readonly folder: string;
-  /** For temporary files; removed by `close`. */
+  /** The folder for temporary files, which `close` removes. */
   readonly scratch: string;
   readonly #unlock: () => void;
 
-  /** Locks the folder until `close`. With `config` it starts a new test there. Throws UsageError. */
+  /**
+   * Locks the folder until `close`. Starts a new test in it if `config` is given, and otherwise resumes. Throws
+   * UsageError.
+   */
   constructor(folder: string, config: MutationConfig | null) {
     this.folder = folder;
     this.scratch = path.join(folder, "instrumented");
@@ -101,7 +104,7 @@ export class MutationStore {
     if (config !== null) this.write(CONFIG, { format: FORMAT_VERSIONS.mutation, ...config });
   }
 
-  /** What was finished. A line that was cut short or damaged is left out, so that its work is done again. */
+  /** Returns the logged results. A truncated or damaged line is skipped, so that its work is done again. */
   read(): Progress[] {
     const file = path.join(this.folder, PROGRESS);
     if (!fs.existsSync(file)) return [];

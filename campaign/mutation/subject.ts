@@ -1,6 +1,6 @@
 /**
- * The code under test with one mutant or with none, in a process of its own. The process is limited by processor time,
- * so that a busy machine kills no mutant.
+ * Runs the code under test in a separate process, with one mutant active or none. The process is limited by processor
+ * time, not wall-clock time, so that a busy machine cannot make a mutant time out.
  */
 import type { ChildProcess } from "node:child_process";
 import { OVERLAY_VARIABLE } from "../../runtime/loader/overlay.mjs";
@@ -11,9 +11,9 @@ import type { FromRunner, Outcome, Request } from "./protocol.ts";
 import { SWITCH_VARIABLE, type SwitchOptions } from "./switch.ts";
 
 export type SubjectOptions = SwitchOptions & {
-  /** The folder of the overlay with the instrumented files. */
+  /** The folder with the instrumented files, which the process loads in place of the originals. */
   readonly overlay: string;
-  /** Ends the process, and rejects what waits for it with the signal's reason. */
+  /** Aborting kills the process, and rejects the pending request with the signal's reason. */
   readonly signal: AbortSignal;
 };
 
@@ -22,7 +22,7 @@ type Runner = { readonly child: ChildProcess; readonly loaded: Set<string>; isRe
 const HEAP_MB_MAX = 512;
 const RESIDENT_MB_MAX = 2048;
 const WATCH_MS = 100;
-/** A process that uses no processor time for this long waits for something that will not come. */
+/** A process that uses no processor time for this many milliseconds is considered blocked forever, and is killed. */
 const IDLE_MS_MAX = 120_000;
 
 export class Subject {
@@ -33,7 +33,7 @@ export class Subject {
     this.#options = options;
   }
 
-  /** Null if the present process has the scenario already. */
+  /** Loads a scenario in the process. Returns null if the current process has already loaded it. */
   async load(scenario: ScenarioRef, cpuMsMax: number): Promise<Outcome | null> {
     if (this.#runner?.loaded.has(scenario.name) === true) return null;
     const outcome = await this.#ask({ type: "load", scenario }, cpuMsMax);
@@ -41,12 +41,12 @@ export class Subject {
     return outcome;
   }
 
-  /** The job's scenario must be loaded. One request at a time. */
+  /** Executes a run. Its scenario must already be loaded, and no other request may be pending. */
   run(job: Extract<Request, { type: "run" }>["job"], cpuMsMax: number): Promise<Outcome> {
     return this.#ask({ type: "run", job }, cpuMsMax);
   }
 
-  /** A later request starts a new process. */
+  /** Kills the process. A later request starts a new process. */
   close(): void {
     this.#runner?.child.kill("SIGKILL");
     this.#runner = null;
@@ -120,12 +120,18 @@ export class Subject {
   }
 }
 
-/** Processor time of a process from now on. Where the platform does not tell it, the readings count as wall time. */
+/**
+ * Measures the processor time that a process uses from now on. If the platform does not report it, each reading counts
+ * as WATCH_MS instead.
+ */
 class Meter {
   readonly #pid: number;
   readonly #startMs: number | null;
   usedMs = 0;
-  /** Counted in readings, so that the time in which the machine was suspended is left out. */
+  /**
+   * How long the process has used no processor time. It is counted in readings, so it excludes time in which the
+   * machine was suspended.
+   */
   idleMs = 0;
 
   constructor(pid: number | undefined) {

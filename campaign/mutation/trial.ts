@@ -1,4 +1,4 @@
-/** Runs the campaign on one mutant until a run fails that passes without it, or the budget is spent. */
+/** Runs the campaign on one mutant until the budget is spent, or until a run fails that passes without the mutant. */
 import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/verdict/run-error.ts";
 import { type Baseline, reasonOf } from "./baseline.ts";
 import type { Bench } from "./bench.ts";
@@ -7,7 +7,7 @@ import { scheduleOf } from "./schedule.ts";
 import type { Subject } from "./subject.ts";
 
 export type Kill = {
-  /** "timeout" includes runs that exceed the limit of memory or of events. */
+  /** What killed the mutant. "timeout" includes runs that exceed the limit on memory or events. */
   readonly by: "check" | "exception" | "timeout";
   readonly scenario: string;
   readonly seed: string;
@@ -19,27 +19,30 @@ export type Trial = {
   readonly status: "killed" | "survived" | "unreached";
   readonly kill: Kill | null;
   readonly runs: number;
-  /** Of those, the runs that executed the mutant. */
+  /** The number of runs that executed the mutant's code. */
   readonly reachingRuns: number;
-  /** Runs without a verdict. They kill nothing. */
+  /** The number of runs whose verdict was unknown. Such runs do not kill a mutant. */
   readonly unknownRuns: number;
-  /** Runs whose digest without the mutant is known, and those of them that had another one with it. */
+  /**
+   * The number of runs whose digest without the mutant is known. `changedRuns` counts those whose digest differs with
+   * it.
+   */
   readonly comparedRuns: number;
   readonly changedRuns: number;
-  /** The mutant is executed while modules load. */
+  /** True if the mutant's code is executed while modules load, and so can affect every run. */
   readonly isStatic: boolean;
   readonly cpuMs: number;
 };
 
-/** Gives the outcome of a run without any mutant. */
+/** Returns the outcome of the run with this index when no mutant is active. */
 export type Unmutated = (index: number) => Promise<Outcome>;
 
-/** A run with a mutant may take this long, plus so many times the slowest run without one. */
+/** The processor time limit for a run with a mutant is GRACE_MS plus SLOWDOWN_MAX times the slowest unmutated run. */
 const GRACE_MS = 3_000;
 const SLOWDOWN_MAX = 5;
-/** Properties that fail because code threw or ended, whatever the scenario checks. */
+/** Properties whose violation means that code threw or exited, rather than that a check of the scenario failed. */
 const EXCEPTIONS: readonly string[] = ["no-uncaught-error", "guest-runs", SCENARIO_PROPERTY, SYSTEM_PROPERTY];
-/** The property of a run that reached its limit of events. */
+/** The property that is reported as unknown when a run reaches its limit on events. */
 const BOUNDED = "bounded";
 
 export async function tryMutant(
@@ -62,7 +65,7 @@ export async function tryMutant(
       const usualMs = baseline.slowest.runMs;
       let outcome = await attempt(index, usualMs);
       const without = baseline.runs.get(index) ?? (causeOf(outcome) === null ? undefined : await unmutated(index));
-      // This seed is slow by itself.
+      // If this seed is slow even without the mutant, retry it with a longer time limit.
       if (outcome.verdict === "timeout" && without!.cpuMs > usualMs) outcome = await attempt(index, without!.cpuMs);
       const cause = causeOf(outcome);
       const isKill = cause !== null && without!.verdict === "held";
@@ -98,7 +101,7 @@ async function loadAndRun(
   return { ...outcome, cpuMs: outcome.cpuMs + (loading?.cpuMs ?? 0) };
 }
 
-/** How an outcome would kill a mutant; null if it would not. */
+/** Returns how this outcome of a run would kill a mutant, or null if it would not. */
 export function causeOf({ verdict, properties }: Outcome): Pick<Kill, "by" | "property" | "reason"> | null {
   const caused = (by: Kill["by"], found: Outcome["properties"][number] | undefined): ReturnType<typeof causeOf> =>
     found === undefined ? null : { by, property: found.name, reason: found.reason };

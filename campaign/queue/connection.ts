@@ -1,9 +1,9 @@
 /**
- * The queue that a campaign hands its runs out by: BullMQ on Redis. Both packages are optional and loaded when a queue
- * is named.
+ * Connects to the queue through which a campaign distributes its runs: BullMQ on Redis. Both packages are optional, and
+ * are loaded only when `--queue` is given.
  *
- * What stands in Redis is work, never the record: the coordinator keeps what it waits for, and hands it out again where
- * Redis has lost it.
+ * Redis holds only pending work, and is never the source of truth. The coordinator remembers which runs it waits for,
+ * and enqueues them again if Redis has lost them.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Job as QueuedJob, Queue, Worker } from "bullmq";
@@ -14,7 +14,10 @@ import { type Address, errorText, parseAddress } from "./address.ts";
 import { type Announcement, invalidData, readAnnouncement, readCampaignId } from "./messages.ts";
 import { isLoading, isReply, probe } from "./probe.ts";
 
-/** Data and results are `unknown` until messages.ts has validated them. */
+/**
+ * The BullMQ queue of chunks (batches of runs). Job data and results are `unknown` until messages.ts has validated
+ * them.
+ */
 export type ChunkQueue = Queue<unknown, unknown>;
 export type ChunkJob = QueuedJob<unknown, unknown>;
 export type ChunkWorker = Worker<unknown, unknown>;
@@ -23,30 +26,46 @@ export type Connection = {
   readonly redis: Redis;
   readonly bullmq: typeof import("bullmq");
   readonly address: Address;
-  /** For every queue and worker of BullMQ. Its version check needs INFO. */
+  /**
+   * The options for every BullMQ queue and worker. The version check is skipped if Redis denies INFO, which it needs.
+   */
   readonly queueOptions: { readonly connection: Redis; readonly skipVersionCheck: boolean };
 };
 
-/** One campaign at a time has this Redis (another one: `redis://host/1`). */
+/**
+ * The Redis key that announces the current campaign. A database serves one campaign at a time, so a second campaign
+ * needs another database, such as `redis://host/1`.
+ */
 const KEY = "seedbed:campaign";
-/** The campaign whose queue may still be there. */
+/** The Redis key with the id of the previous campaign, whose queue may still need to be deleted. */
 const LAST = "seedbed:last";
-/** A worker that starts this soon after the end of a campaign came too late for it; a later one waits for the next. */
+/**
+ * How long a finished campaign stays announced. A worker that starts within this time exits, and a later worker waits
+ * for the next campaign.
+ */
 const DONE_SECONDS = 30;
-/** A coordinator that has said nothing for so long is dead. */
+/**
+ * The expiry of a running campaign's announcement. A coordinator that sends no heartbeat for this long is considered
+ * dead.
+ */
 export const ALIVE_SECONDS = 10;
 
 const PROBE_MS = 5_000;
-/** Who starts while Redis restarts waits for so long; after that the address is taken for a wrong one. */
+/**
+ * How long to retry the first connection, in case Redis is restarting. After that, the address is assumed to be wrong.
+ */
 const RESTART_MS = 10_000;
 const RETRY_MS = 250;
-/** How long Redis is waited for at the end: it may be gone. */
+/** How long to wait for Redis during shutdown, since it may be unreachable. */
 export const FAREWELL_MS = 3_000;
 
-/** For `reconnectOnError` of ioredis: reconnect, and send the command again. */
+/** The return value of ioredis's `reconnectOnError` that means: reconnect, and resend the command. */
 const RESEND = 2;
 
-/** Throws UsageError for an invalid address, missing packages, and a server that is unreachable or unsuitable. */
+/**
+ * Connects to Redis. Throws UsageError for an invalid address, missing packages, or an unreachable or unsuitable
+ * server.
+ */
 export async function connect(url: string, notice: (message: string) => void): Promise<Connection> {
   const address = parseAddress(url);
   const { bullmq, Redis } = await packages();
@@ -57,13 +76,14 @@ export async function connect(url: string, notice: (message: string) => void): P
   const redis = new Redis(address.url, {
     maxRetriesPerRequest: null,
     enableReadyCheck: hasInfo,
-    // Without the ready check, commands reach a server that is still loading its data.
+    // Resend commands that get a LOADING error. Without the ready check, they can reach a server that is still loading
+    // its data.
     reconnectOnError: (error) => {
       isWaitingForData = isLoading(error);
       return isWaitingForData ? RESEND : false;
     },
   });
-  // It connects again by itself, for as long as that takes.
+  // Ignore connection errors, because ioredis keeps reconnecting by itself.
   redis.on("error", () => {});
   const onGone = (): void => {
     if (!isWaitingForData) notice(`${address.shown} is disconnected; waiting for it to come back`);
@@ -73,7 +93,7 @@ export async function connect(url: string, notice: (message: string) => void): P
   return { redis, bullmq, address, queueOptions: { connection: redis, skipVersionCheck: !hasInfo } };
 }
 
-/** Returns whether the server allows INFO. */
+/** Probes Redis until it responds, and returns whether it allows INFO. Throws UsageError after RESTART_MS. */
 async function waitForServer(
   newClient: () => Redis,
   address: Address,
@@ -90,17 +110,24 @@ async function waitForServer(
   }
 }
 
-/** Turns an error reply of Redis into a UsageError that ends with `next`. Other errors stay as they are. */
+/**
+ * Converts an error reply from Redis to a UsageError whose message ends with `next`. Returns other errors unchanged.
+ */
 export function explainReply(error: unknown, { address }: Connection, next: string = ""): unknown {
   return isReply(error) ? new UsageError(`--queue: Redis refuses: ${errorText(error, address)}${next}`) : error;
 }
 
-/** BullMQ parses the fields of a job without catching errors. */
+/**
+ * Converts a SyntaxError, which BullMQ throws if a job's fields are not JSON, to a UsageError. Returns other errors
+ * unchanged.
+ */
 export function explainJobError(error: unknown): unknown {
   return error instanceof SyntaxError ? invalidData("a job", "not JSON") : error;
 }
 
-/** A reply that a retry will not change: access is denied, or a key belongs to another application. */
+/**
+ * Returns true for a Redis error that a retry will not fix: access is denied, or a key belongs to another application.
+ */
 export function isPermanent(error: unknown): boolean {
   return isReply(error) && /NOPERM|NOAUTH|WRONGPASS|WRONGTYPE|unknown command|executing the script/.test(error.message);
 }
@@ -109,7 +136,7 @@ async function packages(): Promise<Pick<Connection, "bullmq"> & { readonly Redis
   const [queue, client] = requirePackages("--queue", ["bullmq", "ioredis"]);
   const bullmq = await importPackage<typeof import("bullmq")>(queue!);
   const { default: ioredis } = await importPackage<{ readonly default: { readonly default: typeof Redis } }>(client!);
-  // Early releases of ioredis 5 have no export named Redis.
+  // Use the default export, because early releases of ioredis 5 have no export named Redis.
   return { bullmq, Redis: ioredis.default };
 }
 
@@ -126,21 +153,28 @@ export async function announce(redis: Redis, campaign: Announcement): Promise<vo
   await redis.set(KEY, JSON.stringify(campaign), "EX", campaign.isDone ? DONE_SECONDS : ALIVE_SECONDS);
 }
 
-/** In one step, so that of two coordinators that start together one loses. */
+/**
+ * A Lua script that announces a campaign unless another is running. It is atomic, so only one of two coordinators wins.
+ */
 const CLAIM = `
   local other = redis.call("GET", KEYS[1])
   if other and not cjson.decode(other).isDone then return 0 end
   redis.call("SET", KEYS[1], ARGV[1], "EX", ARGV[2])
   return 1`;
 
-/** Announces a campaign, unless another one is on. Throws UsageError, and writes nothing, where a key is not ours. */
+/**
+ * Announces a campaign, and returns false if another is still running. Throws UsageError, without writing anything, if
+ * Seedbed's keys hold foreign data.
+ */
 export async function claim(redis: Redis, campaign: Announcement): Promise<boolean> {
   await announced(redis);
   await lastCampaign(redis);
   return (await redis.eval(CLAIM, 1, KEY, JSON.stringify(campaign), ALIVE_SECONDS)) === 1;
 }
 
-/** Settles with `work`, or when the signal fires: commands wait forever for a Redis that is gone. */
+/**
+ * Waits until `work` settles or the signal is aborted. This is needed because commands wait forever if Redis is down.
+ */
 export function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = (): void => resolve();
@@ -155,7 +189,7 @@ async function lastCampaign(redis: Redis): Promise<string | null> {
   return text === null ? null : readCampaignId(text, LAST);
 }
 
-/** After `claim`: notes whose queue it is now, and returns whose it was. */
+/** Records `id` as the latest campaign, and returns the id of the previous campaign, or null. Call it after `claim`. */
 export async function takeOver(redis: Redis, id: string): Promise<string | null> {
   const last = await lastCampaign(redis);
   await redis.set(LAST, id);

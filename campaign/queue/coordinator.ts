@@ -1,9 +1,9 @@
 /**
- * Hands the runs of a campaign to workers on other machines, and takes their results.
+ * Distributes the runs of a campaign to workers on other machines, and collects their results.
  *
- * It compares what it waits for with what the queue holds, again and again: a chunk that is no longer there (Redis came
- * back without its last second, or empty) is handed out once more, and one that is answered counts once. A run that did not
- * hold is executed here, too: so its details need no way through Redis, and both executions are compared.
+ * The coordinator polls the queue for each chunk (batch of runs) that it waits for. A chunk that is missing, because
+ * Redis restarted and lost data, is enqueued again, and a chunk's results count only once. A run that did not pass is
+ * also executed locally. Its details then need not pass through Redis, and the two executions can be compared.
  */
 import { randomBytes } from "node:crypto";
 import * as path from "node:path";
@@ -30,22 +30,24 @@ import {
 import { GuestVersions } from "./guest-versions.ts";
 import { type Announcement, type ChunkResult, readChunkResult } from "./messages.ts";
 
-/** Some seconds of work: little is lost with a worker. */
+/** Number of runs in one queue job. That is a few seconds of work, so little is lost if a worker dies. */
 const CHUNK_RUNS = 16;
-/** Enough for as many workers, and no more than Redis and this memory hold with ease. */
+/**
+ * Maximum number of outstanding chunks. It keeps that many workers busy, and easily fits in Redis and in this process.
+ */
 const CHUNKS_MAX = 256;
 const LOOK_MS = 250;
 const HEARTBEAT_MS = 1_000;
-/** After this long without a result the user is told what the campaign waits for. */
+/** If no result has arrived after this long, a notice reminds the user to start workers. */
 const SILENCE_MS = 10_000;
 
 export type CoordinatorOptions = {
-  /** Processes here, for the details of failures. */
+  /** The number of local worker processes, which re-execute failed runs to get their details. */
   readonly workers: number;
   readonly notice: (message: string) => void;
 };
 
-/** A run to be executed here, with what a worker has found, if that is known. */
+/** A run to execute locally, with the summary that a remote worker reported for it, if any. */
 type Open = Task & { readonly remote?: RunSummary };
 
 export class Coordinator implements Elsewhere {
@@ -54,17 +56,20 @@ export class Coordinator implements Elsewhere {
   readonly #queue: ChunkQueue;
   readonly #options: CoordinatorOptions;
   readonly #executor: Executor;
-  /** What was handed out and is not answered. */
+  /** The chunks that were enqueued and have no result yet, by job id. */
   readonly #waiting: Map<string, readonly Task[]> = new Map();
   readonly #stop: AbortController = new AbortController();
   readonly #open: Open[] = [];
   readonly #guests: GuestVersions = new GuestVersions();
-  /** Why Redis refuses the heartbeat. Workers cannot find a campaign without it. */
+  /**
+   * The permanent error with which Redis rejected the heartbeat, or null. Without the heartbeat, workers cannot find
+   * the campaign.
+   */
   #refusal: unknown = null;
   #completing: Promise<void> = Promise.resolve();
   #isClosed = false;
   #next = 0;
-  /** Says again that the campaign is on: Redis may have lost it with everything else. */
+  /** Periodically renews the campaign's announcement, which expires, and which Redis may lose in a restart. */
   readonly #heartbeat: NodeJS.Timeout;
 
   private constructor(connection: Connection, campaign: Announcement, options: CoordinatorOptions) {
@@ -73,7 +78,7 @@ export class Coordinator implements Elsewhere {
     this.#options = options;
     this.#executor = new Executor({ runMsMax: campaign.runMsMax });
     this.#queue = new connection.bullmq.Queue(queueName(campaign.id), connection.queueOptions);
-    // It connects again by itself.
+    // Ignore connection errors, because the client reconnects by itself.
     this.#queue.on("error", () => {});
     const onError = (error: unknown): void => {
       if (isPermanent(error)) this.#refusal = error;
@@ -82,8 +87,8 @@ export class Coordinator implements Elsewhere {
   }
 
   /**
-   * Takes over from a coordinator that was killed: what it had handed out is dropped, and done again. Throws
-   * UsageError while another campaign has the queue, and where Redis refuses a command.
+   * Announces a campaign and returns its coordinator. Any queue left by a killed coordinator is deleted, so its runs
+   * are executed again. Throws UsageError if another campaign is using the queue, or if Redis rejects a command.
    */
   static async start(
     connection: Connection,
@@ -111,7 +116,8 @@ export class Coordinator implements Elsewhere {
     };
     try {
       await untilAborted(this.#exchange(tasks[Symbol.iterator](), { ...listener, onResult }), this.#stop.signal);
-      // A failure that a worker has reported must not be lost to a time limit.
+      // Finish the local re-executions even after a stop, so that a time limit cannot lose a failure that a worker
+      // reported.
       await this.#completing;
       await this.#complete(listener);
     } catch (error) {
@@ -161,13 +167,13 @@ export class Coordinator implements Elsewhere {
     if (reason === "interrupted" || reason === "failures") this.#executor.close();
   }
 
-  /** Sends the workers home. */
+  /** Announces that the campaign is done, so that the workers exit. Then deletes the queue and disconnects. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearInterval(this.#heartbeat);
     this.stop("interrupted");
-    // The store is complete: a Redis that is gone, or full, changes no verdict.
+    // Ignore errors. All results are already stored, so an unreachable or full Redis changes no verdict.
     await untilAborted(this.#clear(), AbortSignal.timeout(FAREWELL_MS)).catch(() => {});
     this.#connection.redis.disconnect();
   }
@@ -188,7 +194,7 @@ export class Coordinator implements Elsewhere {
     await this.#queue.add("chunk", { jobs: tasks.map(({ job }) => portableJob(job)) }, { jobId: id });
   }
 
-  /** Null while nobody has answered; a chunk that is lost is handed out again. */
+  /** Returns the result of a chunk, or null if it has none yet. A chunk that was lost or failed is enqueued again. */
   async #answerTo(id: string, chunk: readonly Task[]): Promise<ChunkResult | null> {
     const job = await this.#queue.getJob(id).catch((error: unknown) => Promise.reject(explainJobError(error)));
     if (job !== undefined && job.finishedOn === undefined) return null;
@@ -219,12 +225,16 @@ export class Coordinator implements Elsewhere {
         listener.onResult(task, { ...found, details: null });
       else this.#open.push({ ...task, remote: found.summary });
     }
-    // One of them kills its worker, or was not reached: alone each shows what it is.
+    // Enqueue each run without a result on its own, to separate a run that kills its worker from those that never
+    // started.
     for (const task of unanswered) await this.#hand([task]);
   }
 }
 
-/** A campaign whose coordinator was killed a moment ago still seems to be on. */
+/**
+ * Waits until this campaign can claim the queue. A campaign whose coordinator was just killed still seems to be running
+ * until its announcement expires.
+ */
 async function waitForOthers(redis: Connection["redis"], campaign: Announcement): Promise<void> {
   const endMs = performance.now() + (ALIVE_SECONDS + 2) * 1_000;
   while (!(await claim(redis, campaign))) {
@@ -237,13 +247,13 @@ async function waitForOthers(redis: Connection["redis"], campaign: Announcement)
   }
 }
 
-/** `first` is absent where the run was not executed before. */
+/** Reports nondeterminism if two digests of a run differ. `first` is undefined if the run was not executed before. */
 function compare(task: Task, first: string | null | undefined, second: string | null, listener: RemoteListener): void {
   if (first === undefined || first === second) return;
   listener.onDiverged(task, `A worker reported digest ${first}, and the next execution produced ${second}.`);
 }
 
-/** A worker looks for the files of a user below its own working folder. */
+/** Makes a job's scenario path relative, because a remote worker resolves it against its own working folder. */
 function portableJob(job: Job): Job {
   const { file } = job.scenario;
   if (file === null) return job;

@@ -1,6 +1,7 @@
 /**
- * The versions of guests that the coordinator has executed itself. A scenario names a guest by a path and does not import
- * it, so the announced hashes do not cover it: a worker could report "held" for another version of the program.
+ * Tracks the versions of guest programs that the coordinator has executed itself. A scenario names a guest by path and
+ * does not import it, so the announced hashes do not cover it. Without this check, a worker could report a pass for
+ * another version of the program.
  */
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { RunSummary } from "../workers/protocol.ts";
@@ -8,12 +9,15 @@ import type { RunSummary } from "../workers/protocol.ts";
 export class GuestVersions {
   readonly #confirmed: Set<string> = new Set();
 
-  /** Whether every guest of a worker's run is known to be the same here. */
+  /** Returns true if every guest in a remote worker's run has a hash that the coordinator has also seen locally. */
   areConfirmed(remote: RunSummary): boolean {
     return keysOf(remote).every((key) => this.#confirmed.has(key));
   }
 
-  /** Takes a run that was executed here. Throws UsageError where a worker ran it with other files. */
+  /**
+   * Records the guest hashes of a local run. Throws UsageError if a remote worker executed the same run with other
+   * files.
+   */
   confirm(local: RunSummary, remote: RunSummary | undefined): void {
     for (const [name, hash] of Object.entries(local.programs ?? {})) {
       if ((remote?.programs?.[name] ?? hash) === hash) continue;

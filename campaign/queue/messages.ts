@@ -1,4 +1,4 @@
-/** What a coordinator and its workers exchange through Redis. Each reader validates it before use. */
+/** The messages that a coordinator and its workers exchange through Redis. The receiver validates each before use. */
 import { z } from "zod";
 import { RESULT_FIELDS } from "../store/result-fields.ts";
 import { pairHitsSchema } from "../../nemesis/execute/aiming.ts";
@@ -7,30 +7,30 @@ import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { Sources } from "../../runtime/sources/sources.ts";
 import type { FromRunner, Job, RunSummary } from "../workers/protocol.ts";
 
-/** What workers know of the campaign before they take anything. */
+/** The description of the running campaign, which a worker reads from Redis before it takes any job. */
 export type Announcement = {
   readonly id: string;
-  /** Every result is in the store: workers may exit. */
+  /** True once the campaign has stored all its results, so that the workers may exit. */
   readonly isDone: boolean;
   readonly version: string;
-  /** The coordinator's version of Node. Runs with guests need exactly this one. */
+  /** The coordinator's Node version. A worker needs exactly this version to execute runs with guests. */
   readonly node: string;
-  /** Hashes of the tool and of the user's files, which a worker must have as they are. */
+  /** Hashes of Seedbed's sources and of the user's files. A worker's own files must match them. */
   readonly sources: Sources;
   /** The only scenario files that a job may name. */
   readonly files: readonly string[];
-  /** A run that takes longer is killed. */
+  /** The time limit of one run, in milliseconds. A run that exceeds it is killed. */
   readonly runMsMax?: number | undefined;
 };
 
-/** Runs that a worker takes at once. */
+/** A batch of runs that one remote worker takes from the queue as a single job. */
 export type Chunk = { readonly jobs: readonly Job[] };
 
-/** A run as it comes back: without its history and trace, which the coordinator records itself. */
+/** The result of a run on a remote worker. It omits the history and trace, which the coordinator records itself. */
 export type RemoteResult =
   | Omit<Extract<FromRunner, { type: "done" }>, "details">
   | Extract<FromRunner, { type: "error" }>
-  /** The result cannot pass through Redis (see `isSendable`): the coordinator executes the run itself. */
+  /** The result cannot be sent through Redis (see `isSendable`), so the coordinator must execute the run itself. */
   | { readonly type: "oversize"; readonly id: number }
   | {
       readonly type: "killed";
@@ -38,18 +38,21 @@ export type RemoteResult =
       readonly reason: "killed: time" | "killed: memory" | "killed: crash";
     };
 
-/** `isDeadly`: workers have died of the chunk, and it was not started again. */
+/**
+ * A worker's results for one chunk of runs. `isDeadly` means that the chunk was not executed, because several workers
+ * had already died while running it.
+ */
 export type ChunkResult = {
   readonly results: readonly RemoteResult[];
   readonly isDeadly: boolean;
-  /** Digests from workers that died before the end of the chunk. */
+  /** The digests reported by earlier workers that died before finishing this chunk. */
   readonly earlier: Digests;
 };
 
-/** By the id of the job. */
+/** The digests of runs, keyed by job id. */
 export type Digests = { readonly [id: number]: string | null };
 
-/** Of the result of one run, as JSON. */
+/** Maximum size of one run's result, as JSON, that is sent through Redis. */
 const RESULT_BYTES_MAX = 65_536;
 
 const count = z.number().nonnegative();
@@ -74,7 +77,10 @@ const announcement = z.looseObject({
   runMsMax: count.optional(),
 } satisfies Record<keyof Announcement, z.ZodType>);
 
-/** Strict, because a runner passes every field on to `execute` as an option. The run itself validates the plan. */
+/**
+ * The schema of a job. It is strict, because a runner passes every field to `execute` as an option. The run itself
+ * validates the fault plan.
+ */
 const job = z.strictObject({
   id: index,
   scenario: z.strictObject({ name: z.string(), file: z.string().nullable() }),
@@ -116,7 +122,7 @@ const job = z.strictObject({
 
 const chunk = z.strictObject({ jobs: z.array(job).min(1) });
 
-/** Every field that the coordinator reads or copies into results.jsonl. */
+/** The schema of a run's summary. It covers every field that the coordinator reads or copies into results.jsonl. */
 const summary = z
   .looseObject({
     ...RESULT_FIELDS,
@@ -144,21 +150,23 @@ const result = z.discriminatedUnion("type", [
 
 const chunkResult = z.looseObject({ results: z.array(result), isDeadly: z.boolean(), earlier: digests });
 
-/** The value itself is never shown: it may belong to another application. */
+/** Creates the error for invalid data in Redis. It never shows the value, which may belong to another application. */
 export function invalidData(what: string, reason: string): UsageError {
   return new UsageError(
     `--queue: ${what} was not written by this version of Seedbed (${reason}). Use a database that nothing else writes to: redis://host/1`,
   );
 }
 
-/** Returns the value as it came, so that its keys keep their order. */
+/**
+ * Validates a value, or throws UsageError. Returns the original and not the parsed copy, to preserve the order of keys.
+ */
 function validated<T>(schema: z.ZodType, value: unknown, what: string): T {
   const path = schema.safeParse(value).error?.issues[0]?.path;
   if (path === undefined) return value as T;
   throw invalidData(what, path.length === 0 ? "unexpected value" : `invalid field ${quoted(formatPath(path))}`);
 }
 
-/** Like the other readers, throws UsageError for invalid data. */
+/** Parses a campaign's announcement, read from the Redis key `key`. Throws UsageError for invalid data. */
 export function readAnnouncement(text: string, key: string): Announcement {
   const what = `the value of the key ${key}`;
   let value: unknown;
@@ -174,7 +182,10 @@ export function readCampaignId(text: string, key: string): string {
   return validated(campaignId, text, `the value of the key ${key}`);
 }
 
-/** `files`: the scenario files that the campaign announced, and whose hashes the worker has compared. */
+/**
+ * Validates a chunk, or throws UsageError. Its jobs may name only `files`: the scenario files that the campaign
+ * announced, and whose hashes the worker has checked.
+ */
 export function readChunk(value: unknown, files: readonly string[]): Chunk {
   const valid = validated<Chunk>(chunk, value, "a job");
   for (const { file } of valid.jobs.map(({ scenario }) => scenario)) {
@@ -186,12 +197,17 @@ export function readChunk(value: unknown, files: readonly string[]): Chunk {
   return valid;
 }
 
-/** BullMQ starts the progress of a job at 0. */
+/**
+ * Returns the digests stored in a BullMQ job's progress field. BullMQ initializes that field to 0, which means none.
+ */
 export function readDigests(progress: unknown): Digests {
   return progress === 0 ? {} : validated(digests, progress, "the progress of a job");
 }
 
-/** `jobs`: what the chunk asked for. Each result must be the only one for one of them. */
+/**
+ * Validates a worker's results for the chunk that contained `jobs`. Each result must belong to one of those jobs, and
+ * no job may have two. Throws UsageError.
+ */
 export function readChunkResult(value: unknown, jobs: readonly Job[]): ChunkResult {
   const what = "the result of a job";
   const valid = validated<ChunkResult>(chunkResult, value, what);
@@ -208,7 +224,7 @@ function isResultOf(found: RemoteResult, { scenario, input }: Job): boolean {
   return found.type !== "done" || (found.summary.scenario === scenario.name && found.summary.seed === input.seed);
 }
 
-/** False for a result that is too large, or that the coordinator would reject (a scenario may count NaN). */
+/** Returns false if a result is too large for Redis, or if the coordinator would reject it, as when a count is NaN. */
 export function isSendable(value: RemoteResult): boolean {
   return Buffer.byteLength(JSON.stringify(value)) <= RESULT_BYTES_MAX && result.safeParse(value).success;
 }

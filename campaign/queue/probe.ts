@@ -3,27 +3,31 @@ import type { Redis } from "ioredis";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { type Address, errorText } from "./address.ts";
 
-/** `hasInfo`: the server allows INFO, so its eviction policy is known. */
+/**
+ * The outcome of probing Redis: a failure that is worth retrying, or success. `hasInfo` is true if the server allows
+ * INFO, so that its eviction policy is known.
+ */
 export type ProbeResult = { readonly hasInfo: boolean } | { readonly failure: Error };
 
-/** The errors with which a cluster rejects keys of different slots, or a database other than 0. */
+/** Matches the errors with which a Redis Cluster rejects keys in different slots, or a database other than 0. */
 const CLUSTER_ERROR = /^(CROSSSLOT|CLUSTERDOWN|MOVED) |not allowed in cluster mode/;
 
 export function isReply(error: unknown): error is Error {
   return error instanceof Error && error.name === "ReplyError";
 }
 
-/** The server is reading its data after a restart. */
+/** Returns true if the error means that Redis is still loading its data after a restart. */
 export function isLoading(error: Error): boolean {
   return error.message.startsWith("LOADING");
 }
 
 /**
- * `redis` is a client that has not connected yet; `keys` are in different hash slots. Returns a failure where another
- * attempt may succeed. Throws UsageError for a cluster, a server that may evict keys, and one that denies access.
+ * Checks that a Redis server is usable. `redis` must not be connected yet, and `keys` must be in different hash slots.
+ * Returns a failure if another attempt may succeed. Throws UsageError for a cluster, a server that may evict keys, or
+ * denied access.
  */
 export async function probe(redis: Redis, address: Address, keys: readonly string[]): Promise<ProbeResult> {
-  // `connect` itself only reports a closed connection, and nothing about a database that does not exist.
+  // Collect error events too. `connect` reports only a closed connection, and nothing about a nonexistent database.
   const errors: Error[] = [];
   redis.on("error", (error) => errors.push(error));
   let info: string | null = null;
@@ -31,7 +35,8 @@ export async function probe(redis: Redis, address: Address, keys: readonly strin
     await redis.connect();
     info = await redis.info("memory").catch(nullIfDenied);
     await redis.exists(...keys).catch((error: Error) => {
-      // The ready check of ioredis waits for the data, but needs INFO.
+      // A server that is still loading is fine if it allows INFO, because ioredis's ready check then waits for the
+      // data.
       if (info === null || !isLoading(error)) throw error;
     });
   } catch (error) {
@@ -55,7 +60,10 @@ export async function probe(redis: Redis, address: Address, keys: readonly strin
   );
 }
 
-/** INFO is in the ACL category `@dangerous`, and `rename-command` can remove it. */
+/**
+ * Returns null if Redis denied INFO, and rethrows other errors. INFO is in the ACL category `@dangerous`, and
+ * `rename-command` can remove it.
+ */
 function nullIfDenied(error: Error): null {
   if (/^(NOPERM|ERR unknown command)/.test(error.message)) return null;
   throw error;

@@ -1,4 +1,7 @@
-/** `campaign --queue`: a coordinator for runs that other machines execute. What it needs is loaded only then. */
+/**
+ * Sets up the coordinator for `campaign --queue`, whose runs other machines execute. The queue's modules are loaded
+ * only when it is used.
+ */
 import { filesOf, sourcesOf } from "../store/resume.ts";
 import type { Coordinator, CoordinatorOptions } from "./coordinator.ts";
 import type { ChosenRuns } from "../runs/choose.ts";
@@ -9,8 +12,8 @@ import * as path from "node:path";
 type QueueOptions = CoordinatorOptions & { readonly runMsMax?: number };
 
 /**
- * Calls `use` with a coordinator where a queue is named, and releases its workers in any case. Throws
- * UsageError where the queue cannot be used.
+ * Calls `use` with a coordinator, or without one if `url` is undefined. Always closes the coordinator afterwards, which
+ * releases the workers. Throws UsageError if the queue cannot be used.
  */
 export async function withQueue<Result>(
   url: string | undefined,

@@ -1,4 +1,6 @@
-/** A worker: takes runs from the queue of a campaign and executes them in processes of its own, until all are done. */
+/**
+ * A remote worker: takes runs from a campaign's queue and executes them in local processes, until the campaign ends.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -33,21 +35,26 @@ import { isReply } from "./probe.ts";
 import { Executor } from "../workers/executor.ts";
 
 export type WorkOptions = {
-  /** Processes. */
+  /** The number of local processes that execute runs. */
   readonly workers: number;
   readonly signal: AbortSignal;
   readonly notice: (message: string) => void;
 };
 
 const LOOK_MS = 500;
-/** A worker that is silent for so long is taken for dead, and its chunk is done again. */
+/**
+ * The duration of a worker's lock on a chunk. A worker that does not renew it is considered dead, and the chunk is
+ * retried.
+ */
 const LOCK_MS = 10_000;
-/** A chunk that was begun so often has killed its workers. */
+/**
+ * Maximum number of times that a chunk is started. After that, it is assumed to kill its workers, and is not executed.
+ */
 const DEATHS_MAX = 3;
 
 /**
- * Settles when a campaign is over, or the signal fires. Throws UsageError where this machine's results would not be
- * those of the coordinator, where Redis denies access, and for invalid data in Redis.
+ * Executes queued runs until a campaign ends or the signal is aborted. Throws UsageError if this machine's code differs
+ * from the coordinator's, if Redis denies access, or if Redis holds invalid data.
  */
 export async function work(connection: Connection, options: WorkOptions): Promise<void> {
   try {
@@ -93,7 +100,7 @@ function ownSources(files: readonly string[]): Sources {
   );
 }
 
-/** Until the campaign is over, or another one has taken its place. */
+/** Executes a campaign's chunks until that campaign ends, or another campaign replaces it. */
 async function workFor(campaign: Announcement, connection: Connection, options: WorkOptions): Promise<void> {
   const chunks = new Chunks(campaign, options.workers);
   const end = new AbortController();
@@ -101,7 +108,7 @@ async function workFor(campaign: Announcement, connection: Connection, options: 
     try {
       return await chunks.execute(job);
     } catch (error) {
-      // The coordinator hands a failed chunk out again. This worker must not take another one.
+      // Stop taking chunks after an error. The coordinator enqueues the failed chunk again.
       await worker.pause(true);
       throw error;
     }
@@ -110,7 +117,7 @@ async function workFor(campaign: Announcement, connection: Connection, options: 
     ...connection.queueOptions,
     lockDuration: LOCK_MS,
     stalledInterval: LOCK_MS / 2,
-    // Who died of it is counted by DEATHS_MAX.
+    // Disable BullMQ's own limit on retries after a worker's death, because DEATHS_MAX applies instead.
     maxStalledCount: Number.MAX_SAFE_INTEGER,
     drainDelay: 1,
   });
@@ -124,7 +131,7 @@ async function workFor(campaign: Announcement, connection: Connection, options: 
   }
 }
 
-/** Rejects when a chunk has failed, or with an error that a retry will not change. BullMQ retries after the others. */
+/** Rejects when a chunk fails, or on an error that a retry will not fix. BullMQ retries after other errors. */
 function firstFailure(worker: ChunkWorker, { address }: Connection, notice: WorkOptions["notice"]): Promise<never> {
   let lastText = "";
   return new Promise((_resolve, reject) => {
@@ -142,7 +149,8 @@ async function waitForEnd(id: string, redis: Connection["redis"], signal: AbortS
   for (;;) {
     await delay(LOOK_MS, undefined, { signal });
     const now = await announced(redis);
-    // Without an announcement Redis came back empty, or the coordinator was killed: it will say it again, or another one.
+    // Keep waiting if there is no announcement. Redis lost it, and the coordinator will renew it, or the coordinator
+    // was killed, and another will take over.
     if (now !== null && (now.isDone || now.id !== id)) return;
   }
 }
@@ -159,8 +167,9 @@ class Chunks {
   }
 
   /**
-   * Digests are left with the chunk as they come: if this worker dies, the next one's are compared with them. Throws
-   * UsageError for an invalid chunk, and for one with guests where the coordinator has another version of Node.
+   * Executes the runs of a chunk. Each digest is saved in the job's progress, so that it can be compared with the next
+   * worker's if this one dies. Throws UsageError for an invalid chunk, or for runs with guests if the coordinator has
+   * another Node version.
    */
   async execute(chunk: ChunkJob): Promise<ChunkResult> {
     const { files, node } = this.#campaign;
@@ -171,7 +180,8 @@ class Chunks {
     let digests = earlier;
     let refusal: UsageError | null = null;
     this.#onResult = (job, found) => {
-      // Only a run shows whether a scenario has guests: any program may boot one.
+      // Check the Node version after the run. Only then is it known whether there are guests, since any program may
+      // boot one.
       if (node !== process.versions.node && hasGuests(found)) {
         refusal = otherNode(job, node);
         return this.close();
@@ -180,7 +190,7 @@ class Chunks {
       results.push(result);
       if (result.type !== "done") return;
       digests = { [result.id]: result.summary.digest, ...digests };
-      // A chunk that Redis has lost is handed out again anyway.
+      // Ignore a failed update, because the coordinator enqueues a lost chunk again anyway.
       chunk.updateProgress(digests).catch(() => {});
     };
     await this.#pool.run(jobs.map(localJob));

@@ -1,12 +1,14 @@
 /**
- * The seeds that a campaign adds to those that it was asked for. `run --seed` repeats each of them.
+ * Chooses the seeds that a campaign adds to the requested seeds. `run --seed` can repeat each of them.
  *
- * A seed decides its settings, so the campaign knows beforehand which wanted settings its first seeds lack. It begins
- * with those of `<base>/cover/0`, `<base>/cover/1` and so on that have them. These are ordinary runs of the plan.
+ * Covering seeds: a seed determines its settings, so the campaign knows in advance which wanted settings its first
+ * seeds lack. It begins with those of `<base>/cover/0`, `<base>/cover/1` and so on that have them. These are ordinary
+ * runs of the plan.
  *
- * A scenario with generated faults does not pass unless one had an effect. If none had in its counted seeds, the campaign
- * adds `<base>/added/0`, `<base>/added/1` and so on. It runs them one at a time, after all others, so their number does
- * not depend on the workers. A shard adds seeds of its own, because it cannot know what the others saw.
+ * Added seeds: a scenario with generated faults does not pass unless some fault had an effect. If none did in its
+ * counted seeds, the campaign adds `<base>/added/0`, `<base>/added/1` and so on. It runs them one at a time, after all
+ * others, so their number does not depend on the workers. Each shard adds its own, because it cannot see the others'
+ * results.
  */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
@@ -30,41 +32,58 @@ import { isInShard, shardNumber } from "./shard.ts";
 import { CALLS_SUCCEED } from "../../run/calls/accounting.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 
-/** For each scenario. If half of its runs have no fault, chance makes one campaign in two million unknown. */
+/**
+ * Maximum number of seeds added per scenario to get a fault with an effect. If half of its runs have no fault, one
+ * campaign in two million is still unknown by chance.
+ */
 export const ADDED_SEEDS_MAX: number = 20;
-/** More than the shards of any campaign can add together. */
+/** Upper bound on the numbers of added seeds. It is more than all shards of any campaign can add together. */
 const NUMBERS_MAX = 100_000_000;
-/** A time limit may end a campaign at any point, so only its first seeds count as covering a value. */
+/**
+ * A setting's value counts as covered only if one of this many first seeds has it, since a time limit may skip the
+ * rest.
+ */
 const EARLY_SEEDS = 20;
-/** A scenario asks for its `covers` because a campaign of a minute must have them. */
+/**
+ * A combination in a scenario's `covers` must occur within this many first seeds, so that a one-minute campaign has it.
+ */
 const EARLIEST_SEEDS = 4;
-/** A campaign with fewer seeds is a quick look, which the runs for `covers` would dominate. */
+/** Minimum number of seeds for which runs are added for `covers`. They would dominate a shorter campaign. */
 const COVERING_SEEDS_MIN = 8;
-/** Enough to find a value that one seed in a hundred draws. */
+/**
+ * Maximum number of seeds examined to find one with a wanted setting. It suffices for a value that one seed in 100
+ * draws.
+ */
 const CANDIDATES_MAX = 1_000;
-/** A combination of `covers` may be ten times rarer. */
+/**
+ * Maximum number of seeds examined to find a combination of settings from `covers`, which may be ten times rarer than a
+ * single value.
+ */
 const COMBINATION_CANDIDATES_MAX = 10_000;
 
-/** What distinguishes the kinds of runs without faults. */
+/** The settings that distinguish the different kinds of runs without faults. */
 const CALM_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
 
 /** Settings that one of the first `seedsMax` runs of a campaign should have together. */
 type Wish = { readonly settings: Combination; readonly seedsMax: number };
 
 export type Covering = {
-  /** The scenario's own seeds, as far as they are known beforehand. */
+  /** The scenario's requested seeds, as far as they are known before the campaign starts. */
   readonly seeds: SeedList;
-  /** The base of counted seeds, or the first seed of a range. */
+  /** The prefix of the covering seeds' names: the base of counted seeds, or the first seed of a range. */
   readonly prefix: string;
   readonly isRange: boolean;
-  /** The values of `--set`. */
+  /** The settings that `--set` fixes. */
   readonly fixed: { readonly [name: string]: string };
   readonly given: Given;
   readonly inputOf: RunSelection["inputOf"];
   readonly notify: (notice: string) => void;
 };
 
-/** A range asks for exact seeds, so its summary only names the values that it lacks. */
+/**
+ * Returns the combinations of settings that a campaign's first seeds should have. A range of seeds is meant to be
+ * exact, so it gets only the runs without faults, and its summary merely names the values that it lacks.
+ */
 function wishesOf(scenario: Scenario, covering: Covering): Wish[] {
   const early = (settings: Combination): Wish => ({ settings, seedsMax: EARLY_SEEDS });
   const calm = calmWishes(scenario, covering).map(early);
@@ -78,8 +97,9 @@ function wishesOf(scenario: Scenario, covering: Covering): Wish[] {
 }
 
 /**
- * An edition promises runs without faults, but its `inRuns` apply only to seeds that end in those numbers. A campaign
- * gets the kinds of such runs that as many counted seeds would have, and at least the first.
+ * Returns the settings of the runs without faults that a workload's edition promises. The settings' `inRuns` provide
+ * them only for seeds that end in certain numbers. So this asks for those that as many counted seeds would have, and at
+ * least for the first.
  */
 function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
   const hasEdition = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
@@ -99,7 +119,7 @@ function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Combination
   return [{ hasFaults: [false] }, ...wishes];
 }
 
-/** The runs for the wishes that neither `--set` overrides nor an early seed fulfils. */
+/** Returns extra runs whose seeds draw the wanted settings that no early seed has and that `--set` does not fix. */
 export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[] {
   const { seeds, prefix, fixed, given, inputOf } = covering;
   const isFree = ({ settings }: Wish): boolean => Object.keys(settings).every((name) => fixed[name] === undefined);
@@ -116,7 +136,8 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   };
   for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i), i);
   const runs: PlannedRun[] = [];
-  // Fixed settings and kinds of faults may rule a combination out on purpose.
+  // Insist on `covers` only if no settings or fault kinds were given, since those may rule a combination out on
+  // purpose.
   const isUnrestricted = given === "nothing" && Object.keys(fixed).length === 0;
   const firstUnmet = (): Wish | undefined =>
     isUnrestricted ? [...open].find(({ settings }) => entry.scenario.covers?.includes(settings)) : undefined;
@@ -132,7 +153,10 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   return runs;
 }
 
-/** No seed could fulfil a misspelt combination, and the campaign would pass without it. */
+/**
+ * Throws UsageError if `covers` names an unknown setting. No seed could match it, and the campaign would pass
+ * regardless.
+ */
 function requireCoveredSettings(scenario: Scenario): void {
   const spec = settingsSpec(scenario);
   const unknown = (scenario.covers ?? []).flatMap(Object.keys).find((name) => !Object.hasOwn(spec, name));
@@ -141,7 +165,7 @@ function requireCoveredSettings(scenario: Scenario): void {
   throw new UsageError(`scenario ${scenario.name}: covers: there is no setting ${showValue(unknown)}. ${next}`);
 }
 
-/** What the runs of one scenario say about its faults. */
+/** Tracks whether any fault had an effect in the seeds of one scenario. */
 export class FaultEvidence {
   #hasSeeds = false;
   #hasEffect = false;
@@ -149,13 +173,13 @@ export class FaultEvidence {
 
   add({ isCorpus, isAdded, episodes, faults, verdict }: RunLine): void {
     if (isAdded === true) this.addedRuns++;
-    // The corpus repeats old faults, and episodes have no plan.
+    // Ignore corpus entries, which repeat old faults, and episodes, which have no fault plan.
     if (isCorpus || episodes !== undefined) return;
     this.#hasSeeds = true;
     this.#hasEffect ||= verdict !== "unknown" && Object.values(faults).some(({ effective }) => effective > 0);
   }
 
-  /** No fault had an effect in the seeds that have a verdict. */
+  /** True if seeds have run, but no fault had an effect in any seed that passed or failed. */
   get isMissing(): boolean {
     return this.#hasSeeds && !this.#hasEffect;
   }
@@ -163,7 +187,10 @@ export class FaultEvidence {
 
 type Selection = Pick<RunSelection, "scenarios" | "inputOf" | "shard">;
 
-/** The added runs have the numbers from `plan.length` on. They are in none of its counts, nor in its iterator. */
+/**
+ * Extends a run plan with the seeds that may be added if no fault has an effect. They have the indexes from
+ * `plan.length` on, and appear in neither the plan's counts nor its iterator.
+ */
 export function withAddedSeeds(plan: RunPlan, base: string, selection: Selection): RunPlan {
   const { scenarios, inputOf, shard = { index: 0, count: 1 } } = selection;
   const { length, size, corpusLength, counts, rounds, schedule } = plan;
@@ -207,11 +234,11 @@ function mayHaveFaults({ scenario }: Cataloged, input: RunInput): boolean {
         ? setting.of.includes(true)
         : setting.kind === "boolean" && setting.truePerMillion !== 0;
   if (!isAllowed || scenario.plan === undefined) return isAllowed && scenario.faults.intensityPerMille !== 0;
-  // A scenario's own plan may be empty on purpose.
+  // Generate the scenario's own fault plan, which may be empty on purpose.
   try {
     return resolvePlan(scenario, { ...input, settings: { ...input.settings, hasFaults: true } }).faults.length > 0;
   } catch (error) {
-    // Only a run can tell, or report the error.
+    // Assume that there are faults. Only a run can find out, or report the error.
     if (error instanceof ScenarioError || error instanceof UsageError) return true;
     throw error;
   }

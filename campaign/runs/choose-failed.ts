@@ -1,4 +1,4 @@
-/** The runs of `--last-failed`. */
+/** Selects the runs for `--last-failed`. */
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import { type ChosenRuns, demand, inputOf, narrowed, type RunChoice, select, withTiming } from "./choose.ts";
@@ -13,7 +13,9 @@ import { isSeed, originOf } from "./run-name.ts";
 
 type Notice = (message: string) => void;
 
-/** What failed in the last campaign, of the scenarios of this choice or, without any, of the scenarios of that one. */
+/**
+ * Returns the runs that failed in the latest campaign. If `choice` names scenarios, only their failures are included.
+ */
 export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promise<ChosenRuns> {
   const { campaign, failed, folder } = lastFailed(notice);
   const isOwn = choice.scenarios.length > 0;
@@ -65,7 +67,10 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
   };
 }
 
-/** Throws UsageError that names campaign.json: what the last campaign was asked for is gone, or the file was edited. */
+/**
+ * Selects the scenarios that the latest campaign was given. Throws a UsageError that names campaign.json if they no
+ * longer exist, or if that file was edited.
+ */
 async function selectOfLast(folder: string, { flags }: CampaignConfig, choice: RunChoice): Promise<Cataloged[]> {
   const before = flags["scenarios"];
   const grep = choice.grep ?? (flags["grep"] as string | undefined);
@@ -83,7 +88,10 @@ async function selectOfLast(folder: string, { flags }: CampaignConfig, choice: R
   }
 }
 
-/** Failures that are not run again; `chosen` are the scenarios that this call names, when it names any. */
+/**
+ * Reports the earlier failures that will not run again. If the user selected scenarios (`chosen`), it reports only
+ * theirs.
+ */
 function noticeLeftOut(
   failed: readonly RunLine[],
   again: RunPlan,

@@ -1,4 +1,4 @@
-/** Which runs a campaign has: of the scenarios, seeds, settings, plans and kinds of faults that were asked for. */
+/** Chooses a campaign's runs from the requested scenarios, seeds, settings, plan and fault kinds. */
 import { randomBytes } from "node:crypto";
 import type { FaultKind, Strategy } from "../../nemesis/index.ts";
 import { demandInput } from "../../run/definition/demand-input.ts";
@@ -29,71 +29,77 @@ import type { StoredFlags } from "../store/stored-campaign.ts";
 import { unexportedScripts } from "../../run/scenario-file.ts";
 import { kindWarnings, strategyWarnings } from "../../run/obstacles.ts";
 
-/** For each scenario that is named. */
+/** Default number of seeds per scenario. */
 const SEEDS_DEFAULT = 60;
 /**
- * Where none is named the scenarios share about this many runs, so that a new one makes the default campaign no longer:
- * half a minute on two cores.
+ * If no scenario is named, the default scenarios share about this many runs: half a minute on two cores. Adding a
+ * scenario therefore does not lengthen the default campaign.
  */
 const RUNS_DEFAULT = 320;
-/** For the same reason, such a campaign hardly searches near the entries of the corpus. */
+/** Variations per corpus entry in a campaign that names neither scenarios nor seeds, which is meant to be short. */
 const CORPUS_RUNS_SHARED = 1;
 
 export type Seeds =
-  /** Exactly these. */
+  /** An explicit list or range of seeds. */
   | { readonly kind: "exact"; readonly seeds: SeedList; readonly text: string }
-  /** `<base>/0` to `<base>/count-1`. */
+  /** The seeds `<base>/0` to `<base>/<count - 1>`. */
   | { readonly kind: "counted"; readonly count: number; readonly text?: string; readonly isEndless?: boolean };
 
 export type RunChoice = {
-  /** Names, globs and files; empty for the default scenarios. */
+  /** The scenarios to run, as names, globs and files. Empty selects the default scenarios. */
   readonly scenarios: readonly string[];
-  /** Without names, those that are not run by default too. */
+  /** True to include the scenarios that do not run by default (`--all`). */
   readonly isAll: boolean;
-  /** A regular expression that names have to match. */
+  /** A regular expression that the names of the scenarios must match. */
   readonly grep?: string;
-  /** Null: as many as a campaign has by default. */
+  /** The seeds to run, or null for the default number of seeds. */
   readonly seeds: Seeds | null;
-  /** What counted seeds begin with; default: random. */
+  /** The prefix of counted seeds. Default: random. */
   readonly base?: string;
   readonly settings: { readonly [name: string]: string };
-  /** One plan for every run, instead of drawn ones. */
+  /** A fault plan to use in every run, instead of generated plans. */
   readonly plan?: { readonly file: string; readonly value: unknown };
-  /** How plans are drawn; default: swarm. */
+  /** The strategy that generates the fault plans. Default: swarm. */
   readonly strategy?: SearchStrategy;
-  /** Only these kinds of faults are drawn; null for all that a scenario has. */
+  /** The only fault kinds to generate, or null for all kinds that a scenario allows. */
   readonly kinds: readonly FaultKind[] | null;
   readonly episodes?: EpisodeChoice;
   readonly isExhaustive?: boolean;
-  /** Leaves out the corpus and the episodes. */
+  /** True to run only seeds, and neither the corpus nor episodes. */
   readonly isSeedsOnly?: boolean;
-  /** Only the runs of this shard. */
+  /** Restricts the campaign to the runs of this shard. */
   readonly shard?: Shard;
-  /** In a round of `--watch`: what has failed before. It runs first. */
+  /** In `--watch`, the repros of the failures of the previous round. They run first. */
   readonly lastFailures?: readonly Repro[] | undefined;
 };
 
 export type ChosenRuns = {
-  /** Flags that --last-failed took from the last campaign. They are stored, so that the next one finds them, too. */
+  /**
+   * Flags that `--last-failed` took from the previous campaign. They are stored again, so that it can be used
+   * repeatedly.
+   */
   readonly inherited?: StoredFlags;
   readonly selected: readonly Cataloged[];
   readonly runs: RunPlan;
   readonly base: string | null;
-  /** The seeds as the summary names them. */
+  /** A description of the seeds for the summary, such as "60" or "1..100". */
   readonly text: string;
   readonly isExact: boolean;
-  /** There are as many seeds as --until or the time limit needs. */
+  /** True if the number of seeds is unlimited, so that only `--until` or the time limit ends the campaign. */
   readonly isEndless?: boolean;
-  /** The entries of the corpus among the runs, also those of other shards. */
+  /** The runs of the corpus entries, including those that belong to other shards. */
   readonly corpus: readonly PlannedRun[];
-  /** The default budget of the search near each of them, if it is not the usual one. */
+  /** The default number of variations per corpus entry. Present only if it differs from the usual default. */
   readonly corpusRunsMax?: number;
   readonly leftOut?: LeftOut;
 };
 
 type Notice = (message: string) => void;
 
-/** `base` is that of a campaign to go on with. Throws UsageError for what no run can be made of. */
+/**
+ * Chooses the runs of a campaign. `base` is the seed prefix of a resumed campaign, or null. Throws UsageError if the
+ * choice is invalid.
+ */
 export async function chooseRuns(given: RunChoice, base: string | null, notice: Notice): Promise<ChosenRuns> {
   const { plan, kinds, strategy } = given;
   const all = await select(given);
@@ -102,7 +108,8 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     if (names.length > 0) notice(`A script runs only if its file exports it. Not exported: ${names.join(", ")}.`);
   }
   const choice = realTimeChoice(given, all);
-  // Otherwise the workers draw the plans, and this process need not run the programs.
+  // Learn the scenarios' timing here only if this process generates or checks plans. Otherwise the workers do, and this
+  // process need not run the programs.
   const isPlanning = kinds !== null || plan !== undefined || isGuided(strategy);
   const selected = narrowed(isPlanning ? await withTiming(all) : all, kinds, notice);
   const isDefault = choice.seeds === null && choice.scenarios.length === 0;
@@ -123,7 +130,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const asked = { settings: choice.settings, plan: plan?.value, ...(strategy && !isGuided(strategy) && { strategy }) };
   for (const { scenario, ref } of selected) {
     for (const warning of strategyWarnings(scenario, asked)) notice(warning);
-    // A user cannot change the kinds of a built-in scenario.
+    // Warn only for users' scenarios, because a user cannot change the fault kinds of a built-in scenario.
     if (ref.file !== null) for (const warning of kindWarnings(scenario, asked)) notice(`${scenario.name}: ${warning}.`);
   }
   const { corpus: kept, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
@@ -132,7 +139,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const first = [...corpus];
   if (isWhole) {
     first.push(...episodeRuns(selected, choice.episodes, choice.isExhaustive));
-    // What a newcomer sees first: each kind of fault at work, one by one.
+    // The default campaign, which a newcomer sees first, demonstrates each fault kind in a run of its own.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
   }
   if (choice.isExhaustive && first.every(({ isCorpus }) => isCorpus))
@@ -165,7 +172,10 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   };
 }
 
-/** Listed seeds and a given plan get none. A guided search chooses its seeds later, so none of those counts. */
+/**
+ * Returns a scenario's extra runs for settings that its first seeds lack. There are none with listed seeds or a given
+ * plan. The seeds of a guided search are chosen later, so they cover nothing.
+ */
 function coveringRunsOf(
   entry: Cataloged,
   choice: RunChoice,
@@ -185,7 +195,10 @@ function coveringRunsOf(
   });
 }
 
-/** Flags that fix the seeds or the input of the runs leave out the corpus, except for its known failures. */
+/**
+ * Returns the corpus runs of a campaign. A flag that fixes the seeds or the runs' input skips the corpus, except for
+ * its known failures.
+ */
 function corpusOf(
   { seeds, plan, settings, kinds, isSeedsOnly }: RunChoice & { readonly seeds: Seeds },
   selected: readonly Cataloged[],
@@ -215,7 +228,7 @@ async function guidedRuns(
     );
   const { GuidedPlan } = await import("../search/guided-plan.ts");
   const { GuidedSearch } = await import("../search/search.ts");
-  // For good, as in inputOf: mutations draw plans while runs go on.
+  // Install the determinism guards permanently, because the guided search generates plans throughout the campaign.
   installGuards();
   const input = inputOf(choice);
   return new GuidedPlan({
@@ -245,30 +258,34 @@ export async function withTiming(entries: readonly Cataloged[]): Promise<Catalog
   return learned;
 }
 
-/** The input of a run, by scenario and seed, as this choice wants it. */
+/** Returns a function that builds the input of a run from its scenario and seed, according to the choice. */
 export function inputOf({
   settings,
   plan,
   kinds,
   strategy,
 }: RunChoice): (entry: Cataloged, seed: string, by?: Strategy) => RunInput {
-  // For good: plans are drawn one by one while runs go on, and to install the guards for each costs five times as much
-  // as to draw it.
+  // Install the determinism guards permanently. Plans are generated one by one throughout the campaign, and installing
+  // the guards for each would cost five times as much as generating it.
   if (kinds !== null && plan === undefined) installGuards();
   return (entry, seed, by = isGuided(strategy) ? undefined : strategy) => {
     const drawn = by === undefined ? {} : { strategy: by };
     const open = { seed, settings, ...drawn, ...(plan === undefined ? {} : { plan: plan.value }) };
-    // A runner knows the scenario with all its kinds: of some of them the plan is drawn here.
+    // If the fault kinds are restricted, generate the plan here, because a worker loads the scenario with all its
+    // kinds.
     return kinds === null || plan !== undefined ? open : { ...open, ...drawnPlan(entry, open) };
   };
 }
 
-/** Errors of plan and settings come to light before any process is started. */
+/** Validates a run's settings and plan, so that errors are reported before any worker starts. Throws UsageError. */
 export function demand(entry: Cataloged, input: RunInput, planFile: string | undefined): void {
   demandInput(entry.scenario, input, { settings: "--set", plan: planFile ?? "plan.json" });
 }
 
-/** A plan of the kinds that are left. Where the scenario cannot give one, the run is left to fail of that. */
+/**
+ * Generates a plan with the restricted fault kinds. If the scenario throws, returns no plan, so that the run reports
+ * the error.
+ */
 function drawnPlan(entry: Cataloged, open: RunInput): { readonly plan?: unknown } {
   try {
     return { plan: resolvePlan(entry.scenario, open) };

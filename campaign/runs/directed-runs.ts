@@ -1,6 +1,5 @@
 /**
- * Runs that are planned rather than drawn: one directed plan for each kind of fault, and scenarios cut down to some
- * kinds.
+ * Creates the directed runs, each of which demonstrates one fault kind, and restricts scenarios to chosen fault kinds.
  */
 import { directedPlan, type FaultKind } from "../../nemesis/index.ts";
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
@@ -15,7 +14,10 @@ import { resolveSettings, type Settings, type SettingValue } from "../../run/set
 
 const STRIKE_US = 1_200_000;
 
-/** For each kind a run whose plan surely shows its effect, in the first scenario that survives it. */
+/**
+ * Returns one run per fault kind, with a plan that is certain to show its effect, in the first scenario that allows the
+ * kind.
+ */
 export function directedRuns(selected: readonly Cataloged[], base: string): PlannedRun[] {
   const runs: PlannedRun[] = [];
   for (const kind of KNOWN_KINDS) {
@@ -38,16 +40,19 @@ export function directedRuns(selected: readonly Cataloged[], base: string): Plan
   return runs;
 }
 
-/** A group of one survives no lasting harm and says little on the network: there a kind might have nothing to show. */
+/**
+ * Raises a directed run to three nodes if the scenario limits lasting damage. A smaller group tolerates no such damage
+ * and sends few messages, so the fault might have no effect.
+ */
 function settingsFor(entry: Cataloged, seed: string): { readonly [name: string]: SettingValue } {
   const drawn = resolveSettings(entry.scenario, seed, {}, "plan");
   return drawn.nodes < 3 && entry.scenario.faults.lastingHarmMax !== undefined ? { nodes: 3 } : {};
 }
 
 /**
- * The scenarios with these kinds of faults only. A scenario that can execute none of them is left out with a notice,
- * and so is a directed one whose plan needs others: its runs would hold without any fault. Throws UsageError when none
- * is left.
+ * Restricts the scenarios to these fault kinds. A scenario that supports none of them is left out with a notice, and so
+ * is one whose own plan needs other kinds, because their runs would pass without any fault. Throws UsageError if no
+ * scenario is left.
  */
 export function narrowToKinds(
   entries: readonly Cataloged[],
@@ -70,7 +75,7 @@ export function narrowToKinds(
   return { entries: kept, notices };
 }
 
-/** The same scenario with fewer kinds of faults. */
+/** Returns a copy of the scenario that allows only those of its fault kinds that are in `kinds`. */
 export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Cataloged {
   const { scenario } = entry;
   const { kindsOfParts: _, ...faults } = scenario.faults;

@@ -8,12 +8,15 @@ import type { SeedList } from "./run-plan.ts";
 
 type Fixed = { readonly [name: string]: SettingValue };
 
-/** A later seed that lacks a host of the plan ends the campaign with the same error. */
+/**
+ * Maximum number of seeds checked in advance. If a later seed lacks a host of the plan, the campaign ends then, with
+ * the same error.
+ */
 const SEEDS_CHECKED_MAX = 100;
-/** The time that the advice leaves for the last fault to have an effect. */
+/** The time that the suggested `chaosUs` leaves after the plan's last fault, for that fault to have an effect. */
 const MARGIN_US = 1_000_000;
 
-/** One seed for each number of nodes and clients. */
+/** Returns one seed for each combination of node count and client count that the first seeds draw. */
 export function seedsOfEachSize(scenario: Scenario, seeds: SeedList, fixed: Fixed): string[] {
   const bySize = new Map<string, string>();
   for (let i = 0; i < Math.min(seeds.length, SEEDS_CHECKED_MAX); i++) {
@@ -23,7 +26,9 @@ export function seedsOfEachSize(scenario: Scenario, seeds: SeedList, fixed: Fixe
   return [...bySize.values()];
 }
 
-/** Names the faults that may be injected at another time, or never. The plan must have been parsed before. */
+/**
+ * Returns warnings about a given plan's faults that may be injected at another time, or never. The plan must be valid.
+ */
 export function planWarnings(
   scenario: Scenario,
   { file, value }: { readonly file: string; readonly value: unknown },
@@ -38,7 +43,7 @@ export function planWarnings(
   return warnings.map((warning) => `${file}: ${warning}`);
 }
 
-/** When the chaos phase ends, in microseconds: the earliest and the latest time, or the only one. */
+/** Returns the earliest and latest time at which the chaos phase can end, or a single time if its length is fixed. */
 export function chaosEndsUs(scenario: Scenario, fixed: Fixed = {}): number[] {
   const lengths = fixed["chaosUs"] === undefined ? boundsOf(scenario, "chaosUs") : [fixed["chaosUs"]];
   return [...new Set([lengths[0]!, lengths.at(-1)!])].map((chaosUs) => chaosEndUs({ chaosUs }));

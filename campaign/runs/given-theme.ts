@@ -1,4 +1,7 @@
-/** A theme that a scenario cannot have gives way to other faults, which must not go unnoticed if the user chose it. */
+/**
+ * Warns if the storm theme that the user chose with `--set storm=` does not occur in a scenario's plans. A theme that
+ * the scenario cannot support is otherwise silently replaced by other faults.
+ */
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
 import { learnTiming } from "../../run/execute.ts";
 import { resolvePlan } from "../../run/resolve.ts";
@@ -22,7 +25,7 @@ export async function checkTheme(
     for (let i = 0; i < Math.min(seeds.length, SEEDS_CHECKED_MAX); i++)
       if (resolvePlan(fitted, inputOf(seeds.at(i))).faults.some(({ layer }) => layer === theme)) return;
   } catch (error) {
-    // The runs report it.
+    // Leave an error in the scenario for the runs to report.
     if (error instanceof ScenarioError) return;
     throw error;
   }

@@ -5,7 +5,10 @@ import { type RunLine, readLines } from "../store/run-line.ts";
 import { latestFolder } from "../store/store.ts";
 import { type CampaignConfig, StoredCampaign } from "../store/stored-campaign.ts";
 
-/** Also works for an interrupted campaign, because each result is stored at once. */
+/**
+ * Returns the failed runs of the latest campaign, except known failures. This also works for an interrupted campaign,
+ * because each result is stored at once.
+ */
 export function lastFailed(notice: (message: string) => void): {
   readonly folder: string;
   readonly campaign: CampaignConfig;
@@ -21,7 +24,8 @@ export function lastFailed(notice: (message: string) => void): {
     () => notice(`${results}: the last line is torn: whether its run failed is not known.`),
     (line) => line.verdict === "failed" && !isKnown(line),
   );
-  // The next campaign has no baseline, and may have the same seed with another input.
+  // Rename the runs made for a cost baseline. The next campaign has no baseline, and may have the same seed with
+  // another input.
   const failed = lines.map(
     (line): RunLine =>
       line.origin === "baseline" ? { ...line, origin: "last-failure", seed: `${line.seed}~baseline` } : line,
@@ -36,7 +40,10 @@ type InputFlags = {
   readonly strategy?: string;
 };
 
-/** Reports flags that the failures may need, or cannot follow. Throws UsageError for the latter in a guided search. */
+/**
+ * Warns if `--last-failed` lacks a flag that the failed runs had, or has flags that cannot apply to them. For the
+ * failures of a guided search, such flags cause a UsageError.
+ */
 export function compareFlags(
   { settings, plan, kinds, strategy }: InputFlags,
   campaign: CampaignConfig,

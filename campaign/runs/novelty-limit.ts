@@ -1,9 +1,10 @@
-/** `--until`: ends a campaign once its runs show little that is new. */
+/** Implements `--until`, which ends a campaign once its runs reach little new behaviour. */
 import type { Aggregate } from "../summary/aggregate.ts";
 
 /**
- * Returns a test to call after each run, with the number of runs so far. It looks ever more rarely, from `firstLook`
- * runs on, because an estimate takes longer the more was seen.
+ * Returns a predicate that is true once the campaign should stop. Call it after each run, with the number of runs so
+ * far. It first estimates novelty at `firstLook` runs, and then at growing intervals, because estimates get slower over
+ * time.
  */
 export function noveltyLimit(
   aggregate: Aggregate,

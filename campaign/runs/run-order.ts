@@ -1,6 +1,7 @@
 /**
- * The order in which a campaign hands out its runs: the replays of the corpus, then the plan, which takes turns with the
- * search near the corpus, and last the added seeds (added-seeds.ts). The order decides no result.
+ * The order in which a campaign dispatches its runs. The replays of the corpus come first. The planned runs then take
+ * turns with the variations of corpus entries, and the added seeds (added-seeds.ts) come last. No result depends on the
+ * order.
  */
 import type { CorpusSearch } from "../corpus/search.ts";
 import type { Task } from "../workers/executor.ts";
@@ -14,17 +15,19 @@ export type OrderParts = {
   readonly isStopped: () => boolean;
   /** Whether new runs must pause, because too many finished ones are waiting for their second execution. */
   readonly isBacklogged: () => boolean;
-  /** The scenarios that need another seed. None while any result is outstanding. */
+  /**
+   * Returns the scenarios that need another seed because no fault had an effect. Empty while any result is outstanding.
+   */
   readonly withoutFault: () => readonly string[];
   readonly hasResult: (index: number) => boolean;
-  /** Null for a run that is left out. */
+  /** Returns the task for the planned run at this index, or null if the run is to be skipped. */
   readonly taskAt: (index: number) => Task | null;
 };
 
 export class RunOrder {
   readonly #parts: OrderParts;
   readonly #searchRounds: Generator<Iterable<Task>>;
-  /** How many runs of the plan were handed out or skipped. */
+  /** The number of planned runs that were dispatched or skipped so far. */
   #next = 0;
   readonly #added: Set<number> = new Set();
 
@@ -37,7 +40,10 @@ export class RunOrder {
     return this.#next >= this.#parts.plan.length && this.#toAdd().length === 0;
   }
 
-  /** Each round is asked for when the one before has its results. They end early at a stop or a backlog. */
+  /**
+   * Yields the runs in rounds. The caller must wait for all results of a round before it requests the next. The rounds
+   * end early if the campaign stops, or if too many runs wait to be repeated.
+   */
   *rounds(): Generator<Iterable<Task>> {
     yield* this.#turns();
     while (this.#advance()) yield this.#tasks(Number.POSITIVE_INFINITY);
@@ -49,14 +55,17 @@ export class RunOrder {
     }
   }
 
-  /** The next added run of each scenario that needs one. */
+  /** Returns the index of the next added seed for each scenario in which no fault has had an effect yet. */
   #toAdd(): number[] {
     const { plan, withoutFault, hasResult } = this.#parts;
     const isOpen = (index: number): boolean => !this.#added.has(index) && !hasResult(index);
     return withoutFault().flatMap((name) => plan.addable?.(name).find(isOpen) ?? []);
   }
 
-  /** With a time limit, both sides get the same time. Without one they alternate, so that no clock decides the order. */
+  /**
+   * Alternates between rounds of the corpus search and of the planned runs. With a time limit, both get equal time.
+   * Without a limit they alternate strictly, so that the order does not depend on a clock.
+   */
   *#turns(): Generator<Iterable<Task>> {
     const { search, timeLimit, isStopped } = this.#parts;
     let planMs = 0;
@@ -67,12 +76,12 @@ export class RunOrder {
         yield this.#tasks(search.roundRuns);
         planMs += performance.now() - startMs;
       }
-      // Not a break: after a stop, the search still reports its entries.
+      // Not a bug: keep iterating after a stop, so that the corpus search still reports the results of its entries.
       if (!isStopped()) yield* timeLimit.searching(round);
     }
   }
 
-  /** Returns whether the plan has a run to hand out. */
+  /** Advances the schedule to its next round if necessary, and returns true if a planned run can be dispatched. */
   #advance(): boolean {
     const { plan, timeLimit, isStopped } = this.#parts;
     plan.schedule?.advance(timeLimit.isSet);

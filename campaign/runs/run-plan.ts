@@ -1,7 +1,7 @@
 /**
- * The runs of a campaign, in their order. They are made one by one, as they are asked for: a range of seeds may name
- * more of them than a memory holds. Each has a number, its place, and a stored result is matched with its run by
- * computing that place.
+ * A run plan is the ordered list of a campaign's runs. Runs are created on demand, because a range of seeds may name
+ * more runs than fit in memory. Each run has an index, and a stored result is matched to its run by computing that
+ * index.
  */
 import type { RunInput } from "../../run/result.ts";
 import type { Cataloged } from "../catalog.ts";
@@ -14,78 +14,92 @@ import { runsEpisodes } from "../../run/episodes/episodes.ts";
 export type PlannedRun = {
   readonly entry: Cataloged;
   readonly input: RunInput;
-  /** For a guided or aimed run, its name in results. Mutations of one run share its seed. */
+  /**
+   * The run's name in results, if it is not simply the input's seed. For example, mutations of one run all share its
+   * seed.
+   */
   readonly name?: string;
-  /** Why the campaign has this run. Default: "corpus" with `isCorpus`, and otherwise "seed". */
+  /** Why the run is part of the campaign. Default: "corpus" if `isCorpus` is true, and otherwise usually "seed". */
   readonly origin?: Origin;
   readonly isCorpus: boolean;
-  /** A seed that was added because no fault had had an effect. */
+  /** Set for a seed that was added because no fault had an effect in the requested seeds. */
   readonly isAdded?: true;
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
-  /** For a shrunk repro: the only property that is checked. */
+  /** For a shrunk repro, the only property that decides the run's verdict. */
   readonly soleProperty?: string;
-  /** The entry of the corpus that it runs. */
+  /** The corpus entry that this run replays or varies. */
   readonly kept?: Repro;
-  /** The default budget of the search near that entry, if it is not the usual one. */
+  /** The default number of variations of this corpus entry. Present only if it differs from the usual default. */
   readonly neighboursDefault?: number;
-  /** Why the scenario cannot run that entry. */
+  /** The reason why the scenario cannot run this corpus entry. Absent if it can. */
   readonly refusal?: string;
-  /** The run is one near the entry, and not a recorded one. */
+  /** Set if the run is a variation of a corpus entry, rather than a replay of a recorded run. */
   readonly isNeighbour?: true;
-  /** What the search near the entry did, once it has ended. */
+  /** The outcome of the corpus entry's replays and variations. Set once they have all ended. */
   readonly entryResult?: EntryResult;
 };
 
 export type RunPlan = Iterable<PlannedRun> & {
   /** Runs are numbered from 0 to `length` - 1. */
   readonly length: number;
-  /** How many runs there are: fewer than `length` in a shard, which keeps the numbers of the whole. */
+  /**
+   * The number of runs to execute. In a shard it is less than `length`, because a shard keeps the whole campaign's
+   * indexes.
+   */
   readonly size: number;
   /** How many of the runs come from the corpus. */
   readonly corpusLength: number;
-  /** How many runs each scenario has, by its name. */
+  /** The number of runs of each scenario, by the scenario's name. */
   readonly counts: ReadonlyMap<string, number>;
   readonly entries?: readonly Cataloged[];
-  /** Whether a run of this plan has this number, from 0. */
+  /** Returns true if the plan has a run at this index. It is false for the runs of other shards. */
   has(index: number): boolean;
-  /** Makes the run with this number. */
+  /** Creates the run at this index. */
   at(index: number): PlannedRun;
-  /** The number of a run; -1 where the plan has no such run. */
+  /** Returns the index of a run, or -1 if the plan has no such run. */
   indexOf(run: RunName): number;
-  /** The numbers of the runs that a scenario may get if no fault had an effect. Empty if it needs none to pass. */
+  /**
+   * Returns the indexes of the seeds that may be added to a scenario if no fault had an effect. Empty if the scenario
+   * can pass without faults.
+   */
   addable?(scenario: string): readonly number[];
   /** Present if earlier results determine later runs, as in a guided search. */
   readonly rounds?: Rounds;
-  /** Present if earlier results determine the order of the runs, or what aimed runs aim at. */
+  /** Present if earlier results determine the order of the runs, or the points at which aimed runs inject faults. */
   readonly schedule?: Schedule;
 };
 
 export type Schedule = Rounds & {
-  /** Plans the next round if the last one is handed out. `end` then counts the runs of all rounds so far. */
+  /**
+   * Plans the next round if all runs of the current round were dispatched. `end` then counts the runs of all rounds so
+   * far.
+   */
   advance(hasTimeLimit: boolean): void;
-  /** The number of the next run of the round. */
+  /** Returns the index of the next run of the current round. */
   next(): number;
 };
 
 export type Rounds = {
-  /** The first run that cannot be generated until all earlier results have been passed to `learn`. */
+  /**
+   * Returns the index of the first run that cannot be generated until all earlier results have been passed to `learn`.
+   */
   end(): number;
   learn(index: number, line: RunLine): void;
 };
 
-/** Seeds in their order, without a list of them. */
+/** An ordered sequence of seeds, which may be computed on demand rather than stored. */
 export type SeedList = {
   readonly length: number;
-  /** They end in consecutive numbers. */
+  /** True if the seeds share a prefix and end in consecutive numbers. */
   readonly isConsecutive: boolean;
   at(index: number): string;
   indexOf(seed: string): number;
-  /** The lists that this one interleaves. */
+  /** Present if this list interleaves several other seed lists: those lists. */
   readonly parts?: readonly SeedList[];
 };
 
-/** `<prefix><first>`, `<prefix><first + 1>` and so on. */
+/** Returns the `length` seeds `<prefix><first>`, `<prefix><first + 1>` and so on. */
 export function numberedSeeds(prefix: string, first: number, length: number): SeedList {
   return {
     length,
@@ -110,15 +124,18 @@ export function listedSeeds(seeds: readonly string[]): SeedList {
 }
 
 export type RunSelection = {
-  /** Runs that are given whole and come first: the corpus, directed plans. */
+  /** Fully specified runs that come before the seeds, such as corpus entries and directed runs. */
   readonly first: readonly PlannedRun[];
-  /** Then each seed, with each scenario in turn: a campaign that is cut short has seen all of them. */
+  /**
+   * The seeds to run. Each seed runs in every scenario before the next seed, so that a campaign cut short has tested
+   * all scenarios.
+   */
   readonly seeds: SeedList;
-  /** Replaces `seeds` for one scenario, with a list of the same length. */
+  /** Returns the seeds to use for one scenario instead of `seeds`. The list must have the same length. */
   readonly seedsOf?: (entry: Cataloged) => SeedList;
   readonly scenarios: readonly Cataloged[];
   readonly inputOf: (entry: Cataloged, seed: string) => RunInput;
-  /** Only the runs of this shard. Default: all. */
+  /** Restricts the plan to the runs of this shard. Default: all runs. */
   readonly shard?: Shard;
 };
 
@@ -133,7 +150,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
   for (const { entry } of ofFirst) counts.set(entry.scenario.name, counts.get(entry.scenario.name)! + 1);
   const places = new Map(first.map((run, index) => [runKey(nameOf(run)), index]));
   const columns = new Map(scenarios.map(({ scenario }, column) => [scenario.name, column]));
-  /** Of a run behind the first ones. */
+  /** Returns the scenario and seed of the run at an index beyond the `first` runs. */
   const drawnAt = (index: number): { readonly entry: Cataloged; readonly seed: string } => {
     const drawn = index - first.length;
     const column = drawn % scenarios.length;
@@ -174,7 +191,10 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
   };
 }
 
-/** How many seeds of a scenario are in a shard: of consecutive ones as many as of others, but for the last few. */
+/**
+ * Counts a scenario's seeds in a shard. Consecutive seeds are spread evenly, so only the remainder needs to be
+ * examined.
+ */
 function countInShard(scenario: string, seeds: SeedList, shard: Shard): number {
   if (seeds.parts !== undefined) return seeds.parts.reduce((sum, part) => sum + countInShard(scenario, part, shard), 0);
   const shared = seeds.isConsecutive ? Math.floor(seeds.length / shard.count) : 0;
@@ -184,7 +204,7 @@ function countInShard(scenario: string, seeds: SeedList, shard: Shard): number {
   return count;
 }
 
-/** A plan of runs that are all there. */
+/** Returns a run plan that consists of exactly these runs. */
 export function listedRuns(runs: readonly PlannedRun[]): RunPlan {
   return planRuns({ first: runs, seeds: listedSeeds([]), scenarios: [], inputOf: (_entry, seed) => ({ seed }) });
 }

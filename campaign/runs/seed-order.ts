@@ -1,4 +1,4 @@
-/** Numbered seeds by number, with their base in front; others by code points. */
+/** Orders seeds by their prefix, and then numerically by their trailing number, if they have one. */
 export function compareSeeds(x: string, y: string): number {
   const split = (seed: string): [string, number] => {
     const match = /^(.*?)(\d{1,15})$/.exec(seed);

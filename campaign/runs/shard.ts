@@ -1,16 +1,16 @@
 /**
- * One part of a campaign that several machines share. Which part a run belongs to follows from its scenario and seed
- * alone, so that no machine has to know of the others.
+ * A shard is one part of a campaign that several machines share. A run's shard depends only on its scenario and seed,
+ * so the machines need no coordination.
  */
 import { crc32 } from "node:zlib";
 import type { RunName } from "./run-name.ts";
 
-/** `index` counts from 0. */
+/** One of `count` shards of a campaign. `index` counts from 0. */
 export type Shard = { readonly index: number; readonly count: number };
 
 /**
- * The number of the shard that a run is in. Consecutive seeds are in consecutive shards: however few there are, shards
- * are equally long.
+ * Returns the index of the shard that a run belongs to. Consecutive seeds go to consecutive shards, so the shards are
+ * balanced even with few seeds.
  */
 export function shardNumber({ scenario, seed, corpusId }: RunName, count: number): number {
   const digits = /\d{1,15}$/.exec(seed)?.[0] ?? "";
@@ -27,8 +27,8 @@ export function formatShard({ index, count }: Shard): string {
 }
 
 /**
- * Null for a text that names none. `N/N` is `0/N`, so that counting from 1 (as vitest and Playwright do) and counting
- * from 0 (as Kubernetes does) both cover every run exactly once.
+ * Parses `index/count`, or returns null if the text is invalid. `N/N` means `0/N`, so that counting from 1 (as vitest
+ * and Playwright do) and counting from 0 (as Kubernetes does) both cover every run exactly once.
  */
 export function parseShard(text: string): Shard | null {
   const match = /^(\d{1,6})\/(\d{1,6})$/.exec(text);

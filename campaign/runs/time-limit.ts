@@ -1,24 +1,32 @@
-/** Divides the time limit of a campaign between the search near the corpus, the runs, and shrinking. */
+/** Divides the time limit of a campaign between the corpus search, the seeds, and shrinking. */
 
-/** The search near the corpus must leave time for new seeds. */
+/** Maximum fraction of the time limit for variations of corpus entries, so that time remains for new seeds. */
 const SEARCH_SHARE = 0.5;
-/** The most that shrinking takes from the runs. */
+/** Maximum fraction of the time limit that is taken from the runs and reserved for shrinking. */
 const SHRINK_SHARE = 0.25;
-/** Starting the workers and reproducing a failure take seconds, so less time would shrink nothing. */
+/**
+ * Minimum time for shrinking, even past the time limit. Starting the workers and reproducing a failure take seconds.
+ */
 const SHRINK_MS_MIN = 5_000;
 
-/** How long before the limit the runs end, once there is a failure to shrink. */
+/** Returns how long before the time limit the runs must end if there is a failure to shrink. */
 export function shrinkReserveMs(timeLimitMs: number | undefined, budgetMs: number): number {
   return Math.min(budgetMs, (timeLimitMs ?? 0) * SHRINK_SHARE);
 }
 
-/** The time for shrinking. It exceeds the limit if the failure came late, or if the limit is a few seconds. */
+/**
+ * Returns the time available for shrinking. It may exceed the campaign's time limit if the failure came late, or if the
+ * limit is only a few seconds.
+ */
 export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, usedMs: number): number {
   const leftMs = (timeLimitMs ?? Number.POSITIVE_INFINITY) - usedMs;
   return Math.floor(Math.min(budgetMs, Math.max(leftMs, shrinkReserveMs(timeLimitMs, budgetMs), SHRINK_MS_MIN)));
 }
 
-/** For how long a comparison of costs may start runs. If the seeds have used up the limit, it adds up to half. */
+/**
+ * Returns how long a cost comparison may keep starting runs: the rest of the time limit, but at least half of the
+ * limit.
+ */
 export function comparisonMs(timeLimitMs: number | undefined, usedMs: number): number {
   return timeLimitMs === undefined ? Number.POSITIVE_INFINITY : Math.max(timeLimitMs - usedMs, timeLimitMs / 2);
 }
@@ -32,10 +40,13 @@ export class TimeLimit {
   readonly #onEnd: () => void;
   readonly #timers: NodeJS.Timeout[] = [];
   #hasReserve = false;
-  /** The time of the rounds of the search so far. */
+  /** The wall-clock time spent so far on the rounds of the corpus search. */
   searchMs = 0;
 
-  /** Starts now. Without a limit, neither function is ever called. */
+  /**
+   * Starts the clock. Calls `onSearchEnd` when the corpus search has used its share, and `onEnd` at the limit. Without
+   * a limit, neither is called.
+   */
   constructor(limitMs: number | undefined, onSearchEnd: () => void, onEnd: () => void) {
     this.isSet = limitMs !== undefined;
     this.#endMs = performance.now() + (limitMs ?? Number.POSITIVE_INFINITY);
@@ -48,7 +59,10 @@ export class TimeLimit {
     if (limitMs !== undefined) this.#timers.push(setTimeout(this.#onEnd, limitMs));
   }
 
-  /** Yields a round of the search, and charges the time until the next is asked for to the search's share. */
+  /**
+   * Yields one round of the corpus search, and counts the time until the generator is resumed against the search's
+   * share.
+   */
   *searching<T>(round: T): Generator<T> {
     const startMs = performance.now();
     const leftMs = Math.max(0, this.#searchMsMax - this.searchMs);
@@ -61,7 +75,7 @@ export class TimeLimit {
     }
   }
 
-  /** Moves the end forward by this much, once. */
+  /** Makes the time limit expire `reserveMs` earlier. Only the first call with a nonzero value has an effect. */
   reserve(reserveMs: number): void {
     if (this.#hasReserve || reserveMs === 0 || this.#timers.length === 0) return;
     this.#hasReserve = true;

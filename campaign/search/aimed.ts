@@ -1,15 +1,24 @@
-/** The aimed runs of a campaign: which runs they are, and which pairs of point and fault kind they have hit. */
+/**
+ * Aimed runs inject faults at the points that earlier runs hit least. This module decides which runs are aimed, and
+ * counts the pairs of trigger point and fault kind that they have hit.
+ */
 import { interruptionsOf } from "../../nemesis/draw/chains.ts";
 import type { AimedCoverage, PairHits } from "../../nemesis/index.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { numberedSeeds, type SeedList } from "../runs/run-plan.ts";
 
-/** `pairs` counts each point that an aimed run reached with each kind, and `pairsHit` those with at least one fault. */
+/**
+ * The coverage of a scenario's aimed runs. `pairs` is the number of points reached times the number of fault kinds, and
+ * `pairsHit` counts the pairs for which a fault was injected.
+ */
 export type AimedReport = AimedCoverage & { readonly runs: number; readonly pairs: number; readonly pairsHit: number };
 
-/** One run in so many is aimed. */
+/** One in this many runs is an aimed run. */
 const PERIOD = 3;
-/** Names that contain a number would otherwise fill the memory and every job. */
+/**
+ * Maximum number of trigger points tracked. Point names that contain a number would otherwise bloat memory and every
+ * job.
+ */
 const POINTS_MAX = 2_000;
 
 /** Whether the scenario asks for aimed runs, and allows a fault that can be aimed. */
@@ -18,12 +27,15 @@ export function isAimable({ aimsFaults, faults }: Scenario): boolean {
   return aimsFaults === true && faults.intensityPerMille !== 0 && hasKinds;
 }
 
-/** Whether the run at this place of `aimedSeeds` is aimed. */
+/** Returns true if the seed at this index of `aimedSeeds` belongs to an aimed run. */
 export function isAimedAt(index: number): boolean {
   return index % PERIOD === PERIOD - 1;
 }
 
-/** `<base>/0`, `<base>/1`, `<base>/aimed/0`, `<base>/2` and so on. */
+/**
+ * Returns seeds in which every third is that of an aimed run: `<base>/0`, `<base>/1`, `<base>/aimed/0`, `<base>/2` and
+ * so on.
+ */
 export function aimedSeeds(base: string, length: number): SeedList {
   const aimed = numberedSeeds(`${base}/aimed/`, 0, Math.floor(length / PERIOD));
   const plain = numberedSeeds(`${base}/`, 0, length - aimed.length);
@@ -44,7 +56,10 @@ export function aimedSeeds(base: string, length: number): SeedList {
   };
 }
 
-/** Sums over the aimed runs of one scenario. They do not depend on the order of the runs. */
+/**
+ * Counts how often the aimed runs of one scenario injected each fault kind at each point. The order of the runs does
+ * not matter.
+ */
 export class PairCoverage {
   readonly #kinds: Set<string> = new Set();
   readonly #points: Map<string, Map<string, number>> = new Map();
@@ -60,7 +75,7 @@ export class PairCoverage {
       this.#points.set(point, sums);
     }
     if (this.#points.size <= 2 * POINTS_MAX) return;
-    // The first names in sorted order stay, whichever run comes first.
+    // Keep the points whose names sort first, so that the result does not depend on the order of the runs.
     for (const [point] of sorted(this.#points).slice(POINTS_MAX)) this.#points.delete(point);
   }
 

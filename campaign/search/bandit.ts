@@ -1,18 +1,21 @@
 /**
- * Which strategy gets the next run of a portfolio: probability matching with a floor (Thierens, "An adaptive pursuit
- * strategy for allocating operator probabilities", GECCO 2005). The reward is runs that showed something new, for
- * each event spent. Rewards fade, because a strategy runs dry.
+ * A multi-armed bandit that picks the strategy for the next run of a portfolio search. It uses probability matching
+ * with a floor (Thierens, "An adaptive pursuit strategy for allocating operator probabilities", GECCO 2005). The reward
+ * is the number of runs with new coverage per event spent. Rewards decay, because a strategy's discoveries dry up.
  */
 import type { Random } from "../../sim/random.ts";
 import { pickWeighted } from "./weighted.ts";
 
-/** `jepsen` is a baseline, and has no part in it. */
+/**
+ * The strategies that the bandit chooses from. `jepsen` is excluded, because it serves only as a baseline for
+ * comparison.
+ */
 export type Arm = "swarm" | "targeted" | "pct" | "coverage";
 
 const ARMS: readonly Arm[] = ["swarm", "targeted", "pct", "coverage"];
-/** The share that each arm has whatever it finds. */
+/** The minimum probability of choosing each strategy, whatever its reward. */
 const FLOOR = 0.1;
-/** What is left of a reward after a round. */
+/** The factor by which past rewards decay after each round. */
 const FADE = 0.8;
 
 export class Bandit {
@@ -30,7 +33,7 @@ export class Bandit {
     account.events += events;
   }
 
-  /** To be called once for each round. */
+  /** Decays the past rewards. Call it once per round. */
   fade(): void {
     for (const account of this.#accounts.values()) {
       account.finds *= FADE;

@@ -1,4 +1,4 @@
-/** The runs of a guided campaign: a plan that knows its next round only when the present one has all its results. */
+/** The run plan of a guided campaign. Each round is generated only after the previous round has all its results. */
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { RunName } from "../runs/run-name.ts";
@@ -6,10 +6,10 @@ import { listedRuns, type PlannedRun, type RunPlan, type Rounds } from "../runs/
 import type { Candidate, GuidedSearch } from "./search.ts";
 
 export type GuidedSelection = {
-  /** The corpus and directed plans: they come first, and guide nothing. */
+  /** Corpus entries and directed runs. They run first, and their results do not guide the search. */
   readonly first: readonly PlannedRun[];
   readonly scenarios: readonly Cataloged[];
-  /** For each scenario. */
+  /** The number of guided runs per scenario. */
   readonly runCount: number;
   readonly searchOf: (entry: Cataloged) => GuidedSearch;
 };
@@ -17,7 +17,7 @@ export type GuidedSelection = {
 type Lane = { readonly entry: Cataloged; readonly search: GuidedSearch; left: number };
 type Slot = { readonly lane: Lane; readonly candidate: Candidate; readonly place: number };
 
-/** `at`, `indexOf` and the iterator know the present round alone. */
+/** A run plan generated round by round. `at`, `indexOf` and the iterator cover only the current round. */
 export class GuidedPlan implements RunPlan {
   readonly length: number;
   readonly size: number;
@@ -29,7 +29,7 @@ export class GuidedPlan implements RunPlan {
     learn: (index, line) => this.#learn(index, line),
   };
   readonly #lanes: readonly Lane[];
-  /** The present round, and the number of its first run. */
+  /** The runs of the current round. `#start` is the index of its first run. */
   #round: RunPlan;
   #start = 0;
   #slots: readonly Slot[] = [];
@@ -79,7 +79,7 @@ export class GuidedPlan implements RunPlan {
       lane.left -= candidates.length;
       return candidates.map((candidate, place) => ({ lane, candidate, place }));
     });
-    // Each scenario in turn: a campaign that is cut short has seen all of them.
+    // Interleave the scenarios, so that a campaign that is cut short has tested all of them.
     this.#slots = slots.sort((x, y) => x.place - y.place);
     this.#round = listedRuns(
       slots.map(({ lane: { entry }, candidate: { name, input } }) => ({

@@ -1,9 +1,9 @@
 /**
- * Mutations of an input. A child keeps the seed of its parent, so it is the same run up to the first change, and the
- * changes aim at one moment: when the parent came to a rare state.
+ * Mutates the input of a run for the guided search. A child keeps its parent's seed, so the two runs are identical up
+ * to the first change. The changes are made at one moment, the branch point, at which the parent reached a rare state.
  *
- * A child must be an input that the system has to survive. So new faults come from plans that the scenario's own swarm
- * draws, and operations only change their timing: checkers rely on what a workload writes.
+ * A child must be an input that the system has to survive. So new faults come from plans that the scenario itself
+ * generates, and operations change only their timing, because checkers rely on what a workload writes.
  */
 import type { Fault } from "../../nemesis/index.ts";
 import { movedTo } from "../../nemesis/execute/triggers.ts";
@@ -17,33 +17,36 @@ import type { Random } from "../../sim/random.ts";
 export type MutationContext = {
   readonly scenario: Scenario;
   readonly random: Random;
-  /** Where the parent is to be left. */
+  /** The event of the parent run after which the child diverges (the branch point). `timeUs` is its virtual time. */
   readonly event: number;
   readonly timeUs: number;
-  /** About how many datagrams the parent had sent by then. */
+  /** The approximate number of datagrams that the parent run had sent by `timeUs`. */
   readonly messages: number;
 };
 
 type Mutation = (input: WholeInput, context: MutationContext) => WholeInput;
 
-/** Those of faults twice as often. */
+/** The mutations to pick from. Those that add or replace faults are listed twice, to make them twice as likely. */
 const MUTATIONS: readonly Mutation[] = [strike, strike, splice, splice, heal, retime, delayMessages];
 
-/** Descendants must not collect faults until no operation completes. */
+/** Maximum number of faults in a mutated plan. Otherwise faults would accumulate until no operation completes. */
 const FAULTS_MAX = 40;
 const CHOICES_MAX = 64;
 
-/** One to three mutations. The plan and the workload of a directed scenario are its script, and stay. */
+/**
+ * Applies one to three random mutations to an input. A scenario with its own plan is only reseeded, because its plan
+ * and workload define the test.
+ */
 export function mutate(parent: WholeInput, context: MutationContext): WholeInput {
   const { scenario, random } = context;
   if (scenario.plan !== undefined) return reseed(parent, context);
   let child = parent;
   for (let left = random.between(1, 3); left > 0; left--) child = random.pick(MUTATIONS)(child, context);
-  // Any of them may have found nothing to change, and no run should be spent on the parent again.
+  // Always reseed, because the mutations may have changed nothing, and repeating the parent would waste a run.
   return reseed(child, context);
 }
 
-/** One more fault, right after the moment. */
+/** Adds one fault shortly after `context.timeUs`. */
 function strike(input: WholeInput, context: MutationContext): WholeInput {
   const drawn = drawFaults(input, context);
   if (drawn.length === 0) return input;
@@ -54,14 +57,14 @@ function strike(input: WholeInput, context: MutationContext): WholeInput {
   return withFaults(input, [...input.plan.faults, { ...fault, ...time, forUs: Math.min(fault.forUs, endUs - atUs) }]);
 }
 
-/** From the moment on, the faults of another plan. */
+/** Replaces the faults after `context.timeUs` with those of a newly generated plan. */
 function splice(input: WholeInput, context: MutationContext): WholeInput {
   const isBefore = (fault: Fault): boolean => (fault.atUs ?? fault.when?.afterUs ?? 0) <= context.timeUs;
   const later = drawFaults(input, context).filter((fault) => !isBefore(fault));
   return withFaults(input, [...input.plan.faults.filter(isBefore), ...later]);
 }
 
-/** A fault that is active at the moment ends there. */
+/** Picks a fault that is active at `timeUs`, and ends it at that time. */
 function heal(input: WholeInput, { random, timeUs }: MutationContext): WholeInput {
   const { faults } = input.plan;
   const active = faults.filter(({ atUs, forUs }) => atUs !== undefined && atUs <= timeUs && timeUs < atUs + forUs);
@@ -70,7 +73,7 @@ function heal(input: WholeInput, { random, timeUs }: MutationContext): WholeInpu
   return withFaults(input, faults.with(faults.indexOf(fault), { ...fault, forUs: timeUs - fault.atUs! + 1 }));
 }
 
-/** One process hurries or dawdles, from an operation on that it cannot have reached before the moment. */
+/** Speeds up or slows down one client process, changing only operations that cannot start before `timeUs`. */
 function retime(input: WholeInput, { random, timeUs }: MutationContext): WholeInput {
   if (input.workload.length === 0) return input;
   const { process } = random.pick(input.workload);
@@ -86,7 +89,7 @@ function retime(input: WholeInput, { random, timeUs }: MutationContext): WholeIn
   return { ...input, workload };
 }
 
-/** Holds the latency of a few consecutive datagrams of one link at its largest. */
+/** Gives a few consecutive datagrams on one link the maximum latency. */
 function delayMessages(input: WholeInput, { scenario, random, messages }: MutationContext): WholeInput {
   const { nodes, clients } = contextOf(input.settings as Settings, scenario);
   const from = random.pick(nodes);
@@ -101,7 +104,7 @@ function delayMessages(input: WholeInput, { scenario, random, messages }: Mutati
   return { ...input, choices: [...input.choices, ...choices] };
 }
 
-/** After the moment every outcome is drawn again. */
+/** Reseeds the run after `event`, so that all later random outcomes are drawn again. */
 function reseed(input: WholeInput, { random, event }: MutationContext): WholeInput {
   const earlier = input.reseeds.filter(({ atEvent }) => atEvent <= event);
   return { ...input, reseeds: [...earlier, { atEvent: event + 1, seed: String(random.uint32()) }] };
@@ -113,7 +116,7 @@ function drawFaults({ settings }: WholeInput, { scenario, random }: MutationCont
 
 function withFaults(input: WholeInput, faults: readonly Fault[]): WholeInput {
   const isTooMany = faults.length > Math.max(FAULTS_MAX, input.plan.faults.length);
-  // A run of an upgrade test cannot pass without one.
+  // Reject a plan that loses its upgrade fault, because a run of an upgrade test cannot pass without an upgrade.
   const losesUpgrade = hasUpgrade(input.plan.faults) && !hasUpgrade(faults);
   return isTooMany || losesUpgrade ? input : { ...input, plan: { format: 1, faults } };
 }

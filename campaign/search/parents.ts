@@ -1,9 +1,9 @@
 /**
- * The inputs that a guided search mutates: those that held and showed something new. An input has the more energy the
- * rarer its discoveries still are and the fewer children it has had (Böhme et al., "Coverage-based greybox fuzzing as
- * Markov chain", CCS 2016).
+ * The pool of inputs that a guided search mutates: those whose runs passed and reached new coverage. An input's energy,
+ * its chance of being chosen, is higher if its discoveries are still rare and it has had few children (Böhme et al.,
+ * "Coverage-based greybox fuzzing as Markov chain", CCS 2016).
  *
- * A mutation follows its parent to a rare state, then changes the faults, a client's pace or the delays on one link,
+ * A child follows its parent to a rare state. It then changes the faults, a client's pace or the delays on one link,
  * and randomizes everything later.
  */
 import { chaosEndUs } from "../../run/timeline.ts";
@@ -16,7 +16,9 @@ import type { RunLine } from "../store/run-line.ts";
 import { mutate } from "./mutate.ts";
 import { pickWeighted } from "./weighted.ts";
 
-/** What a search learns of a run. A stored line has all of it, so a campaign can be resumed. */
+/**
+ * The parts of a run's result that guide the search. A stored result line has them all, so a campaign can be resumed.
+ */
 export type Feedback = Showing & Pick<RunLine, "verdict" | "events" | "virtualUs" | "counts">;
 
 type Parent = {
@@ -36,11 +38,14 @@ export class Parents {
     return this.#parents.length === 0;
   }
 
-  /** Returns whether the run showed something new. */
+  /**
+   * Records a run's coverage, and keeps its input as a parent if it passed and found something new. Returns true if it
+   * found something new.
+   */
   offer(input: RunInput, feedback: Feedback): boolean {
     const discoveries = this.#novelty.add(feedback);
     if (discoveries.length === 0) return false;
-    // Children of a failure would mostly fail the same way.
+    // Keep only passing runs, because mutations of a failed run would mostly fail in the same way.
     if (feedback.verdict === "held") this.#parents.push({ input, feedback, discoveries, children: 0 });
     if (this.#parents.length > PARENTS_MAX) {
       const energies = this.#parents.map((parent) => this.#energy(parent));
@@ -49,7 +54,7 @@ export class Parents {
     return true;
   }
 
-  /** A mutation of one of the inputs; there must be one. */
+  /** Picks a parent input by energy, and returns a mutation of it. The pool must not be empty. */
   child(scenario: Scenario, random: Random): RunInput {
     const parent = pickWeighted(random, this.#parents, (each) => this.#energy(each));
     parent.children++;
@@ -62,7 +67,10 @@ export class Parents {
     return mutate(input, { scenario, random, event, timeUs, messages });
   }
 
-  /** The root: one run of a large cluster has hundreds of discoveries, and must not have all the children. */
+  /**
+   * Returns a parent's weight for selection. The square root keeps one run of a large cluster, which has hundreds of
+   * discoveries, from getting all the children.
+   */
   #energy({ discoveries, children }: Parent): number {
     return Math.sqrt(discoveries.reduce((sum, thing) => sum + this.#rarity(thing), 0)) / (1 + children);
   }

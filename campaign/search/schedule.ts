@@ -1,9 +1,10 @@
 /**
- * The runs of a campaign with counted seeds, handed out in rounds.
+ * Schedules the runs of a campaign with counted seeds in rounds.
  *
- * The runs of a scenario form generations of doubling length, and an aimed run knows the hits of all earlier generations.
- * Its input therefore depends neither on timing nor on the order within a generation. With a time limit, a round gives
- * each scenario a share that follows its recent discoveries. That changes only the order, and counts events, not time.
+ * The runs of a scenario form generations of doubling length, and an aimed run is given the fault hits of all earlier
+ * generations. Its input therefore depends neither on timing nor on the order within a generation. With a time limit,
+ * each scenario's share of a round follows its recent discoveries. That changes only the order, and counts events, not
+ * time.
  */
 import type { PairHits } from "../../nemesis/index.ts";
 import type { Cataloged } from "../catalog.ts";
@@ -12,28 +13,36 @@ import type { RunLine } from "../store/run-line.ts";
 import { planRuns, type RunPlan, type RunSelection, type Schedule } from "../runs/run-plan.ts";
 import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "./aimed.ts";
 
-/** The runs of one scenario, which are numbered from 0 as rows. */
+/** The scheduling state of one scenario. Its runs are called rows, and are numbered from 0. */
 type Lane = {
   readonly isAimed: boolean;
   readonly pairs: PairCoverage;
   readonly novelty: Novelty;
   events: number;
-  /** The hits of the generations that are complete. */
+  /** How often each fault kind was injected at each point, summed over the completed generations of runs. */
   hits: PairHits;
-  /** The first row that is in no round yet, and the first one after the present generation. */
+  /**
+   * The number of the scenario's first run that is not scheduled yet. `endRow` is the first run after the current
+   * generation.
+   */
   nextRow: number;
   endRow: number;
-  /** The runs of the present generation without a result; only counted if the lane is aimed. */
+  /**
+   * The number of runs in the current generation that have no result yet. Counted only if the scenario has aimed runs.
+   */
   missing: number;
 };
 
 const FIRST_GENERATION_RUNS = 24;
-/** With a time limit, each scenario has this many runs before its share is estimated. */
+/** With a time limit, each scenario gets this many runs before its share of the rounds is estimated. */
 const FIRST_ROUND_RUNS = 6;
-/** This part of a round is divided equally, so that a scenario that seems exhausted still runs. */
+/** The fraction of a round that is divided equally among the scenarios, so that one that seems exhausted still runs. */
 const EQUAL_SHARE = 0.25;
 
-/** Without `learn`, as in a mutation test, every aimed run is of the first generation. */
+/**
+ * Returns a run plan with a schedule. If the schedule's `learn` is never called, as in a mutation test, every aimed run
+ * gets the empty hit counts of the first generation.
+ */
 export function scheduleRuns(selection: RunSelection, base: string, mayAim: boolean): RunPlan {
   const { first, seeds, scenarios, inputOf } = selection;
   const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(mayAim && isAimable(entry.scenario))]));
@@ -58,7 +67,7 @@ function emptyLane(isAimed: boolean): Lane {
 class Generations implements Schedule {
   readonly #plan: RunPlan;
   readonly #lanes: readonly Lane[];
-  /** How many runs come before the rows, and how many rows there are. */
+  /** The number of fully specified runs before the seeds. `#rowCount` is the number of seeds per scenario. */
   readonly #firstCount: number;
   readonly #rowCount: number;
   #round: Iterator<number> = [].values();
@@ -85,7 +94,7 @@ class Generations implements Schedule {
   advance(hasTimeLimit: boolean): void {
     if (this.#handedOut < this.#end) return;
     const open = this.#lanes.filter(({ nextRow }) => nextRow < this.#rowCount);
-    // Scenarios that are not aimed keep pace with those that are.
+    // Scenarios without aimed runs go no further than the current generation of those with aimed runs.
     const paceRow = Math.min(...open.map(({ endRow }) => endRow));
     const wanted = hasTimeLimit && open.length > 1 ? sharesOf(open) : open.map(({ nextRow }) => paceRow - nextRow);
     const parts = open.map((lane, i) => {
@@ -110,7 +119,10 @@ class Generations implements Schedule {
     this.#nextGeneration(column);
   }
 
-  /** A shard learns from its own runs, and may have none in a generation. */
+  /**
+   * Starts a scenario's next generation once the current one has all its results. A shard learns only from its own
+   * runs, and skips generations in which it has none.
+   */
   #nextGeneration(column: number): void {
     const lane = this.#lanes[column]!;
     if (!lane.isAimed) lane.endRow = this.#rowCount;
@@ -127,10 +139,13 @@ class Generations implements Schedule {
   }
 }
 
-/** How many runs each lane gets of a round that has half as many events as all rounds before. */
+/**
+ * Returns each scenario's number of runs in the next round, which gets half as many events as all earlier rounds
+ * together.
+ */
 function sharesOf(lanes: readonly Lane[]): number[] {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
-  // What only one run has reached estimates what the next run will discover (novelty.ts).
+  // The number of things seen in exactly one run estimates what the next run will discover (summary/novelty.ts).
   const rates = lanes.map(({ novelty, events }) => (events === 0 ? 0 : Math.max(1, novelty.once) / events));
   const budget = sum(lanes.map(({ events }) => events)) / 2;
   return lanes.map(({ novelty, events }, i) => {
@@ -140,7 +155,10 @@ function sharesOf(lanes: readonly Lane[]): number[] {
   });
 }
 
-/** Spreads each part evenly over the round, so that a round that is cut short keeps its proportions. */
+/**
+ * Yields a round's run indexes with each scenario's part spread evenly, so that a round cut short keeps its
+ * proportions.
+ */
 function* interleaved(parts: readonly { index: number; count: number }[], stride: number): Generator<number> {
   const turns = Math.max(...parts.map(({ count }) => count));
   const taken = parts.map(() => 0);

@@ -1,7 +1,7 @@
 /**
- * A guided search of one scenario, in rounds. All inputs of a round are made before any of them runs, and its results are
- * learnt in the order of the inputs. Work is counted in events, never in time: so a base decides every run, with any
- * number of workers.
+ * A guided search of one scenario, in rounds. All inputs of a round are generated before any of them runs, and the
+ * results are learned in the order of the inputs. Work is counted in events, never in time, so the seed prefix
+ * determines every run, with any number of workers.
  */
 import type { Strategy } from "../../nemesis/index.ts";
 import type { RunInput } from "../../run/result.ts";
@@ -15,18 +15,21 @@ export type SearchOptions = {
   readonly scenario: Scenario;
   readonly strategy: GuidedStrategy;
   readonly base: string;
-  /** The input of a new seed. */
+  /** Returns the input for a new seed whose plan is generated with this strategy. */
   readonly fresh: (seed: string, strategy: Strategy) => RunInput;
 };
 
-/** `name` is `<base>/<strategy>/<round>/<n>`. It is the seed too, except of a mutation. */
+/**
+ * One run of a guided search. `name` is `<base>/<strategy>/<round>/<n>`, and is also the seed unless the run is a
+ * mutation.
+ */
 export type Candidate = { readonly name: string; readonly arm: Arm; readonly input: RunInput };
 
-/** A round has as many runs as make this many events, by the mean of the runs so far. */
+/** The target number of simulator events per round. The round's length follows from the mean events per run so far. */
 const ROUND_EVENTS = 300_000;
 const ROUND_RUNS_MIN = 10;
 const ROUND_RUNS_MAX = 200;
-/** Of each five runs this many are new swarm seeds: mutations never change settings. */
+/** How many of every five runs are new swarm seeds. They are needed because mutations never change the settings. */
 const FRESH_OF_FIVE: { readonly [name in GuidedStrategy]: number } = { coverage: 1, portfolio: 2 };
 
 export class GuidedSearch {
@@ -41,7 +44,10 @@ export class GuidedSearch {
     this.#options = options;
   }
 
-  /** The next round, cut at `runsMax`. Every run of the last one must have been learnt. */
+  /**
+   * Generates the next round of at most `runsMax` runs. `learn` must have been called for every run of the previous
+   * round.
+   */
   round(runsMax: number): Candidate[] {
     const { scenario, strategy, base, fresh } = this.#options;
     const round = this.#rounds++;
@@ -56,7 +62,7 @@ export class GuidedSearch {
     });
   }
 
-  /** To be called in the order of the round. */
+  /** Feeds a run's result back into the search. Call it for the runs of a round in their order. */
   learn({ arm, input }: Candidate, feedback: Feedback): void {
     this.#runs++;
     this.#events += feedback.events;

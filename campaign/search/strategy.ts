@@ -1,4 +1,6 @@
-/** The strategies of a campaign: those that draw a plan from a seed, and those that earlier runs guide. */
+/**
+ * The search strategies of a campaign. Some generate a plan from the seed alone, and guided ones use earlier results.
+ */
 import type { Strategy } from "../../nemesis/index.ts";
 
 export type GuidedStrategy = "coverage" | "portfolio";

@@ -1,6 +1,6 @@
 import type { Random } from "../../sim/random.ts";
 
-/** One of the items, with a chance in proportion to its weight. There must be one with a weight above zero. */
+/** Picks a random item, with a probability proportional to its weight. At least one weight must be above zero. */
 export function pickWeighted<T>(random: Random, items: readonly T[], weightOf: (item: T) => number): T {
   const weights = items.map(weightOf);
   let left = (random.uint32() / 0x1_0000_0000) * weights.reduce((sum, weight) => sum + weight, 0);
@@ -8,6 +8,6 @@ export function pickWeighted<T>(random: Random, items: readonly T[], weightOf: (
     left -= weight;
     if (left < 0) return items[i]!;
   }
-  // Only by rounding.
+  // Reached only through floating-point rounding.
   return items.at(-1)!;
 }

@@ -1,7 +1,7 @@
 /**
- * Attempts: the sequence in which smaller inputs are tried, as data. What comes after an attempt depends on what came
- * of it and on nothing else, so the sequence is one and the same with any number of workers: they only look ahead along
- * the branch on which attempts fail.
+ * Combinators that build the shrinker's sequence of attempts, each of which is a smaller input to try. The next attempt
+ * depends only on the outcome of the previous one, so the sequence is the same with any number of workers. Extra
+ * workers run ahead speculatively, assuming that each attempt will be rejected.
  */
 import { createHash } from "node:crypto";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -13,55 +13,69 @@ import { aimedAnew } from "./plans.ts";
 import type { Stage } from "./stages.ts";
 
 export type Attempt = {
-  /** What is made smaller: "faults", "operations", … */
+  /** The part of the input that this attempt makes smaller, such as "faults" or "operations". */
   readonly part: string;
   readonly input: WholeInput;
-  /** Only a step towards something smaller: a search that ends here does not keep it. */
+  /**
+   * True if the attempt is only an intermediate step towards a smaller input. It is not kept if the search ends here.
+   */
   readonly isDetour?: boolean;
-  /** It repeats a refused attempt under another schedule. */
+  /** True if the attempt repeats a rejected attempt under another schedule. */
   readonly isRetry?: boolean;
-  /** It is made even if the share of the budget is used up. */
+  /** True if the attempt is made even when this failure's share of the shrinking budget is used up. */
   readonly isFirstStep?: boolean;
-  /** A short run that looks only for the failure decides it. A whole run confirms several such attempts together. */
+  /**
+   * True if the attempt is accepted provisionally, after a short run that looks only for the failure. A later full run
+   * confirms several such attempts together.
+   */
   readonly isHasty?: boolean;
   readonly stage?: Stage;
-  /** The attempt after this one. `found`: the run of this input, if the failure is still there. */
+  /**
+   * Returns the next attempt, or null at the end. `found` is this attempt's run if it still fails, and null otherwise.
+   */
   readonly next: (found: Failing | null) => Attempt | null;
 };
 
-/** What is to be done with the failing run that a pass leaves. */
+/**
+ * A continuation: receives the smallest failing run when a pass ends, and returns the next attempt, or null to stop.
+ */
 export type Then = (failing: Failing) => Attempt | null;
 
-/** Makes one part of a failing run smaller. */
+/**
+ * A shrinking pass, which makes one part of a failing run smaller. It returns its first attempt, and calls `then` when
+ * done.
+ */
 export type Pass = (failing: Failing, then: Then) => Attempt | null;
 
-/** How many other schedules are worth a try for a step from one input to a smaller one. */
+/**
+ * Returns how many other schedules to try before rejecting a reduction from the input `from` to the smaller `input`.
+ */
 type Patience = (input: WholeInput, from: WholeInput) => number;
 
 const NEIGHBOURS = 3;
 const NEIGHBOURS_MAX = 200;
 
 /**
- * The more a step would take from a large run, the more schedules it is worth: what is left is quick to run, and the
- * steps that it spares are many.
+ * Allows more retries the more a reduction would remove from a large run, because what remains is quick to run, and
+ * success saves many steps.
  */
 const inProportion: Patience = (input, from) => {
   const share = 1 - leftOf(input, from);
   return Math.max(NEIGHBOURS, Math.round(Math.min(NEIGHBOURS_MAX, partsOf(from)) * share ** 3));
 };
 
-/** The share of the faults and operations that a step leaves. */
+/** Returns the fraction of the faults and operations of `from` that remain in `input`. */
 function leftOf(input: WholeInput, from: WholeInput): number {
   return partsOf(from) === 0 ? 1 : partsOf(input) / partsOf(from);
 }
 
 /**
- * Before a step of the pass is given up, it is tried under neighbouring schedules, in which every latency, tie and
- * timeout is drawn again: a failure that needs a certain schedule often survives a removal under another one.
+ * Wraps a pass so that a rejected attempt is retried under other schedules, in which latencies, ties and timeouts are
+ * drawn again. A failure that depends on its schedule often survives a removal under a different schedule.
  */
 export function stubbornly(pass: Pass, patience: Patience = inProportion): Pass {
   return (failing, then) => {
-    // Where the pass is over it returns what `then` has just made: that is not for this pass to insist on.
+    // Remember the attempt that `then` returns. It belongs to the next pass, and must not get this pass's retries.
     let rest: Attempt | null | undefined;
     const first = pass(failing, (left) => {
       rest = then(left);
@@ -85,35 +99,38 @@ export function stubbornly(pass: Pass, patience: Patience = inProportion): Pass 
   };
 }
 
-/** From which part of the failing run on a neighbour of a small step draws anew, in turn. */
+/**
+ * The fractions of a failing run's events that keep their random draws when a small reduction is retried. Used in turn.
+ */
 const KEPT_SHARES: readonly number[] = [0, 3 / 4, 1 / 2, 7 / 8];
 
 /**
- * Another schedule near the one that failed. After a small step most of them keep its beginning: the rarer a failure,
- * the more of it lies in a state that the system came to long before. Half of them let the faults find their targets
- * anew, so that what struck the leader strikes the leader of this schedule.
+ * Returns the input with another schedule, for retry `number`. After a small reduction, most retries keep the start of
+ * the failing run, because a rare failure often depends on a state reached long before. Half of the retries resolve the
+ * faults' targets again, so that a fault on the leader hits the leader of the new schedule.
  */
 function neighbourOf(input: WholeInput, number: number, now: Failing): WholeInput {
   const isAsBefore = (name: string): boolean => input.settings[name] === now.input.settings[name];
   const isNear = leftOf(input, now.input) > 1 / 2 && isAsBefore("chaosUs") && isAsBefore("isSliced");
-  const share = isNear ? KEPT_SHARES[number % KEPT_SHARES.length]! : 0; // number is an integer from 1 on
+  const share = isNear ? KEPT_SHARES[number % KEPT_SHARES.length]! : 0; // the index is in range
   const atEvent = 1 + Math.floor(share * now.details.result.events);
   const plan = number % 8 < 4 ? input.plan : aimedAnew(input.plan);
   const before = input.reseeds.filter((reseed) => reseed.atEvent < atEvent);
   const seed = `${input.seed}~${number}`;
-  // Without faults and with equal latencies hardly anything is left to draw, but the order of the calls.
+  // Without faults and with constant latencies, reseeding changes little, so mostly vary the order of the calls
+  // instead.
   const isRigid = input.plan.faults.length === 0 && input.settings["isSteady"] === true;
   const isMoved = number > NEIGHBOURS && (isRigid ? number % 4 !== 0 : number % 5 === 0);
   const workload = isMoved ? movedCalls(input, new Random(seed, "calls")) : input.workload;
   return { ...input, plan, workload, reseeds: [...before, { atEvent, seed }] };
 }
 
-/** One operation is called earlier, or two change places. */
+/** Returns the workload with one random change: an operation is called earlier, or two operations are swapped. */
 function movedCalls({ workload }: WholeInput, random: Random): WholeInput["workload"] {
   if (workload.length === 0) return workload;
   const from = random.below(workload.length);
   const to = random.below(workload.length);
-  const { atUs: _, ...moved } = workload[from]!; // below the length
+  const { atUs: _, ...moved } = workload[from]!; // `from` is in range
   if (random.chance(500_000)) return workload.with(from, { ...moved, afterUs: random.between(0, moved.afterUs) });
   const timed = (what: number, when: number): PlannedOperation => {
     const { process, afterUs, atUs } = workload[when]!;
@@ -123,9 +140,9 @@ function movedCalls({ workload }: WholeInput, random: Random): WholeInput["workl
 }
 
 /**
- * Takes items away, all of them first, then halves, quarters and so on down to one (after delta debugging, Zeller and
- * Hildebrandt 2002). From the end: what came last is most often what nobody needs. `without` gives null where these
- * items cannot go.
+ * Returns a pass that removes items: all at once, then halves, quarters and so on down to single items (delta
+ * debugging, Zeller and Hildebrandt 2002). It works from the end, because the last items are most often unnecessary.
+ * `without` returns the input without a range of items, or null if they cannot be removed.
  */
 export function removing(
   part: string,
@@ -155,8 +172,9 @@ export function removing(
 }
 
 /**
- * Replaces values, place after place. A place has alternatives, the simplest first; after one is taken it is asked
- * again, so each must be simpler than what was there.
+ * Returns a pass that simplifies the input one position at a time. `alternatives` lists the inputs to try for a
+ * position, simplest first. It is called again after one is accepted, so each must be strictly simpler than the current
+ * input.
  */
 export function replacing(
   part: string,
@@ -177,7 +195,7 @@ export function replacing(
   return (failing, then) => from(failing, 0, 0, then);
 }
 
-/** `replacing` with the whole input as its only place. */
+/** Returns a pass that tries the alternative inputs in order, and starts over whenever one is accepted. */
 export function trying(part: string, alternatives: (failing: Failing) => readonly WholeInput[]): Pass {
   return replacing(part, () => 1, alternatives);
 }
@@ -199,7 +217,7 @@ export function untilNothingChanges(pass: Pass): Pass {
   return round;
 }
 
-/** Gives the attempts of a pass these fields, unless a pass within it has set them. */
+/** Sets these fields on every attempt of a pass, unless a nested pass has already set them. */
 export function marked(pass: Pass, fields: Pick<Attempt, "isFirstStep" | "isHasty" | "stage">): Pass {
   return (failing, then) => {
     let rest: Attempt | null | undefined;
@@ -213,7 +231,10 @@ export function marked(pass: Pass, fields: Pick<Attempt, "isFirstStep" | "isHast
 
 type IsSkipped = (attempt: Attempt) => boolean;
 
-/** The attempts that follow if each of them is refused, as far as they are run in the same way. */
+/**
+ * Returns up to `count` attempts to run in parallel: `first`, and those that would follow if each were rejected. It
+ * stops at an attempt that has another stage or is run in another way.
+ */
 export function lookAhead(first: Attempt, count: number, isSkipped: IsSkipped): readonly Attempt[] {
   const ahead = [first];
   const isKnown: IsSkipped = (attempt) =>
@@ -226,7 +247,7 @@ export function lookAhead(first: Attempt, count: number, isSkipped: IsSkipped): 
   return ahead;
 }
 
-/** The first attempt from here on that is to be made. */
+/** Returns the first attempt, starting at `from`, that is not skipped. A skipped attempt counts as rejected. */
 export function skipped(from: Attempt | null, isSkipped: IsSkipped): Attempt | null {
   let attempt = from;
   while (attempt !== null && isSkipped(attempt)) attempt = attempt.next(null);
@@ -235,7 +256,10 @@ export function skipped(from: Attempt | null, isSkipped: IsSkipped): Attempt | n
 
 const keys: WeakMap<object, string> = new WeakMap();
 
-/** The same for equal inputs. A tape is large, and many attempts share it. */
+/**
+ * Returns a key that is the same for equal inputs. A tape's hash is cached, because it is large and many attempts share
+ * it.
+ */
 export function keyOf(input: WholeInput): string {
   const { tape, ...rest } = input;
   if (tape !== undefined && !keys.has(tape))

@@ -1,6 +1,7 @@
 /**
- * One blunt fault in place of the whole plan. A node that fell behind by an unlucky mix of delays does so under one
- * schedule only, and no operation can go without losing it; a node that is cut off or killed falls behind under all.
+ * A shrinking pass that replaces the whole plan with a single partition or kill. A node that fell behind through an
+ * unlucky mix of delays does so under one schedule only, so removing any operation loses the failure. A node that is
+ * isolated or killed falls behind under every schedule.
  */
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -9,11 +10,14 @@ import { type Failing, failedUs, withFaults, withSettings } from "./failing.ts";
 
 const BLUNT = [{ kind: "partition", shape: "isolate" }, { kind: "kill" }] as const;
 const NODES_MAX = 5;
-/** The fault ends this long before the failure came, so that its node is back in time. */
+/** The replacement fault ends this long before the time of the failure, so that its node has time to return. */
 const RETURN_US = 100_000;
 const LATELY_US = 600_000;
 
-/** Only kinds that the scenario draws: it claims nothing of others, and a directed one nothing of other plans. */
+/**
+ * Returns the pass that tries a single partition or kill as the whole plan. It uses only fault kinds that the scenario
+ * allows, and does nothing if the scenario has its own plan, because the system need not survive other faults.
+ */
 export function bluntFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" | "plan" | "nodeNames">): Pass {
   const forms = plan === undefined ? BLUNT.filter(({ kind }) => faults.kinds.includes(kind)) : [];
   return trying("plan", (failing) => {
@@ -21,7 +25,7 @@ export function bluntFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" 
     const [first, ...others] = input.plan.faults;
     const isBlunt = others.length === 0 && BLUNT.some(({ kind }) => kind === first?.kind);
     if (first === undefined || (isBlunt && input.settings["isSliced"] === true)) return [];
-    // The schedule is another one anyway.
+    // Turn on `isSliced` in the same attempt, since replacing the plan changes the schedule anyway.
     const sliced = withSettings(input, { isSliced: true });
     const count = Math.min(NODES_MAX, Number(input.settings["nodes"]));
     const nodes = Array.from({ length: count }, (_, i) => nodeNames?.[i] ?? `n${i + 1}`);
@@ -31,7 +35,10 @@ export function bluntFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" 
   });
 }
 
-/** From the first fault on, or only lately, until shortly before the failure or half way there. */
+/**
+ * Returns the time windows to try for the replacement fault. Each starts at the first original fault or shortly before
+ * the failure, and ends just before the failure or halfway to it.
+ */
 function windowsOf(failing: Failing): readonly { readonly atUs: number; readonly forUs: number }[] {
   const { input } = failing;
   const endUs = chaosEndUs(input.settings);

@@ -1,9 +1,11 @@
 /**
- * Runs candidates for as little as the answer needs. Most do not fail, so each is first asked for the one failure alone,
- * and only until it should have come; a candidate that fails is then run whole, since it may fail in another way, too.
+ * Runs the shrinker's candidate inputs as cheaply as possible. Most candidates do not fail, so each is first checked
+ * only for the one property, and only until the failure should have occurred. A candidate that fails is then run in
+ * full, since it may also fail in another way.
  *
- * To rule out every order of a long history can take longer than its run. So a candidate gets few steps for that, and
- * counts as failing if they end at a call of the last proof. shrink.ts proves the result.
+ * Ruling out every order of a long history can take longer than the run. So the checker gets few steps, and a candidate
+ * counts as failing if the checker gets stuck at a call from the previous violation. shrink.ts checks the final result
+ * in full.
  */
 import type { Operation } from "../../checkers/history.ts";
 import { SPECIFICATION_PROPERTY } from "../../run/specification/validation.ts";
@@ -14,13 +16,19 @@ import type { Laboratory, RunsAs } from "./laboratory.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
-/** A candidate that needs this much more than the recorded run, in events or in virtual time, is refused. */
+/** A candidate is rejected if it needs more than this multiple of the failing run's events or virtual time. */
 const TIMES_MAX = 1.5;
 const STEPS_SHARE = 0.04;
-/** In a hasty attempt, a condition that is false for this long after healing counts as violated. */
+/**
+ * In a provisional shrinking attempt, a liveness condition counts as violated once it is false for this long after
+ * healing.
+ */
 const PATIENCE_US = 3_000_000;
 
-/** How to run a variant of `failing` only to see whether it violates `property` at about the same time. */
+/**
+ * Returns the options for running a variant of `failing` only to see whether it violates `property` at about the same
+ * time.
+ */
 export function seeking(as: RunsAs, property: string, { details }: Failing): RunsAs & { readonly untilUs: number } {
   const untilUs = Math.ceil(details.result.virtualUs * TIMES_MAX);
   const isValidating = as.isValidating === true && property === SPECIFICATION_PROPERTY;
@@ -28,19 +36,22 @@ export function seeking(as: RunsAs, property: string, { details }: Failing): Run
 }
 
 /**
- * The failing run in a result, when it fails with these kinds or some of them, the first one among them, and with
- * nothing else.
+ * Returns the failing run in a result if it fails in the same way: with the first kind in `kept`, and with no kind
+ * outside `kept`. Otherwise returns null.
  */
 export function failingIn(result: PoolResult, kept: readonly Signature[]): Failing | null {
   if (result.type !== "done" || result.details === null || result.summary.verdict !== "failed") return null;
   const { details } = result;
   const found = kindsOf(details);
-  const isKept = found.some((each) => isSameSignature(each, kept[0]!)); // what failed has a signature
+  const isKept = found.some((each) => isSameSignature(each, kept[0]!)); // `kept` is never empty
   if (!isKept || !found.every((each) => kept.some((other) => isSameSignature(each, other)))) return null;
   return failingOf(details);
 }
 
-/** The result as a failure, if its only doubt is about a call like one in the proof of `smallest`. */
+/**
+ * Turns an unknown result into a failure if its checker got stuck at a call that matches one in the violation of
+ * `smallest`. Returns other results unchanged.
+ */
 function suspected(result: PoolResult, smallest: Failing): PoolResult {
   if (result.type !== "done" || result.details === null || result.summary.verdict !== "unknown") return result;
   const { details } = result;
@@ -56,7 +67,7 @@ function suspected(result: PoolResult, smallest: Failing): PoolResult {
   return { ...result, summary: failed, details: { ...details, verdicts, result: failed } };
 }
 
-/** Its checker has run out of steps, and names no call. */
+/** Returns true if the run's checker ran out of steps without naming a call at which it got stuck. */
 function needsMoreSteps(result: PoolResult | undefined): boolean {
   const verdicts = result?.type === "done" && result.summary.verdict === "unknown" ? result.details?.verdicts : [];
   return !!verdicts?.some(({ verdict: it }) => it.kind === "unknown" && it.progress.steps > 0 && !it.unexplained);
@@ -77,18 +88,25 @@ export class Candidates {
     const { result } = failing.details;
     this.#as = { ...as, ...knownLoopOf(result), eventsMax: Math.ceil(result.events * TIMES_MAX) };
     this.#kept = kept;
-    // Only the checker of a plain model names one failing call. Others spend their steps on a smaller proof.
+    // Use brief checks only for the checker of a plain model, which names one failing call. Other checkers use their
+    // steps to find a smaller proof.
     this.#isBrief = failing.details.verdicts.some(
       ({ verdict }) => verdict.kind === "invalid" && "failing" in Object(verdict.evidence.details),
     );
   }
 
-  /** Whether each of them may fail as `smallest` does; undefined where the search was ended before. */
+  /**
+   * Returns, for each input, whether a short run suggests that it fails like `smallest`. Undefined if the search was
+   * stopped before that input ran.
+   */
   async mayFail(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (boolean | undefined)[]> {
     return (await this.#seek(inputs, smallest, {})).map((found) => (found === undefined ? found : found !== null));
   }
 
-  /** The failing runs of hasty attempts; null for one that is refused, undefined where the search was ended before. */
+  /**
+   * Runs provisional attempts with short runs only. Returns for each input its failing run, null if it is rejected, or
+   * undefined if the search was stopped first.
+   */
   runHastily(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (Failing | null | undefined)[]> {
     return this.#seek(inputs, smallest, isOfLiveness(smallest) ? { patienceUs: PATIENCE_US } : {}, true);
   }
@@ -99,9 +117,10 @@ export class Candidates {
     options: Pick<RunsAs, "patienceUs">,
     isHasty = false,
   ): Promise<(Failing | null | undefined)[]> {
-    const as = { ...seeking(this.#as, this.#kept[0]!.property, smallest), ...options }; // what failed has a signature
+    const as = { ...seeking(this.#as, this.#kept[0]!.property, smallest), ...options }; // `#kept` is never empty
     const results = (await this.#runBriefly(as, inputs)).map((result) => result && suspected(result, smallest));
-    // Such a run has no overtime, so a late recovery shows only in its signature. The whole run decides.
+    // Also accept a run with the same signature. A short run has no overtime, so it cannot show a late recovery as a
+    // kind of failure. The full run decides later.
     const [like] = signaturesOf(smallest.details).filter(({ property }) => property === as.soughtProperty);
     const alike = (result: PoolResult): Failing | null => {
       if (result.type !== "done" || result.details === null || like === undefined) return null;
@@ -116,12 +135,15 @@ export class Candidates {
     });
   }
 
-  /** The results for `confirm`; undefined where the search was ended before. */
+  /** Runs the inputs in full, for `confirm`. A result is undefined if the search was stopped before that input ran. */
   runWhole(inputs: readonly WholeInput[]): Promise<readonly (PoolResult | undefined)[]> {
     return this.#runBriefly(this.#as, inputs);
   }
 
-  /** The whole run of one that may fail; null when it does not fail in the same way, undefined when the search ended. */
+  /**
+   * Checks a promising input with a full run, or with the given result `whole`. Returns the failing run, null if it
+   * does not fail in the same way, or undefined if the search was stopped.
+   */
   async confirm(input: WholeInput, smallest: Failing, whole?: PoolResult): Promise<Failing | null | undefined> {
     const result = whole ?? (await this.runWhole([input]))[0];
     const likely = result && failingIn(suspected(result, smallest), this.#kept);
@@ -131,7 +153,9 @@ export class Candidates {
     return isInTime === false ? null : isInTime && found;
   }
 
-  /** Runs it with all steps. Null if it is not proved to fail in the same way. */
+  /**
+   * Runs a failing input again with the checker's full step budget. Returns null unless it still fails in the same way.
+   */
   async prove({ input }: Failing): Promise<Failing | null> {
     const [result] = await this.#laboratory.run(this.#as, [input]);
     return result === undefined ? null : failingIn(result, this.#kept);

@@ -1,17 +1,26 @@
-/** The cost of runs, in events of a `Host` program. Unlike a time, it is the same on every machine. */
+/**
+ * Estimates the cost of a run for the shrinker's budgets. The unit is one event of a `Host` program, so unlike a time,
+ * the cost is the same on every machine.
+ */
 import type { RunResult } from "../../run/result.ts";
 
-/** To set up and check a run takes as long as this many events. */
+/** The fixed cost of setting up and checking a run, expressed as a number of events. */
 export const COST_OF_RUN = 400;
-/** Guests load their program at every boot, and run each event through Node's own library. */
+/**
+ * The cost of an event in a run with guests, relative to a `Host` program. Guests load their program at every boot, and
+ * run each event through Node's own library.
+ */
 const GUEST_FACTOR = 10;
-/** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
+/**
+ * Higher costs per event for runs with certain guests, matched by name. Such an application boots several large
+ * programs, and Postgres takes over a second to start.
+ */
 const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
   [/postgres\/emulator\//, 83],
   [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 13],
 ];
 
-/** How much more an event costs with the programs of this run. */
+/** Returns the cost of one event in this run, relative to a run without guests. */
 export function factorOf({ programs = {} }: Pick<RunResult, "programs">): number {
   const names = Object.keys(programs);
   const found = PROGRAM_FACTORS.find(([pattern]) => names.some((name) => pattern.test(name)));

@@ -1,7 +1,10 @@
-/** The step that shrinks a run of episodes. */
+/** The shrinking pass for a run that consists of service episodes. */
 import { type Pass, trying } from "./attempts.ts";
 
-/** Episodes are independent, and each finding names its own. The first of each check makes its signature. */
+/**
+ * Keeps only the episode of each check's first finding, which determines the signature. Episodes are independent, so
+ * the others can all be removed.
+ */
 export const ownEpisodes: Pass = trying("operations", ({ input, details }) => {
   const { findings = [] } = details.result.episodes ?? {};
   const first = findings.filter((each) => findings.find(({ check }) => check === each.check) === each);

@@ -1,6 +1,7 @@
 /**
- * The large cuts that a failure suggests, for runs that are too slow for a blind search: no faults at all, only the
- * items, keys and participants that it names, and only the faults that touched those.
+ * Shrinking passes that use the violation's evidence to make large cuts, for runs that are too slow for a blind search.
+ * They try no faults at all, then only the items, keys and participants that the violation names, and then only the
+ * faults that affected those.
  */
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { Fault } from "../../nemesis/index.ts";
@@ -10,17 +11,20 @@ import { inTurn, type Pass, trying } from "./attempts.ts";
 import { type CalledOperation, calledIn, type Failing, failedUs, withFaults, workloadOf } from "./failing.ts";
 import { anchoredFaults } from "./plans.ts";
 
-/** What a failure names. */
+/** The identifiers, operations, client processes and hosts that a violation's evidence mentions. */
 type Named = {
   readonly words: ReadonlySet<string>;
   readonly proof: Evidence["proof"];
   readonly processes: ReadonlySet<number>;
   readonly hosts: ReadonlySet<string>;
-  /** The time of the last operation that it names, or else of the failure. */
+  /**
+   * The time at which the last operation mentioned by the violation ended, or the time of the failure if that is
+   * earlier.
+   */
   readonly atUs: number;
 };
 
-/** An operation is near another one, or a fault, if it is called within this time. */
+/** Operations and faults within this time of a violation's operations are considered related to it. */
 const NEAR_US = 1_000_000;
 
 export function wordsIn(value: unknown): string[] {
@@ -33,7 +37,7 @@ function namedIn(failing: Failing): Named {
   );
   const clients = Number(failing.input.settings["clients"]);
   const words = new Set(wordsIn([about, lines[0], proof.map(({ key, input, output }) => [key, input, output])]));
-  // Without servers, the participants have the names of nodes.
+  // Participants are named c1, c2, … if the scenario has servers, and otherwise n1, n2, … like nodes.
   const letter = [...words].some((word) => /^c\d+$/.test(word)) || proof.length > 0 ? "c" : "n";
   const numbers = [...words].flatMap((word) =>
     word[0] === letter && /^.\d+$/.test(word) ? Number(word.slice(1)) : [],
@@ -52,7 +56,10 @@ function isItem({ planned, calledUs }: CalledOperation, { words, proof }: Pick<N
   return isOfProof || wordsIn(planned.value).some((word) => words.has(word));
 }
 
-/** A trigger counts points, and most of those go with the operations. */
+/**
+ * Ties each triggered fault to the time at which it fired, and drops those that never fired. A trigger counts points
+ * from the start of the run, and removing operations removes most of those points.
+ */
 function anchored(input: WholeInput): WholeInput {
   const faults = input.plan.faults.flatMap((fault) =>
     fault.when === undefined ? fault : fault.struck === undefined ? [] : (anchoredFaults(fault)[2] ?? fault),
@@ -66,7 +73,7 @@ export const noFaults: Pass = trying("faults", ({ input }) =>
     : [withoutFaults(input, { keepsHealing: true, keepsChoices: true, keepsScript: true })],
 );
 
-/** The selections that take something away, each once. */
+/** Returns the distinct selections that are smaller than `all`. */
 function smaller<T>(all: readonly T[], selections: readonly (readonly T[])[]): (readonly T[])[] {
   const fewer = selections.filter(({ length }) => length < all.length);
   return [...new Map(fewer.map((kept) => [kept.map((each) => all.indexOf(each)).join(), kept])).values()];
@@ -97,7 +104,10 @@ const namedOperations = trying("operations", (failing) => {
   }));
 });
 
-/** Only the operations on the key of the proof, where a model and not the workload knows the keys. */
+/**
+ * A pass that keeps only the operations on the violation's key, for a model that derives keys the workload does not
+ * state.
+ */
 export const ownKey: Pass = trying("operations", (failing) => {
   const [callsUs] = failing.details.verdicts.flatMap(({ verdict }) =>
     verdict.kind === "invalid" && verdict.evidence.keyCallsUs ? [verdict.evidence.keyCallsUs] : [],
@@ -116,7 +126,7 @@ const touchingFaults = trying("faults", (failing) => {
   const startOf = ({ struck }: Fault): number => struck?.timeUs ?? Infinity;
   const isTouching = ({ struck }: Fault): boolean => {
     const targets = [...struck!.hosts, ...(struck!.links ?? []).flatMap((link) => link.split(">"))];
-    // Every participant depends on the servers.
+    // A fault on a server always counts as relevant, because every participant depends on the servers.
     return targets.length === 0 || targets.some((host) => hosts.has(host) || !/^c\d+$/.test(host));
   };
   const { faults } = input.plan;

@@ -1,4 +1,6 @@
-/** A failing run, as the shrinker sees it: its whole input, and when its operations really were called. */
+/**
+ * The shrinker's view of a failing run: its complete input, and the times at which its operations were actually called.
+ */
 import type { Operation } from "../../checkers/history.ts";
 import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "../../run/timeline.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -14,18 +16,26 @@ import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 export type Failing = {
   readonly input: WholeInput;
   readonly details: FailureDetails;
-  /** Its evidence is only that no likely order explains a call, or that of a hasty attempt (candidates.ts). */
+  /**
+   * Set if the failure is not fully verified: the checker had few steps, or only a short run was made (candidates.ts).
+   */
   readonly isUnproved?: true;
 };
 
-/** Null where a function of the scenario could not give a part of the input: then there is nothing to take from. */
+/**
+ * Returns a failed run in the shrinker's form. Returns null if the scenario failed to generate its plan or workload,
+ * because then there is nothing to shrink.
+ */
 export function failingOf(details: FailureDetails): Failing | null {
   const { input } = details.result;
   if (input.plan === undefined || input.workload === undefined) return null;
   return { input: { ...input, plan: keepingAnchors(input.plan), workload: input.workload } as WholeInput, details };
 }
 
-/** A script repeats its faults and operations in every attempt, so the passes must not see them. */
+/**
+ * Hides a script's own faults and operations from the shrinking passes. The script repeats them in every attempt, so
+ * they cannot be removed.
+ */
 export function withoutScript(failing: Failing): Failing {
   const { input, details } = failing;
   const script = details.result.properties.find(({ name }) => name === SCRIPT_PROPERTY);
@@ -58,13 +68,13 @@ export function sizeOf({ plan, workload, settings, choices }: WholeInput): Input
   };
 }
 
-/** An operation that a process came to. */
+/** A planned operation that its client actually invoked during the run. */
 export type CalledOperation = {
   readonly planned: PlannedOperation;
-  /** The position of its invocation in the history. */
+  /** The index of the operation's invocation in the history. */
   readonly entry: number;
   readonly calledUs: number;
-  /** When its process was free for the next one; infinite when it never was. */
+  /** The time at which the client process became free for its next operation, or infinity if it never did. */
   freeUs: number;
 };
 
@@ -89,9 +99,10 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
     }
     const planned = timeUs > endUs ? undefined : (queues[client]!.shift() ?? shared.shift());
     if (planned === undefined) continue;
-    // Its client host crashed while the one before was outstanding: no answer was written down.
+    // The previous operation has no completion in the history, because its client host crashed. Infer when the client
+    // became free.
     if (before?.freeUs === Number.POSITIVE_INFINITY) before.freeUs = timeUs - planned.afterUs;
-    // A shared operation stays with the client that took it.
+    // Assign a shared operation to the client that actually invoked it.
     const now = {
       planned: { ...planned, process: client },
       entry,
@@ -105,9 +116,9 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
 }
 
 /**
- * A workload of these operations, each called when it was called before, whatever was taken away in front of it: its
- * process waits for as long as that thought and took. `processOf` may give an operation to another process; `earlierUs`
- * takes this much from the time before all of them.
+ * Returns a workload of the `kept` operations in which each is called at its original time. A client's pauses are
+ * lengthened to replace the removed operations. `processOf` may reassign operations to other processes, and `earlierUs`
+ * moves all of them earlier by that much.
  */
 export function workloadOf(
   called: readonly CalledOperation[],
@@ -141,8 +152,8 @@ export function proofOf({ verdicts }: FailureDetails): Operation[] {
 }
 
 /**
- * When it went wrong: at the last answer of a check's proof, at the time that a monitor gives, or else at the end of
- * the run, which a monitor has stopped.
+ * Returns the virtual time of the failure: the last response in a check's proof, else the time that a monitor reports,
+ * else the end of the run, which a monitor stopped.
  */
 export function failedUs({ details }: Failing): number {
   const times = proofOf(details).map(({ isPending, callUs, returnUs }) => (isPending ? callUs : returnUs));

@@ -1,7 +1,4 @@
-/**
- * The failures of a campaign, made smaller after its end: one example of each kind, all within one budget of
- * time.
- */
+/** Shrinks the failures of a finished campaign: one example of each kind, all within one time budget. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cataloged } from "../catalog.ts";
@@ -24,11 +21,11 @@ import { recordedAs } from "../workers/job.ts";
 export type ShrunkFailure = FailureKind & {
   readonly file: string;
   readonly record: ShrinkRecord;
-  /** The smallest run. */
+  /** The details of the smallest failing run that shrinking found. */
   readonly details: FailureDetails;
 };
 
-/** What became of the failures of a campaign. */
+/** The results of shrinking a campaign's failures. */
 export type Shrinking = {
   readonly shrunk: ShrunkFailure[];
   /** Why a failure was not shrunk, by the path of its repro. */
@@ -39,26 +36,32 @@ export type FailureLimits = {
   readonly executor: Executor;
   readonly workers: number;
   readonly budgetMs: number;
-  /** The first step of each failure may go on until this much time has passed. Default: `budgetMs`. */
+  /** Time limit for the first step of shrinking each failure, which may exceed `budgetMs`. Default: `budgetMs`. */
   readonly firstStepsMs?: number;
   /** Whether `budgetMs` counts processor time, so that a busy machine shrinks as far as an idle one. */
   readonly isProcessorTime?: boolean;
-  /** For each failure. */
+  /** Maximum number of shrinking attempts per failure. */
   readonly attemptsMax?: number;
-  /** The shrunk failures of an earlier round of `--watch`. One that still has its digest is not shrunk again. */
+  /**
+   * The shrunk failures of an earlier `--watch` round. A failure whose shrunk repro still has the same digest is not
+   * shrunk again.
+   */
   readonly earlier?: readonly { readonly kind: string; readonly shrunk?: Repro }[] | undefined;
   readonly onNotice?: (message: string) => void;
   readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
-  /** Called for each attempt. */
+  /** Called for each run that the shrinker executes. */
   readonly onRun?: LaboratoryOptions["onRun"];
 };
 
-/** Whether its first run violates this property. */
+/** Returns true if the example run of a kind of failure violates this property. */
 export function isFailureOf({ first }: Pick<FailureKind, "first">, property: string | undefined): boolean {
   return first.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
 }
 
-/** Writes `shrunk.json` next to the repro of each kind that could be made smaller. */
+/**
+ * Shrinks the example of each kind of failure, writes `shrunk.json` next to its repro, and adds the outcome to
+ * `results`.
+ */
 export async function shrinkFailures(
   kinds: readonly FailureKind[],
   entries: readonly Cataloged[],
@@ -100,7 +103,7 @@ export async function shrinkFailures(
         results.unshrunk.set(kind.first.repro, reason);
         continue;
       }
-      // What one failure leaves of its share is for those after it.
+      // Divide the remaining time equally among the remaining failures, so that unused time passes to the later ones.
       const untilMs = nowMs() + (endMs - nowMs()) / (kinds.length - i);
       const limits = {
         nowMs,
@@ -108,7 +111,8 @@ export async function shrinkFailures(
         untilMs,
         firstUntilMs,
         pass: everyPass(entry.scenario),
-        // A budget that the user has chosen is for a thorough search.
+        // Only the default budget, which counts processor time, ends early. A budget set by the user asks for a
+        // thorough search.
         endsEarly: isProcessorTime === true,
         isBrief: isProcessorTime === true && entry.scenario.limits?.hasBriefFollowUp === true,
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),

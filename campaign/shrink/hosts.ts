@@ -1,4 +1,4 @@
-/** Passes that take clients and nodes away. */
+/** Shrinking passes that remove clients and nodes. */
 import type { WholeInput } from "../../run/resolve.ts";
 import { type Pass, removing } from "./attempts.ts";
 import { calledIn, type Failing, withSettings, workloadOf } from "./failing.ts";
@@ -6,21 +6,24 @@ import type { LeastSettings } from "./least.ts";
 import { type Rename, withHosts } from "./plans.ts";
 import { withEntries } from "./taped.ts";
 
-/** Clients with all that they do. */
+/** A pass that removes clients together with their operations. */
 export const clients: Pass = removing(
   "clients",
   ({ input }) => Number(input.settings["clients"]),
   (failing, from, to) => withoutClients(failing, from, to, () => null),
 );
 
-/** Clients whose operations another one can do. */
+/** A pass that removes one client at a time, and gives its operations to an adjacent client. */
 export const mergedClients: Pass = removing(
   "clients",
   ({ input }) => Number(input.settings["clients"]),
   (failing, from, to) => (to - from > 1 ? null : withoutClients(failing, from, to, () => (from === 0 ? 1 : from - 1))),
 );
 
-/** `heirOf`: which client does what one of those that go would have done. */
+/**
+ * Returns the input without the clients `from` to `to - 1`, or null if they cannot be removed. `heirOf` returns the
+ * client that takes over a removed client's operations, or null to drop them.
+ */
 function withoutClients(
   failing: Failing,
   from: number,
@@ -29,13 +32,13 @@ function withoutClients(
 ): WholeInput | null {
   const { input } = failing;
   const count = Number(input.settings["clients"]) - (to - from);
-  // A script may name or count the clients.
+  // Keep at least one client, and all clients of a script, which may name or count them.
   if (count < 1 || "scriptUs" in input.settings) return null;
   const isGone = (process: number): boolean => process >= from && process < to;
   const called = calledIn(failing);
   const kept = called.filter(({ planned }) => !isGone(planned.process) || heirOf(planned.process) !== null);
   const workload = workloadOf(called, kept, (process) => {
-    const heir = isGone(process) ? heirOf(process)! : process; // of those that are kept
+    const heir = isGone(process) ? heirOf(process)! : process; // not null for a kept operation
     return heir < from ? heir : heir - (to - from);
   });
   return renamed({ ...withSettings(input, { clients: count }), workload }, renumbered("c", from, to));
@@ -53,7 +56,9 @@ export function fewerNodes({ nodes: countMin = 1 }: LeastSettings): Pass {
   );
 }
 
-/** The kind of a tape's entry names its hosts after a slash or an arrow. */
+/**
+ * Renames the hosts in an input's plan and tape. In the name of a tape's kind of entry, hosts follow a "/" or a ">".
+ */
 function renamed(input: WholeInput, rename: Rename): WholeInput {
   const names = /(?<=^\w+\/(?:\S+>)?)[a-z]\d+\b/g;
   return withEntries({ ...input, plan: withHosts(input.plan, rename) }, (kind, entries) =>
@@ -63,7 +68,10 @@ function renamed(input: WholeInput, rename: Rename): WholeInput {
   );
 }
 
-/** Hosts are numbered without gaps: those behind the ones that go move up. */
+/**
+ * Returns a renaming that removes the hosts at positions `from` to `to - 1`, and renumbers later hosts to close the
+ * gap.
+ */
 function renumbered(letter: string, from: number, to: number): Rename {
   return (host) => {
     const match = /^([a-z])(\d+)$/.exec(host);

@@ -1,9 +1,9 @@
-/** Where the candidates of a shrinker are run. */
+/** The interface through which the shrinker executes its candidate inputs. */
 import type { PoolResult } from "../workers/pool.ts";
 import type { Job } from "../workers/protocol.ts";
 import type { RunInput } from "../../run/result.ts";
 
-/** How the failure was recorded, and so how it is run again. */
+/** The scenario and the run options with which a failure is executed again. */
 export type RunsAs = Pick<
   Job,
   | "scenario"
@@ -21,10 +21,10 @@ export type RunsAs = Pick<
   | "knownLoop"
 >;
 
-/** Who runs the candidates. */
+/** Executes batches of run inputs in parallel. */
 export type Laboratory = {
-  /** How many are run at once. */
+  /** The number of inputs that can run at the same time. */
   readonly workers: number;
-  /** The results in the order of the inputs; undefined where the search was ended before. */
+  /** Runs the inputs, and returns their results in the same order. A result is undefined if the run was cancelled. */
   run(as: RunsAs, inputs: readonly RunInput[]): Promise<readonly (PoolResult | undefined)[]>;
 };

@@ -1,15 +1,20 @@
 /**
- * Single messages in place of the fault that lost or delayed them: a partition becomes "this append is lost". The last
- * pass, because a choice names a packet by its number on its link, and any other removal would move that.
+ * A shrinking pass that replaces a network fault with the individual messages that it dropped or delayed: a partition
+ * becomes "this append is lost". It runs last, because a choice identifies a packet by its number on its link, which
+ * any other removal would change.
  */
 import type { WholeInput } from "../../run/resolve.ts";
 import { type Attempt, type Pass, removing, type Then } from "./attempts.ts";
 import type { Failing } from "./failing.ts";
 
 const PART = "messages";
-/** For one fault. If a failure needs more of its messages, the fault says it in fewer words. */
+/**
+ * Maximum number of individual messages that may replace one fault. With more, the fault is the simpler explanation.
+ */
 const MESSAGES_MAX = 2;
-/** When more pieces than this are all needed, no finer removal will come down to a few. */
+/**
+ * Stop splitting the messages at this many pieces. If all pieces are needed, finer removals will not leave just a few.
+ */
 const PIECES_MAX = 4 * MESSAGES_MAX;
 
 const fewerChoices = removing(
@@ -21,13 +26,17 @@ const fewerChoices = removing(
 
 export const singleMessages: Pass = (failing, then) => replaceFrom(failing, failing.input.plan.faults.length - 1, then);
 
-/** From the last fault to the first, so that the places of those to come stay as they are. */
+/**
+ * Tries to replace each fault with its messages, from index `place` downwards, so that the remaining indexes stay
+ * valid.
+ */
 function replaceFrom(failing: Failing, place: number, then: Then): Attempt | null {
   if (place < 0) return then(failing);
   const goOn = (found: Failing | null): Attempt | null => replaceFrom(found ?? failing, place - 1, then);
   const input = withFatesOf(failing, place);
   if (input === null) return goOn(null);
-  // Until few messages are left, a run is not simpler than the one with the fault.
+  // Mark these attempts as intermediate steps. The run is simpler than the one with the fault only once few messages
+  // remain.
   const detour = (attempt: Attempt | null, left: Failing): Attempt | null => {
     if (attempt !== null)
       return { ...attempt, isDetour: true, next: (found) => detour(attempt.next(found), found ?? left) };
@@ -42,7 +51,10 @@ function replaceFrom(failing: Failing, place: number, then: Then): Attempt | nul
   return { part: PART, input, isDetour: true, next: (found) => (found === null ? goOn(null) : thinOut(found)) };
 }
 
-/** Null for a fault that lost and delayed no packet, or too many. */
+/**
+ * Returns the input with the fault at index `place` replaced by choices for the packets that it dropped or delayed.
+ * Returns null if it affected no packets, or too many.
+ */
 function withFatesOf({ input, details }: Failing, place: number): WholeInput | null {
   const fates = details.fates?.find(({ fault }) => fault === place);
   if (fates === undefined) return null;

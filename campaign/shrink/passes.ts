@@ -1,5 +1,5 @@
 /**
- * What is made smaller, and in which order: what takes the most away, or makes later removals easier, comes first.
+ * The shrinker's passes and their order. Passes that remove the most, or that make later removals easier, come first.
  *
  * 1. Everything after the failure, all but the moments before it, and whole rounds and layers of a storm.
  * 2. Timing noise, where the failure allows. Otherwise removing an operation would change every later latency.
@@ -7,10 +7,10 @@
  * 4. The system's size limits, such as a log's length, so that fewer operations reach them.
  * 5. Single faults and operations, also under other schedules, because a removal can hide a failure by shifting it.
  * 6. Pairs of operations.
- * 7. If those leave a large run: operations, faults and time on a tape (taped.ts), and then hosts and settings again.
+ * 7. If the run is still large: operations, faults and time on a tape (taped.ts), and then hosts and settings again.
  * 8. The durations and rates of the remaining faults, the tape, and single messages.
  *
- * Each round takes faults before operations, because a needless fault misleads a reader more.
+ * Each round removes faults before operations, because a needless fault misleads a reader more.
  */
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -42,14 +42,16 @@ function fewerFaults(piecesMax?: number): Pass {
 
 const faults = fewerFaults();
 
-/** Operations that the run never came to change nothing: one attempt takes them all. */
+/**
+ * A pass that removes, in one attempt, all operations that were never invoked, since they have no effect on the run.
+ */
 const uncalled = trying("operations", (failing) => {
   const called = calledIn(failing);
   if (called.length === failing.input.workload.length) return [];
   return [{ ...failing.input, workload: workloadOf(called, called) }];
 });
 
-/** `piecesMax`: how fine the pieces get that are taken away. */
+/** Returns a pass that removes ranges of operations. It stops splitting once there are more than `piecesMax` ranges. */
 function fewerOperations(piecesMax?: number): Pass {
   return removing(
     "operations",
@@ -62,7 +64,10 @@ function fewerOperations(piecesMax?: number): Pass {
   );
 }
 
-/** All operations on a key, or all of a kind: they lie scattered, where no run of neighbours would find them. */
+/**
+ * Returns a pass that removes all operations with the same key, or the same function. They are scattered over the
+ * workload, so removing contiguous ranges would miss them.
+ */
 function fewerSorts(field: "key" | "f"): Pass {
   const sortsOf = (failing: Failing) => [...new Set(calledIn(failing).map(({ planned }) => planned[field]))];
   return removing(
@@ -78,7 +83,7 @@ function fewerSorts(field: "key" | "f"): Pass {
   );
 }
 
-/** Settings under which a run is easier to follow, and removals disturb less of what is left. */
+/** Settings that make a run easier to follow, and under which a removal disturbs the rest of the run less. */
 const PLAIN_SETTINGS: { readonly [name: string]: SettingValue } = {
   isFifo: true,
   isSteady: true,
@@ -94,12 +99,15 @@ const plainSettings = replacing(
   "settings",
   () => Object.keys(PLAIN_SETTINGS).length,
   ({ input }, place) => {
-    const [name, value] = Object.entries(PLAIN_SETTINGS)[place]!; // place is below the count
+    const [name, value] = Object.entries(PLAIN_SETTINGS)[place]!; // `place` is in range
     return input.settings[name] === value ? [] : [withSettings(input, { [name]: value })];
   },
 );
 
-/** Settings under which a removal moves no later draw. They change the schedule, so the failure has to be found again. */
+/**
+ * A pass that turns on settings under which a removal does not shift later random draws. They change the schedule, so
+ * the failure must be found again.
+ */
 const localDraws = trying("settings", ({ input }) => {
   if (input.settings["isSliced"] === true) return [];
   const sliced = withSettings({ ...input, reseeds: [] }, { isSliced: true });
@@ -115,7 +123,10 @@ function simplerFaults(part: string, formsOf: (fault: Fault) => readonly Fault[]
   );
 }
 
-/** Operations of which neither can go alone: a write and the read of it. */
+/**
+ * A pass that removes two operations at once, for cases where neither can be removed alone, such as a write and its
+ * read.
+ */
 const pairs = trying("operations", (failing) => {
   const called = calledIn(failing);
   if (called.length > PAIRED_MAX) return [];
@@ -127,12 +138,15 @@ const pairs = trying("operations", (failing) => {
   );
 });
 
-/** Pairs of more operations would cost more runs than all that went before. */
+/**
+ * Maximum number of operations for which all pairs are tried. With more, this would cost more runs than all earlier
+ * passes.
+ */
 const PAIRED_MAX = 10;
 
 /**
- * Limits of the system at their least, or nearer to it: fewer operations reach them. Where few are left nothing is won
- * by it.
+ * Returns a pass that lowers the system's numeric limits towards their minimum, so that fewer operations are needed to
+ * reach them. It is skipped if only a few operations remain.
  */
 function lowerLimits(least: LeastSettings): Pass {
   const names = Object.keys(least).filter((name) => !HELD_ELSEWHERE.has(name));
@@ -140,7 +154,7 @@ function lowerLimits(least: LeastSettings): Pass {
     "settings",
     () => names.length,
     (failing, place) => {
-      const name = names[place]!; // place is below the count
+      const name = names[place]!; // `place` is in range
       const { input } = failing;
       const now = Number(input.settings[name]);
       const lowest = least[name]!;
@@ -154,7 +168,10 @@ function lowerLimits(least: LeastSettings): Pass {
 const HELD_ELSEWHERE: ReadonlySet<string> = new Set(["nodes", "clients", "chaosUs", "scriptUs", "latencyUs"]);
 const FEW = 4;
 
-/** A finer removal of many operations costs more runs than it wins: it waits until coarse ones have left fewer. */
+/**
+ * Maximum number of ranges into which the operations are split for removal. Finer splits cost more runs than they save,
+ * so they wait until coarser removals have left fewer operations.
+ */
 const PIECES_MAX = 64;
 const COARSE_PIECES_MAX = 8;
 
@@ -169,24 +186,27 @@ function where(isWorthIt: (input: WholeInput) => boolean, pass: Pass): Pass {
   return (failing, then) => (isWorthIt(failing.input) ? pass(failing, then) : then(failing));
 }
 
-/** Schedules that were switched to on the way, and are not needed or not even reached any more. */
+/** A pass that removes the reseeds that earlier retries added, if they are no longer needed or reached. */
 const schedules = removing(
   "schedules",
   ({ input }) => input.reseeds.length,
   ({ input }, from, to) => ({ ...input, reseeds: input.reseeds.toSpliced(from, to - from) }),
 );
 
-/** If an attempt takes seconds, a budget may end long before the passes do. These take most away. */
+/**
+ * A pass that removes only large portions of the faults and operations. If each attempt takes seconds, the budget may
+ * end early, so these largest cuts must come first.
+ */
 const halves = untilNothingChanges(
   inTurn([fewerFaults(4), where(({ workload }) => workload.length > FEW, fewerOperations(2))]),
 );
 
-/** With more events, as after a long deadline, a run of hosts is as slow as one of guests. */
+/** Above this many events, as after a long deadline, a run of `Host` programs is as slow as a run with guests. */
 const SLOW_EVENTS = 10_000;
 const halvesIfSlow: Pass = (failing, then) =>
   failing.details.result.events > SLOW_EVENTS ? halves(failing, then) : then(failing);
 
-/** With fewer events, attempts are so cheap that their order hardly matters. */
+/** Up to this many events, attempts are so cheap that the order of the passes hardly matters. */
 const QUICK_EVENTS = 2000;
 
 export function everyPass(scenario: Scenario): Pass {
@@ -208,7 +228,10 @@ export function everyPass(scenario: Scenario): Pass {
   return (failing, then) => (failing.details.result.episodes === undefined ? ofFaults : ofEpisodes)(failing, then);
 }
 
-/** A tape keeps the faults that only set the timing. These passes change the schedule, and so find out about them. */
+/**
+ * Returns the passes that follow shrinking on a tape. That stage keeps faults that only affect the timing. These passes
+ * change the schedule, and so can show that such faults are unnecessary.
+ */
 function afterTape(scenario: Scenario): Pass {
   const least = leastSettings(scenario);
   return inTurn([
@@ -252,7 +275,7 @@ function passesOfFaults(scenario: Scenario): Pass {
     inTurn([faults, fewerOperations(1)]),
     stubbornly(lately, () => FEW),
     inTurn([simplerFaults("triggers", anchoredFaults), chaos, ...coarse, plainSettings]),
-    // Without any operation a run costs next to nothing, and many failures of a protocol need none.
+    // Try removing all operations. Such a run is very cheap, and many protocol failures need no operations.
     where(({ workload }) => workload.length > VERY_MANY, stubbornly(fewerOperations(0))),
     where(
       ({ workload }) => workload.length > PIECES_MAX,

@@ -1,10 +1,12 @@
-/** Plans without some hosts, and the simpler forms of single faults. */
+/** Transforms fault plans for the shrinker: removes hosts, cuts time, and simplifies single faults. */
 import type { Fault, Plan } from "../../nemesis/index.ts";
 
-/** The new name of a host; null when it is taken away; targets and names of hosts that stay come back as they are. */
+/**
+ * Maps a host's name to its new name, or to null if the host is removed. Targets such as "leader" map to themselves.
+ */
 export type Rename = (host: string) => string | null;
 
-/** A fault that is left without anybody to strike goes with its hosts. */
+/** Returns the plan with its hosts renamed or removed. A fault is dropped if no host is left for it to affect. */
 export function withHosts(plan: Plan, rename: Rename): Plan {
   return { ...plan, faults: plan.faults.flatMap((fault) => faultWithHosts(fault, rename) ?? []) };
 }
@@ -42,8 +44,9 @@ function faultWithHosts(fault: Fault, rename: Rename): Fault | null {
 }
 
 /**
- * The plan from `fromUs` on, moved so that this moment comes at `startUs`. Of a fault that struck before, what was left
- * of it then; not where a trigger had chosen its host, as it would wait for the next one.
+ * Returns the part of the plan from `fromUs` on, shifted so that `fromUs` becomes `startUs`. A timed fault that began
+ * earlier keeps its remaining duration. A triggered fault that began earlier is dropped, since it would wait for its
+ * trigger again.
  */
 export function planSince(plan: Plan, fromUs: number, startUs: number, keepsTargets = false): Plan {
   const earlierUs = fromUs - startUs;
@@ -64,15 +67,20 @@ export function planSince(plan: Plan, fromUs: number, startUs: number, keepsTarg
   return { ...plan, faults: faults.flatMap(moved) };
 }
 
-/** The same faults, each of which has to find its targets anew: where the leader was struck, the leader of another schedule. */
+/**
+ * Returns the plan without the record of where each fault was injected, so that targets are resolved again. A fault on
+ * the leader then hits the leader of the new schedule.
+ */
 export function aimedAnew(plan: Plan): Plan {
   return { ...plan, faults: plan.faults.map(({ struck: _, ...fault }) => fault as Fault) };
 }
 
-/** How many single connections are tried in place of all. */
+/** Maximum number of single connections to try in place of a fault that affects all connections. */
 const PICKS_MAX = 4;
 
-/** The fault with less harm, the mildest form first. */
+/**
+ * Returns milder variants of a fault, such as a shorter duration or a lower rate, in the order in which to try them.
+ */
 export function milderFaults(fault: Fault): readonly Fault[] {
   const milder: Fault[] = [];
   const { forUs } = fault;
@@ -91,7 +99,7 @@ export function milderFaults(fault: Fault): readonly Fault[] {
   return milder;
 }
 
-/** To one significant digit, which reads best. */
+/** Rounds down to one significant digit, which makes a shrunk repro easier to read. */
 export function roundedDown(value: number): number {
   if (value < 1) return 0;
   let unit = 1;
@@ -99,12 +107,13 @@ export function roundedDown(value: number): number {
   return Math.floor(value / unit) * unit;
 }
 
-/** How much earlier the point of a trigger may come once operations are removed; the most that the failure allows. */
+/** How much earlier than recorded a trigger may fire once operations are removed. The largest value is tried first. */
 const LEEWAYS_US: readonly number[] = [5_000, 500, 0];
 
 /**
- * A triggered fault as one that does not count points from the start of the run, since any removal changes that count:
- * at the time when it struck, or else at the first point of its host from about then on.
+ * Returns variants of a triggered fault that do not count points from the start of the run, since any removal changes
+ * that count. The first fires at the recorded time. The others fire at the first matching point on the same host from
+ * about that time on.
  */
 export function anchoredFaults(fault: Fault): readonly Fault[] {
   const { when, struck, ...rest } = fault;
@@ -116,18 +125,25 @@ export function anchoredFaults(fault: Fault): readonly Fault[] {
     const { beforeUs: _, ...open } = when;
     return { ...fault, when: { ...open, target: at.host, count: 1, afterUs }, struck: where };
   };
-  // `struck` already says where the fault goes; the sender of a message needs only some valid name.
+  // Replace the targets that need a trigger with host names. `struck` decides the actual hosts, so "sender" needs only
+  // a valid name.
   const named = (host: string): string =>
     host === "trigger" ? at.host : host === "sender" ? (where.hosts[0] ?? at.host) : host;
   return [faultWithHosts(timed, named) ?? timed, ...LEEWAYS_US.map(soon)];
 }
 
-/** With `struck`, a trigger counts the boots of its host, so it would be lost with any earlier crash. */
+/**
+ * Ties each triggered fault to the first matching point from its recorded time on. Otherwise the recorded point, which
+ * counts the boots of its host, would be missed once an earlier crash is removed.
+ */
 export function anchored(faults: readonly Fault[]): Fault[] {
   return faults.map((fault) => anchoredFaults(fault).at(-1) ?? fault);
 }
 
-/** A run notes the number of the point at which a trigger fired. Anchored faults find theirs without it. */
+/**
+ * Removes the recorded point number from faults that are already anchored to a time. A run records that number whenever
+ * a trigger fires, but these faults must find their point without it.
+ */
 export function keepingAnchors(plan: Plan): Plan {
   const faults = plan.faults.map((fault) => {
     if (fault.struck?.at === undefined) return fault;

@@ -1,4 +1,4 @@
-/** A recorded failure before it is shrunk: run again as it was recorded, to see whether it is still the same. */
+/** Replays a recorded failure before it is shrunk, to check that it still fails in the same way. */
 import type { Repro } from "../failures/repro.ts";
 import { firstInvalid } from "../failures/repro.ts";
 import { describeSignature, kindsOf, type Signature } from "../failures/signature.ts";
@@ -8,14 +8,17 @@ import type { Laboratory, RunsAs } from "./laboratory.ts";
 export type Reproduced =
   | { readonly kind: "failing"; readonly failing: Failing; readonly signatures: readonly Signature[] }
   | { readonly kind: "held" }
-  /** Why it is not known whether it still fails, or why nothing can be taken from it. */
+  /** The replay had no verdict, or the run cannot be shrunk. `reason` says why. */
   | { readonly kind: "unknown"; readonly reason: string }
-  /** It fails, and another property is the first one. */
+  /** The run fails, but its first violated property is not the recorded one. */
   | { readonly kind: "another"; readonly property: string | null }
   | { readonly kind: "diverged" };
 
-/** `isAsRecorded`: nothing is known to differ from then, so that the digest must be the recorded one.
- * `mustKeepProperty`: the property that fails first must be the recorded one. Throws for a bug of the tool. */
+/**
+ * Replays a repro and classifies the result. With `isAsRecorded`, code and input are believed unchanged, so the digest
+ * must match. With `mustKeepProperty`, the first violated property must be the recorded one. Throws on an internal
+ * error.
+ */
 export async function reproduce(
   laboratory: Laboratory,
   as: RunsAs,
@@ -39,7 +42,7 @@ export async function reproduce(
   return { kind: "failing", failing, signatures: kindsOf(details) };
 }
 
-/** The shrinker may drop every kind but the first. */
+/** Moves the signature for `kind` to the front, because the shrinker preserves only the first signature. */
 export function keptFirst(signatures: readonly Signature[], kind: string | undefined): Signature[] {
   const isOwn = (each: Signature): number => Number(describeSignature(each) === kind);
   return signatures.toSorted((x, y) => isOwn(y) - isOwn(x));

@@ -1,8 +1,8 @@
 /**
- * The shrinker: from a failing run to a small one that fails in the same way.
+ * The shrinker reduces a failing run to a small run that fails in the same way.
  *
- * Attempts are a sequence (attempts.ts); runners look ahead in it, and what they find is taken in its order. So any
- * number of workers comes to the same result, and a budget only cuts the sequence short.
+ * Its attempts form a sequence (attempts.ts). Workers run ahead in it, but their results are applied in order. So any
+ * number of workers reaches the same result, and a budget only cuts the sequence short.
  */
 import type { WholeInput } from "../../run/resolve.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
@@ -17,33 +17,35 @@ import { StageProgress } from "./stages.ts";
 
 export type ShrinkLimits = {
   readonly attemptsMax?: number;
-  /** The clock of the limits. Default: performance.now(). */
+  /** The clock against which the time limits are measured. Default: performance.now(). */
   readonly nowMs?: () => number;
-  /** How long the failure took to reproduce. That much is kept back to prove the result. */
+  /** How long the failure took to reproduce. That much time is reserved for verifying the final result. */
   readonly proofMs?: number;
   readonly untilMs?: number;
-  /** The same for the attempts of the first step. Default: `untilMs`. */
+  /** The deadline for attempts marked `isFirstStep`, on the clock `nowMs`. Default: `untilMs`. */
   readonly firstUntilMs?: number;
-  /** The default budget: stages end when they no longer remove anything (stages.ts). */
+  /** True to end each stage once its attempts stop removing anything (stages.ts), as with the default budget. */
   readonly endsEarly?: boolean;
-  /** Once the run is easy to read, no step is tried under other schedules. */
+  /** True to skip retries under other schedules once the run is small enough to read. */
   readonly isBrief?: boolean;
-  /** What is tried, in its order: `everyPass`, but for a comparison. */
+  /** The reductions to try, in order. Normally `everyPass`. */
   readonly pass: Pass;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
 };
 
-/** `size`: of the smallest failing run so far. */
+/** The number of shrinking attempts so far, and the size of the smallest failing run found. */
 export type ShrinkProgress = { readonly attempts: number; readonly size: InputSize };
 
 export type Shrunk = { readonly smallest: Failing; readonly record: ShrinkRecord };
 
-/** The share of the time that is kept back to drop or thin a tape. */
+/** The fraction of the shrinking time that is reserved for removing the tape, or some of its entries. */
 const LAST_STAGE_SHARE = 0.1;
-/** Hasty attempts are confirmed when they have left this share of the operations and faults. */
+/**
+ * Provisional attempts are confirmed by a full run once less than this fraction of the operations and faults remains.
+ */
 const UNCONFIRMED_SHARE = 1 / 4;
 
-/** Makes `failing` smaller as long as it fails with the signatures `kept`. */
+/** Shrinks `failing` as far as it still fails with the first signature in `kept`, and with none outside `kept`. */
 export function shrink(
   laboratory: Laboratory,
   as: RunsAs,
@@ -63,18 +65,24 @@ class Search {
   readonly #lastStageMs: number;
   readonly #refused: Set<string> = new Set();
   readonly #tried: Record<string, { attempts: number; smaller: number }> = {};
-  /** The last run that was proved to fail, and the smaller ones since. */
+  /** The last run whose failure was fully verified, followed by the smaller, unverified runs accepted since. */
   #sinceProof: readonly Failing[];
-  /** The first hasty attempt that succeeded since a whole run did, with the runs before it. */
+  /**
+   * The state to roll back to: the first provisional attempt accepted since the last full run, and the runs before it.
+   * Null if no attempt awaits confirmation.
+   */
   #unconfirmed: { readonly attempt: Attempt; readonly sinceProof: readonly Failing[] } | null = null;
-  /** False once a hasty attempt has misled the search. */
+  /**
+   * False once a full run has refuted a provisional attempt. From then on, every attempt gets a full run before it is
+   * accepted.
+   */
   #allowsHaste = true;
   #next: Attempt | null;
   #progress: StageProgress;
   #attempts = 0;
-  /** The refusals since the last success. */
+  /** The number of attempts rejected since the last accepted attempt. */
   #misses = 0;
-  /** Why a stage ended before its last attempt. */
+  /** The reasons for which stages ended before their last attempt: no progress ("idle") or no time left. */
   readonly #cuts: Set<"idle" | "time"> = new Set();
 
   constructor(candidates: Candidates, workers: number, failing: Failing, limits: ShrinkLimits) {
@@ -99,7 +107,8 @@ class Search {
       else if (this.#next === null || this.#attempts >= attemptsMax || !this.#hasTime(this.#next)) break;
       else {
         onProgress?.({ attempts: this.#attempts, size: sizeOf(this.#smallest.input) });
-        // A run ahead is wasted if one before it succeeds, and successes come in series.
+        // Run further ahead only as rejections accumulate. A speculative run is wasted if an earlier attempt succeeds,
+        // and successes come in series.
         isStopped = !(await this.#attempt(Math.min(this.#workers, this.#misses + 1, attemptsMax - this.#attempts)));
       }
     }
@@ -111,7 +120,7 @@ class Search {
     const isCut = this.#cuts.has("time") || (this.#cuts.has("idle") && !isReadable(smallest));
     const record = {
       signatures: kept,
-      reason: reasonOf(smallest, kept[0]!), // what failed has a signature
+      reason: reasonOf(smallest, kept[0]!), // `kept` is never empty
       attempts: this.#attempts,
       isComplete: hasEnded && isLast && !isCut,
       before: sizeOf(this.#first.input),
@@ -122,7 +131,7 @@ class Search {
   }
 
   get #smallest(): Failing {
-    return this.#sinceProof.at(-1)!; // the list is never empty
+    return this.#sinceProof.at(-1)!; // `#sinceProof` is never empty
   }
 
   readonly #isSkipped = ({ input, isRetry }: Attempt): boolean =>
@@ -134,7 +143,7 @@ class Search {
     return this.#nowMs() + (this.#smallest.isUnproved ? proofMs : 0) < (isFirstStep ? firstUntilMs : untilMs);
   }
 
-  /** Moves on to the next attempt that is to be made, past those of each stage that has ended. */
+  /** Advances `#next` to the next attempt to execute, past skipped attempts and past any stage that must end. */
   #settle(): void {
     for (;;) {
       const next = (this.#next = skipped(this.#next, this.#isSkipped));
@@ -150,7 +159,10 @@ class Search {
     }
   }
 
-  /** Makes the next attempt, and up to `count` in all while they are refused. False if the search was stopped. */
+  /**
+   * Runs up to `count` attempts in parallel, and applies their results up to the first success. Returns false if the
+   * search was stopped.
+   */
   async #attempt(count: number): Promise<boolean> {
     const smallest = this.#smallest;
     const ahead = lookAhead(this.#next!, count, this.#isSkipped);
@@ -180,7 +192,10 @@ class Search {
     return true;
   }
 
-  /** Runs the inputs. The function returns the failing run of one: null if it is refused, undefined after a stop. */
+  /**
+   * Runs the inputs, and returns a function that gives the outcome of input `i`: its failing run, null if it is
+   * rejected, or undefined if the search was stopped.
+   */
   async #begin(
     inputs: readonly WholeInput[],
     isHasty: boolean,
@@ -191,9 +206,10 @@ class Search {
       const found = await candidates.runHastily(inputs, smallest);
       return async (i) => found[i];
     }
-    // If the failure comes after the chaos phase, a run that seeks only that failure is hardly shorter than a whole one.
+    // If the failure occurs after the chaos phase, a run that looks only for that failure is hardly shorter than a full
+    // run.
     const isLate = smallest.details.result.virtualUs > chaosEndUs(smallest.input.settings);
-    // Successes come in series, so the attempt after one is run whole at once, instead of twice.
+    // Successes come in series, so after a success skip the short run, and go straight to the full run.
     if (this.#misses === 0 || (this.#limits.isBrief === true && isLate)) {
       const wholes = await candidates.runWhole(inputs);
       return async (i) => wholes[i] && candidates.confirm(inputs[i]!, smallest, wholes[i]);
@@ -208,7 +224,10 @@ class Search {
     return this.#next?.isHasty !== true || partsOf(this.#smallest.input) < before * UNCONFIRMED_SHARE;
   }
 
-  /** Runs the result of hasty attempts whole, and takes them back if it does not fail. False after a stop. */
+  /**
+   * Checks the result of the provisional attempts with a full run, and rolls them back if it does not fail. Returns
+   * false if the search was stopped.
+   */
   async #confirm(): Promise<boolean> {
     const { attempt, sinceProof } = this.#unconfirmed!;
     const found = await this.#candidates.confirm(this.#smallest.input, sinceProof.at(-1)!);
@@ -222,7 +241,10 @@ class Search {
   }
 }
 
-/** The first of `runs` is proved. The others are tried from the last, in ever larger strides. */
+/**
+ * Returns the smallest of `runs` that passes a full check, searching backwards from the last in doubling steps. The
+ * first run is already verified, and is the fallback.
+ */
 async function smallestProved(
   candidates: Candidates,
   runs: readonly Failing[],

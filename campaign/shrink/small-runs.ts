@@ -1,4 +1,7 @@
-/** Before a campaign cuts a large failure, it looks for the same kind among small runs, whose attempts are cheap. */
+/**
+ * Before a campaign shrinks a large failure, it looks for the same kind of failure in small runs, which are cheaper to
+ * shrink.
+ */
 import { sizesOf } from "../../run/fitted/sizes.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -9,13 +12,16 @@ import { calledIn, type Failing } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import { switchesOf } from "../../run/resolve.ts";
 
-/** A failure with fewer calls is cut at once. */
+/** A failing run with fewer calls than this is shrunk directly, without first looking for a smaller run. */
 const LARGE_CALLS = 150;
 const RUNS_MAX = 24;
-/** No further small run is tried after this cost (cost.ts). */
+/** Limit on the total cost of the small runs tried, in the unit of cost.ts (events). */
 const COST_MAX = 100_000;
 
-/** Other seeds with the settings of the failure, such as its storm, at each smaller size in turn. */
+/**
+ * Returns inputs with new seeds that keep the failure's settings, such as its storm, but cycle through the smaller
+ * sizes.
+ */
 export function smallInputs(scenario: Scenario, failing: Failing): RunInput[] {
   const sizes = sizesOf(scenario).map(({ name, setting, largest }) => ({
     name,
@@ -26,7 +32,8 @@ export function smallInputs(scenario: Scenario, failing: Failing): RunInput[] {
   const isDrawnAgain = (name: string): boolean => {
     const setting = scenario.settings?.[name];
     if (name === "chaosUs") return true;
-    // A feature, such as a bulk, may need the full size.
+    // Draw features and loads again, because a feature such as thousands of concurrent operations may need the full
+    // size.
     return setting?.kind === "boolean"
       ? setting.requires !== undefined
       : setting?.kind === "choice" && !!setting.isLoad;
@@ -44,7 +51,10 @@ export function smallInputs(scenario: Scenario, failing: Failing): RunInput[] {
   });
 }
 
-/** The first of the inputs that fails in the same way, with any number of workers. */
+/**
+ * Returns the first of the inputs that fails with the signatures `kept`, or null. It is the same with any number of
+ * workers.
+ */
 export async function firstFailing(
   laboratory: Laboratory,
   as: RunsAs,

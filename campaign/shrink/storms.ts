@@ -1,13 +1,18 @@
-/** A storm has dozens of faults, and its failure mostly needs one layer and one or two rounds. Other plans pass unchanged. */
+/**
+ * Shrinking passes for storms. A storm has dozens of faults, but its failure usually needs only one layer and one or
+ * two rounds. Other plans are left unchanged.
+ */
 import type { Fault } from "../../nemesis/index.ts";
 import { inTurn, type Pass, removing, trying } from "./attempts.ts";
 import { type Failing, failedUs, withFaults } from "./failing.ts";
 import { anchored } from "./plans.ts";
 
-/** How many of the last faults are tried alone. */
+/** The numbers of most recent faults before the failure to try keeping on their own. */
 const LAST_COUNTS = [1, 2, 4];
 
-/** Actions are many, and most failures need none. */
+/**
+ * Returns a fault's layer. Actions count as a layer of their own, because there are many and most failures need none.
+ */
 const layerOf = ({ kind, layer }: Fault): string | undefined => (kind === "action" ? kind : layer);
 
 function layersOf({ input }: Failing): (string | undefined)[] {
@@ -24,7 +29,10 @@ const fewerLayers = removing(
   },
 );
 
-/** Only the faults of the time just before the failure, or else all that were injected before it. */
+/**
+ * A pass that tries keeping no faults, then only those just before the failure, and then all that were injected before
+ * it.
+ */
 const lastRounds = trying("faults", (failing) => {
   const { faults } = failing.input.plan;
   const injected = faults.filter(({ struck }) => struck !== undefined);

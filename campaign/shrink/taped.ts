@@ -1,6 +1,7 @@
 /**
- * Passes on a tape (sim/tape.ts). Every operation and fault gets its recorded time, and every draw comes from the last
- * failing run, so a removal changes little else. At the end, the tape is dropped or thinned.
+ * Shrinking passes that use a tape, a recording of a run's random draws (sim/tape.ts). Every operation and fault gets
+ * its recorded time, and every draw comes from the last failing run, so a removal changes little else. At the end, the
+ * tape is dropped or thinned.
  */
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -12,14 +13,19 @@ import { calledIn, type Failing, failedUs, withFaults, withSettings } from "./fa
 import { anchored, anchoredFaults } from "./plans.ts";
 
 const PART = "tape";
-/** A check may need later responses than those of its proof. */
+/** How long after the failure a shortened run continues. A check may need later responses than those in its proof. */
 const AFTERMATHS_US = [100_000, 1_000_000];
-/** An idle time is cut only by whole multiples of these, which keep the phase of most periodic timers. */
+/**
+ * Idle time is preferably cut in whole multiples of these periods, which preserves the phase of most periodic timers.
+ */
 const PERIODS_US = [1_000_000, 100_000];
 const IDLE_US_MIN = 200_000;
 const THINNING_PIECES_MAX = 8;
 
-/** Records a tape, and goes on with `onTape` if the failure is still there with fixed times. */
+/**
+ * Returns a pass that records a tape, and fixes the times of all operations and faults. It continues with `onTape` if
+ * the run still fails, and else with `otherwise`.
+ */
 export function pinning(onTape: Pass, otherwise: Pass): Pass {
   return (failing, then) => {
     const { input } = failing;
@@ -33,7 +39,10 @@ export function pinning(onTape: Pass, otherwise: Pass): Pass {
   };
 }
 
-/** The shortest first, and with times before triggers. */
+/**
+ * Returns variants of the input in which operations and faults have fixed times. The shortest come first, and for each
+ * length, timed faults are tried before triggered faults.
+ */
 function pinnedForms(failing: Failing): WholeInput[] {
   const { input } = failing;
   const endUs = chaosEndUs(input.settings);
@@ -53,7 +62,10 @@ function pinnedForms(failing: Failing): WholeInput[] {
   );
 }
 
-/** A trigger fires in the middle of an event. Its time comes just before that event, or just after it. */
+/**
+ * Converts a triggered fault to a timed fault. A trigger fires in the middle of an event, so the time is set just
+ * before or just after that event.
+ */
 function timed(fault: Fault): Fault {
   const [plain] = anchoredFaults(fault);
   if (plain === undefined) return fault;
@@ -67,7 +79,7 @@ export function startOf({ struck, atUs, when }: Fault): number {
   return struck?.timeUs ?? atUs ?? when?.afterUs ?? 0;
 }
 
-/** An operation stays concurrent only while an earlier one of its client has the same time. */
+/** Clears `isConcurrent` on each operation whose client's previous operation does not have the same time. */
 export function joined(operations: readonly PlannedOperation[]): PlannedOperation[] {
   const latestUs = new Map<number, number | undefined>();
   return operations.map(({ isConcurrent, ...own }) => {
@@ -82,7 +94,10 @@ function endingAt(input: WholeInput, endUs: number): WholeInput {
   return withSettings(input, { chaosUs: Math.max(1_000, chaosUs) });
 }
 
-/** The beginning of the chaos phase, the times of its operations and faults, and its end or the failure. */
+/**
+ * Returns the sorted times at which something happens: the start of the chaos phase, its operations, the starts and
+ * ends of its faults, and the phase's end or the failure.
+ */
 function momentsOf(failing: Failing): number[] {
   const { settings, workload, plan } = failing.input;
   const startUs = chaosEndUs(settings) - Number(settings["chaosUs"]);
@@ -92,7 +107,10 @@ function momentsOf(failing: Failing): number[] {
   return [...new Set([startUs, ...between, Math.max(startUs, endUs)])].sort((x, y) => x - y);
 }
 
-/** Cuts the idle times after, between and before the operations and faults. With `isCoarse`, only long ones. */
+/**
+ * Returns a pass that cuts idle time after, between and before the operations and faults. With `isCoarse`, it cuts only
+ * long gaps.
+ */
 export function idleTimes(isCoarse: boolean): Pass {
   const leastUs = ({ settings }: WholeInput): number =>
     Math.max(IDLE_US_MIN, isCoarse ? Number(settings["chaosUs"]) / 5 : 0);
@@ -143,7 +161,10 @@ function withoutTime(input: WholeInput, fromUs: number, cutUs: number): WholeInp
   ]);
 }
 
-/** `change` returns the new name and entries of a kind, or null to drop it. */
+/**
+ * Rewrites the entries of an input's tape. For each kind of entry, `change` returns its new name and entries, or null
+ * to drop it.
+ */
 export function withEntries(
   input: WholeInput,
   change: (kind: string, entries: readonly TapeEntry[]) => readonly [string, readonly TapeEntry[]] | null,
@@ -157,7 +178,7 @@ const noTape = trying(PART, ({ input: { tape, ...input } }) =>
   tape === undefined ? [] : [input, withSettings(input, { isSteady: true, isFifo: true })],
 );
 
-/** The entries with latencies and other outcomes of the network and the disks, in the order of time. */
+/** Returns the tape's entries that have latencies or other outcomes of the network and disks, sorted by time. */
 function drawnIn({ input }: Failing): TapeEntry[] {
   return Object.entries(input.tape?.entries ?? {})
     .flatMap(([kind, entries]) => (kind.startsWith(RANDOM) ? [] : entries))
@@ -181,5 +202,5 @@ const noRandomNumbers = trying(PART, ({ input }) =>
     : [],
 );
 
-/** Drops the tape, or else as many of its entries as it can. */
+/** A pass that removes the tape, or else as many of its entries as possible. */
 export const lessTape: Pass = inTurn([stubbornly(noTape, () => 3), plainerDraws, noRandomNumbers]);

@@ -1,4 +1,6 @@
-/** Passes that take time out of a run: at its end, at its beginning, or all but the moments before its failure. */
+/**
+ * Shrinking passes that cut time from a run: its end, its beginning, or everything but the moments before its failure.
+ */
 import { remainingOperations } from "../../run/clients/catch-up.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -8,10 +10,13 @@ import { type Pass, trying } from "./attempts.ts";
 import { calledIn, type Failing, failedUs, withFaults, withSettings, workloadOf } from "./failing.ts";
 import { anchored, planSince, roundedDown } from "./plans.ts";
 
-/** Less time is not worth an attempt. */
+/** Cutting less idle time than this is not worth a shrinking attempt. */
 const IDLE_US_MIN = 300_000;
 
-/** Faults that were not injected before the violation cannot be its cause, and they make every attempt slower. */
+/**
+ * A pass that removes the faults not injected before the violation. They cannot be its cause, and slow down every
+ * attempt.
+ */
 export const lateFaults: Pass = trying("faults", ({ input, details }) => {
   const wrongUs = violationUs(details);
   if (wrongUs === null) return [];
@@ -19,12 +24,15 @@ export const lateFaults: Pass = trying("faults", ({ input, details }) => {
   return kept.length === input.plan.faults.length ? [] : [withFaults(input, kept)];
 });
 
-/** Later operations can decide the kind: without them, a stale read may count as a lost write. */
+/**
+ * How long after the failure operations are kept. They can decide its kind: without them, a stale read may look like a
+ * lost write.
+ */
 const AFTERMATHS_US: readonly number[] = [0, 600_000, 2_000_000];
 
 /**
- * Everything after the failure goes in one attempt. What stays is not rewritten, and no fault loses its place in the
- * plan, so the schedule up to the failure is the same, however fragile it is.
+ * A pass that removes everything after the failure in one attempt. The remaining operations are unchanged, and each
+ * fault keeps its index in the plan, so the schedule up to the failure stays exactly the same.
  */
 export const untilFailure: Pass = trying("time", (failing) =>
   AFTERMATHS_US.flatMap((afterUs) => {
@@ -40,7 +48,9 @@ export const untilFailure: Pass = trying("time", (failing) =>
   }),
 );
 
-/** The chaos ends at the failure, right after the last operation, or earlier. */
+/**
+ * A pass that shortens the chaos phase: to end at the failure, right after the last operation, or at half its length.
+ */
 export const chaos: Pass = trying("chaos", (failing) => {
   const { input, details } = failing;
   const chaosUs = Number(input.settings["chaosUs"]);
@@ -57,8 +67,8 @@ export const chaos: Pass = trying("chaos", (failing) => {
 });
 
 /**
- * Only the last half of what led to the failure, as if the run had begun there, and again the half of that: most of a
- * long run is over and forgotten by then, though no single piece of it can go without moving the rest.
+ * A pass that repeatedly drops the first half of the time before the failure, as if the run had begun later. The early
+ * part of a long run is usually irrelevant, although removing any single piece of it would shift the rest.
  */
 export const lately: Pass = trying("time", (failing) => {
   const { input, details } = failing;
@@ -71,7 +81,10 @@ export const lately: Pass = trying("time", (failing) => {
   return [withoutBeginning(failing, lengthUs - leftUs, leftUs)];
 });
 
-/** Without the time in which nothing is asked and nothing strikes yet: every later attempt would pay for it. */
+/**
+ * A pass that removes the idle time before the first operation or fault, which every later attempt would have to
+ * simulate.
+ */
 export const sooner: Pass = trying("time", (failing) => {
   const { settings, plan } = failing.input;
   const chaosUs = Number(settings["chaosUs"]);
@@ -81,7 +94,7 @@ export const sooner: Pass = trying("time", (failing) => {
   return goneUs < IDLE_US_MIN || goneUs >= chaosUs ? [] : [withoutBeginning(failing, goneUs, chaosUs - goneUs)];
 });
 
-/** As if the chaos phase had begun `goneUs` later, and lasted for `chaosUs` from there. */
+/** Returns the input as if the chaos phase had begun `goneUs` later, and lasted for `chaosUs` from there. */
 function withoutBeginning(
   failing: Failing,
   goneUs: number,
@@ -101,15 +114,18 @@ function withoutBeginning(
   return { ...withSettings(input, { chaosUs }), plan: planSince(input.plan, startUs + goneUs, startUs), workload };
 }
 
-/** Fewer faults and operations than this are taken one by one. */
+/**
+ * A run with at most this many faults and operations is not halved in time. Its parts are removed one by one instead.
+ */
 const HALVED_MIN = 8;
 
-/** Of what came before the failure. */
+/** The lengths of the time windows before the failure that are tried as runs of their own. */
 const WINDOWS_US: readonly number[] = [700_000, 1_600_000];
 
 /**
- * A rare failure has to be found again under draws that removals do not move. It is looked for where it is likeliest
- * and runs are cheapest: in what was asked shortly before it, without faults and then with those of that time.
+ * A pass that turns on `isSliced`, under which removals do not shift later random draws. A rare failure must then be
+ * found again, so the pass tries the cheapest likely runs: only the operations shortly before the failure, first
+ * without faults and then with the faults of that time.
  */
 export const aroundFailure: Pass = trying("time", (failing) => {
   const { settings } = failing.input;
@@ -124,8 +140,9 @@ export const aroundFailure: Pass = trying("time", (failing) => {
 });
 
 /**
- * A storm repeats itself, and its failure mostly needs only the last round. That is tried as a run of its own, which
- * costs a fraction, with only the keys of the proof, and under draws that later removals do not move.
+ * A pass that tries only the last moments before the failure as a run of its own, since a storm repeats itself and its
+ * failure usually needs only the last round. It keeps only the keys of the proof, and uses settings under which later
+ * removals do not shift random draws.
  */
 export const lastMoments: Pass = trying("time", (failing) => {
   const { input, details } = failing;

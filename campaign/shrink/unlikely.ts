@@ -1,6 +1,7 @@
 /**
- * Removes the operations and faults of a run on a tape together, by their chances of being needed (after Wang et al.,
- * Probabilistic Delta Debugging, FSE 2021). Each attempt takes as many of the least likely as promises the most.
+ * Removes operations and faults from a run on a tape, based on the estimated probability that each is needed (after
+ * Wang et al., Probabilistic Delta Debugging, FSE 2021). Each attempt removes the set of least likely parts that
+ * maximizes the expected number removed.
  */
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Attempt, Pass, Then } from "./attempts.ts";
@@ -9,24 +10,34 @@ import { type Failing, failedUs, withFaults } from "./failing.ts";
 import { idleTimes, joined, startOf } from "./taped.ts";
 
 type State = {
-  /** A lasting number for each operation of the input, and then for each fault. */
+  /** A stable id for each remaining operation of the input, followed by one for each remaining fault. */
   readonly ids: readonly number[];
-  /** Of each of these sets, some member is needed. */
+  /** The sets of ids whose removal was rejected. Each contains at least one part that the failure needs. */
   readonly refused: readonly ReadonlySet<number>[];
   readonly misses: number;
-  /** Idle time is cut whenever the run has been halved. */
+  /** The number of remaining parts at which idle time is cut next. That happens each time the run has been halved. */
   readonly cutAt: number;
 };
 
-/** After this many refusals in a row, the chances are probably wrong. */
+/**
+ * The pass ends after this many consecutive rejected attempts, since its probability estimates are then probably wrong.
+ */
 const MISSES_MAX = 15;
-/** The chance of an operation that the violation names, unless it names more than NAMED_MAX. */
+/**
+ * The prior probability that an operation named by the violation is needed. Not used if more than NAMED_MAX are named.
+ */
 const NAMED_CHANCE = 0.8;
 const NAMED_MAX = 6;
-/** The other operations share this many expected members, and so do the faults. */
+/**
+ * The expected number of needed operations, and likewise of needed faults. Their prior probabilities are scaled to this
+ * sum.
+ */
 const NEEDED = 2;
 const CHANCE_MAX = 0.45;
-/** At this distance from a named operation or the violation, the weight is halved. */
+/**
+ * An operation or fault at this distance in time from the violation, or from an operation that it names, has half the
+ * weight.
+ */
 const NEAR_US = 500_000;
 const WEIGHTS = { afterFailure: 0.01, otherKey: 0.05 } as const;
 
@@ -48,7 +59,9 @@ function removeFrom(failing: Failing, state: State, then: Then): Attempt | null 
   return { part: "operations and faults", input: keeping(failing.input, (i) => !gone.has(ids[i]!)), next };
 }
 
-/** Tries each operation and fault alone, from the last. After a success, twice as many go. */
+/**
+ * A pass that removes operations and faults one at a time, from the last. After each success it tries twice as many.
+ */
 export const singleParts: Pass = (first, then) => {
   const from = (failing: Failing, end: number, size: number): Attempt | null => {
     if (end === 0) return then(failing);
@@ -62,7 +75,9 @@ export const singleParts: Pass = (first, then) => {
   return from(first, first.input.workload.length + first.input.plan.faults.length, 1);
 };
 
-/** `isKept` gets the index of an operation, or that of a fault plus the number of operations. */
+/**
+ * Returns the input with only the operations and faults that `isKept` accepts. Faults are indexed after the operations.
+ */
 function keeping(input: WholeInput, isKept: (index: number) => boolean): WholeInput {
   const faults = input.plan.faults.filter((_, i) => isKept(input.workload.length + i));
   return { ...withFaults(input, faults), workload: joined(input.workload.filter((_, i) => isKept(i))) };
@@ -86,7 +101,10 @@ function leastLikely(prior: readonly number[], { ids, refused }: State): Set<num
   return gone;
 }
 
-/** For each operation and then each fault. The violation suggests its calls, its key, and what came shortly before. */
+/**
+ * Returns the prior probability that each operation, and then each fault, is needed. It is highest for the violation's
+ * own calls, for its key, and for what happened shortly before it.
+ */
 function chancesOf(failing: Failing): number[] {
   const { input, details } = failing;
   const [evidence] = details.verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence : []));

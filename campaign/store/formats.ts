@@ -6,7 +6,7 @@ import type { z } from "zod";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { demandDocument } from "../../runtime/files/json-document.ts";
 
-/** The version that is written, which is also the newest that can be read. */
+/** The version in which each stored format is written, which is also the newest version that can be read. */
 export const FORMAT_VERSIONS = {
   config: 1,
   results: 1,
@@ -36,7 +36,10 @@ export function demandVersion(name: StoredFormat, value: unknown, where: string)
     );
 }
 
-/** Checks the version first, because a newer version may have any other fields. Throws UsageError. */
+/**
+ * Validates a stored document, or throws UsageError. The version is checked first, because a newer version may have
+ * different fields.
+ */
 export function demandStored(name: StoredFormat, schema: z.ZodType, value: unknown, where: string): void {
   demandVersion(name, value, where);
   demandDocument(schema, value, where, "Expected a file written by a campaign (docs/reference/store.md).");

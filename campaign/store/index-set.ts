@@ -1,6 +1,6 @@
 /**
- * A set of integers that are added nearly in order, as results come: a bit for each number in a block, and nothing but
- * a mark for a block that is full.
+ * A compact set of integers that are added almost in order, such as the indexes of finished runs. It uses a bitmap for
+ * each block of numbers, and replaces a full block with a marker.
  */
 const BLOCK = 1 << 15;
 
@@ -16,7 +16,7 @@ export class IndexSet {
     return (block.bits[at >> 3]! & (1 << (at & 7))) !== 0;
   }
 
-  /** False when it was there already. */
+  /** Adds an index. Returns false if it was already in the set. */
   add(index: number): boolean {
     if (this.has(index)) return false;
     const number = Math.floor(index / BLOCK);

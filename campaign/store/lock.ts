@@ -1,7 +1,7 @@
 /**
- * One process at a time writes into the folder of a campaign. The lock is a file that names its process; a process that
- * was killed leaves it behind, and the next one takes it over. A network folder that two machines share is not watched
- * across machines: there a lock that the other machine left has to be removed by hand.
+ * A lock file that lets only one process at a time write to a campaign's folder. The file names its process. If that
+ * process was killed, the next process takes the lock over. A process on another machine cannot be checked, so on a
+ * shared network folder its stale lock must be removed by hand.
  */
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -13,7 +13,7 @@ type Holder = { readonly pid: number; readonly started: string | null; readonly 
 const WAIT_MS_MAX = 20_000;
 const RETRY_MS = 20;
 
-/** Takes the lock of a folder and returns what releases it. Throws UsageError when another process holds it. */
+/** Locks a folder, and returns a function that releases the lock. Throws UsageError if another process holds it. */
 export function lockFolder(folder: string): () => void {
   const file = path.join(folder, "lock");
   const mine: Holder = { pid: process.pid, started: startOf(process.pid), machine: os.hostname() };
@@ -23,12 +23,15 @@ export function lockFolder(folder: string): () => void {
     try {
       if (textOf(file) === text) fs.rmSync(file);
     } catch {
-      // Gone already, with its folder: there is nothing to release.
+      // The lock was already removed with its folder, so there is nothing to release.
     }
   };
 }
 
-/** As `lockFolder`, for a lock that is held for a moment. It blocks the process. */
+/**
+ * Like `lockFolder`, but blocks the process until the lock is free, for up to WAIT_MS_MAX. For locks that are held
+ * briefly.
+ */
 export function waitForLock(folder: string): () => void {
   for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += RETRY_MS) {
     try {
@@ -47,7 +50,10 @@ export function isLocked(folder: string): boolean {
   return holder !== null && isAlive(holder);
 }
 
-/** False when there is one. The file appears with its content: nobody ever reads half a lock. */
+/**
+ * Creates a lock file, or returns false if it exists. A hard link makes it appear with its content, so no reader sees a
+ * partial lock.
+ */
 function create(file: string, text: string): boolean {
   const whole = `${file}.${process.pid}`;
   fs.writeFileSync(whole, text);
@@ -57,7 +63,7 @@ function create(file: string, text: string): boolean {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "EEXIST") return false;
-    // A file system without hard links.
+    // Fall back for a file system without hard links.
     return createExclusively(file, text);
   } finally {
     fs.rmSync(whole, { force: true });
@@ -75,7 +81,8 @@ function createExclusively(file: string, text: string): boolean {
 }
 
 /**
- * Of two that find the same dead lock only one gets to remove it: the guard is a lock of its own, held for an instant.
+ * Replaces a stale lock, or throws UsageError if its holder is alive. A second, short-lived lock file ensures that only
+ * one of two competing processes removes it.
  */
 function takeOver(file: string, text: string): void {
   const guard = `${file}.takeover`;
@@ -86,7 +93,7 @@ function takeOver(file: string, text: string): void {
     const before = textOf(file);
     const present = readHolder(file);
     if (present !== null && isAlive(present)) throw held(file, present);
-    // The holder may have released it meanwhile, and another process taken it.
+    // Remove the lock only if it is unchanged. Meanwhile it may have been released, and taken by another process.
     if (before !== null && textOf(file) === before) fs.rmSync(file, { force: true });
     if (!create(file, text)) throw held(file, readHolder(file));
   } finally {
@@ -101,7 +108,7 @@ function held(file: string, holder: Holder | null): UsageError {
   );
 }
 
-/** Null for a lock that is gone or damaged: nobody holds it. */
+/** Returns the process named in a lock file, or null if the file is missing or damaged, which counts as unlocked. */
 function readHolder(file: string): Holder | null {
   try {
     const value = JSON.parse(textOf(file) ?? "null") as Partial<Holder> | null;
@@ -128,12 +135,12 @@ function isAlive({ pid, started, machine }: Holder): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
   }
-  // The number may belong to another process by now.
+  // Compare the start times too, because the pid may have been reused by another process.
   const now = startOf(pid);
   return started === null || now === null || now === started;
 }
 
-/** When a process started, in ticks since boot; null where the platform does not tell. */
+/** Returns when a process started, in clock ticks since boot, or null if the platform does not report it. */
 function startOf(pid: number): string | null {
   try {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");

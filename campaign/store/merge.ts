@@ -1,6 +1,6 @@
 /**
- * Puts the shards of a campaign together: one store and one report, as the campaign would have them in one piece. A
- * result counts once, and none may be missing without being told.
+ * Merges the shards of a campaign into one store and one report, as if it had run unsharded. Each result counts once,
+ * and missing results are always reported.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -23,7 +23,10 @@ import type { RunningOptions } from "../campaign-options.ts";
 
 export type Part = { readonly folder: string; readonly campaign: CampaignConfig; readonly shard: Shard };
 
-/** The campaigns in these folders. Throws UsageError for one that is no shard, and for two that are the same. */
+/**
+ * Reads the configuration of the shard in each folder. Throws UsageError if a folder is not a shard, or if shards are
+ * duplicated or disagree on their count.
+ */
 export function partsOf(folders: readonly string[]): readonly [Part, ...Part[]] {
   const parts = folders.map((folder): Part => {
     const campaign = new StoredCampaign(folder).config();
@@ -45,21 +48,21 @@ export function partsOf(folders: readonly string[]): readonly [Part, ...Part[]] 
       throw new UsageError(`${before.folder} and ${folder} are both shard ${formatShard(shard)}.`);
     seen.set(shard.index, part);
   }
-  return parts as [Part, ...Part[]]; // yargs demands one
+  return parts as [Part, ...Part[]]; // yargs requires at least one folder
 }
 
 export type Merging = {
   readonly parts: readonly Part[];
-  /** The campaign in one piece. */
+  /** The runs of the complete, unsharded campaign. */
   readonly whole: ChosenRuns;
-  /** Shards that are missing or were interrupted are accepted, and the report says what was not run. */
+  /** True to accept missing or interrupted shards (`--partial`). The report then says what was not run. */
   readonly isPartial: boolean;
   readonly isPlanGiven: boolean;
 };
 
 /**
- * Throws UsageError for a result that belongs elsewhere or is there twice, and for a shard that is missing or was
- * interrupted.
+ * Throws UsageError if a result is duplicated or does not belong to its shard. Unless the merge is partial, also throws
+ * if a shard is missing or was interrupted.
  */
 export function demandWhole({ parts, whole, isPartial }: Merging): void {
   const seen = new IndexSet();
@@ -91,7 +94,7 @@ function refuseTorn(message: string, isPartial: boolean): void {
   if (!isPartial) throw new UsageError(`${message} ${COMPLETE}`);
 }
 
-/** Throws UsageError where a shard was copied without the files of a failure. */
+/** Throws UsageError if a shard was copied without the repro of this failure. */
 function demandFailure(failure: StoredFailure, line: RunLine): void {
   if (line.repro === null || failure.has("repro")) return;
   throw new UsageError(
@@ -99,12 +102,15 @@ function demandFailure(failure: StoredFailure, line: RunLine): void {
   );
 }
 
-/** Shards that owe results. One that a limit of its own has stopped owes none: its report says so. */
+/**
+ * Returns the indexes of the shards that are missing or unfinished. A shard whose report says that it stopped at one of
+ * its own limits counts as finished.
+ */
 function openShards(parts: readonly Part[], runs: RunPlan, seen: IndexSet): readonly number[] {
   const { count: shards } = parts[0]!.shard;
   const stopped = parts.filter((part) => ["time", "failures", "novelty"].includes(endOf(part).stopped ?? ""));
   const ended = new Set(stopped.map(({ shard }) => shard.index));
-  // Without a report it was killed, if only after its last run.
+  // A shard without a report was killed, and is unfinished even if all its runs have results.
   const killed = parts.filter(({ folder }) => !new StoredCampaign(folder).has("report"));
   const open = new Set(killed.map(({ shard }) => shard.index));
   for (let index = 0; index < runs.length && open.size + ended.size < shards; index++) {
@@ -114,7 +120,7 @@ function openShards(parts: readonly Part[], runs: RunPlan, seen: IndexSet): read
   return [...open].sort((x, y) => x - y);
 }
 
-/** Writes the results of all parts into the store, and adds them up. */
+/** Writes the results of all shards into the store, and adds them up. */
 export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging): Conclusion {
   const aggregate = new Aggregate(whole.selected.map(({ scenario }) => scenario.name));
   const traced: Traced[] = [];
@@ -124,7 +130,7 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     for (const { name, profile } of stored.has("baseline") ? readBaselineFile(stored.path("baseline")).scenarios : [])
       if (profile !== undefined) store.profiles.set(name, profile);
     for (const { line } of stored.results()) {
-      // Each shard with --baseline has run the same seeds of it.
+      // Skip duplicates: every shard with `--baseline` has run the same seeds of the baseline.
       if (line.origin === "baseline" && aggregate.samples.ofBaseline(line.scenario, line.seed) !== undefined) continue;
       const failure = stored.failure(line);
       const moved = moveFailure(line, failure, store);
@@ -150,7 +156,7 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     leftOut: whole.leftOut,
     plan: whole.runs,
     workers: ends.reduce((sum, { workers }) => sum + workers, 0),
-    // Side by side they take as long as the longest.
+    // Shards run in parallel, so the campaign takes as long as the slowest shard.
     wallMs: Math.max(...ends.map(({ totals }) => totals.wallMs)),
     residentBytesPeak: Math.max(...ends.map(({ residentMbPeak }) => residentMbPeak)) * 1048576,
     stopReason: worstReason(ends) ?? (lacksShards ? "shards" : null),
@@ -163,7 +169,7 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
   };
 }
 
-/** Which checks the runs of a stored campaign had. */
+/** Returns which checks were enabled in a stored campaign, according to its flags. */
 export function checksOf(flags: StoredFlags): Pick<RunningOptions, "hasMonitors" | "hasDesignRules" | "validation"> {
   const { validation } = flags;
   return {
@@ -173,7 +179,10 @@ export function checksOf(flags: StoredFlags): Pick<RunningOptions, "hasMonitors"
   };
 }
 
-/** What the results of the shards do not show: which shards are missing, and what control runs found. */
+/**
+ * Returns the report fields that the shards' result lines cannot provide: the missing shards, and the findings of
+ * control runs.
+ */
 export function remarksOf(parts: readonly Part[]): Pick<CampaignReport, "missingShards" | "controlFindings"> {
   const { count } = parts[0]!.shard;
   const present = new Set(parts.map(({ shard }) => shard.index));
@@ -186,12 +195,12 @@ export function remarksOf(parts: readonly Part[]): Pick<CampaignReport, "missing
   };
 }
 
-/** What the report of a shard says of how it went; the rest is added up from its lines. */
+/** The fields that a merge takes from a shard's report. Everything else is recomputed from its result lines. */
 type End = Pick<CampaignReport, "determinism" | "workers" | "stopped" | "residentMbPeak" | "controlFindings"> & {
   readonly totals: Pick<CampaignReport["totals"], "wallMs">;
 };
 
-/** A shard that was killed has no report. */
+/** Returns a shard's report. A shard that was killed has none, and gets zeros and the stop reason "interrupted". */
 function endOf({ folder }: Part): End {
   const stored = new StoredCampaign(folder);
   const none = { determinism: { checked: 0, differed: 0 }, workers: 0, residentMbPeak: 0, totals: { wallMs: 0 } };
@@ -203,7 +212,10 @@ function worstReason(ends: readonly End[]): StopReason | null {
   return (["interrupted", "failures", "time", "novelty"] as const).find((reason) => reasons.includes(reason)) ?? null;
 }
 
-/** Copies what is on record of a run that did not hold, but for its trace. */
+/**
+ * Copies the files of a failed or unknown run, except its trace, into the merged store. Returns the line with the new
+ * repro path.
+ */
 function moveFailure(line: RunLine, from: StoredFailure, store: Store): RunLine {
   if (line.repro === null) return line;
   if (!fs.existsSync(from.folder)) return { ...line, repro: null };
@@ -219,7 +231,10 @@ function copy(from: string, to: string): void {
 
 type Traced = { readonly index: number; readonly line: RunLine; readonly failure: StoredFailure };
 
-/** Every shard has traces of its first failures; the whole has as many as one campaign. */
+/**
+ * Adds a failure to those whose traces are copied. Only the first TRACES_MAX of all shards are kept, as in an unsharded
+ * campaign.
+ */
 function addTraced(traced: Traced[], one: Traced): void {
   if (one.line.verdict !== "failed" || !one.failure.has("trace")) return;
   traced.push(one);

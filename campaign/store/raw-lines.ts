@@ -1,17 +1,17 @@
 /**
- * The lines of a results file as bytes. The file is appended to, so its last line may end in the middle of a character,
- * and resuming needs byte offsets; a text decoder would refuse the first and hide the second.
+ * Reads the lines of a results file as bytes. The file is appended to, so its last line may end in the middle of a
+ * character, which a text decoder would reject. Resuming also needs byte offsets, which a decoder would hide.
  */
 import * as fs from "node:fs";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { MIB, readTextChunks } from "../../runtime/files/text-file.ts";
 
 export type RawLine = {
-  /** Without the line ending and a byte order mark. */
+  /** The line's bytes, without its line ending or a byte order mark. */
   readonly bytes: Buffer;
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly number: number;
-  /** The offset after the line ending, in the file as `utf8Chunks` gives it. */
+  /** The byte offset just after the line ending. For a UTF-16 file, it is an offset in the file's UTF-8 conversion. */
   readonly end: number;
 };
 
@@ -19,7 +19,7 @@ const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 const UTF8_MARK = Buffer.from("\uFEFF");
 
-/** The lines that are not empty, with any line ending, of a file of any size. A missing file has none. */
+/** Streams the non-empty lines of a file, with any kind of line ending. A missing file has no lines. */
 export function* rawLines(file: string): Generator<RawLine, void> {
   let rest: Buffer = Buffer.alloc(0);
   let offset = 0;
@@ -48,7 +48,7 @@ export function* rawLines(file: string): Generator<RawLine, void> {
   yield* split(true);
 }
 
-/** Cuts the file after the line that ends at `end`, and leaves it so that lines in UTF-8 can be appended. */
+/** Truncates the file after the line that ends at offset `end`, and prepares it for appending UTF-8 lines. */
 export function cutAfter(file: string, end: number): void {
   if (!fs.existsSync(file)) return;
   if (isUtf16(file)) convertToUtf8(file);

@@ -1,4 +1,6 @@
-/** What a campaign keeps of its runs: a line for each, and a folder with the details of the first that did not hold. */
+/**
+ * Records the runs of a campaign: a result line for each, and a folder of details for the first runs that did not pass.
+ */
 import { countsOf } from "../../checkers/values.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/executor.ts";
@@ -17,7 +19,9 @@ import { FAILURE_FILES } from "./store-files.ts";
 import { StoredFailure } from "./stored-failure.ts";
 
 const DETAILS_MAX = 200;
-/** For a check whose every failure is a kind of its own. */
+/**
+ * Limit on the failure folders written for examples of kinds of failure. A check may give every failure its own kind.
+ */
 const EXAMPLES_MAX = 2_000;
 
 export class Records {
@@ -26,14 +30,14 @@ export class Records {
   readonly #bug: Repro["bug"];
   #detailsWritten = 0;
 
-  /** The sources are hashed now: a file that is edited while the campaign runs is not what was run. */
+  /** Hashes the sources immediately, so that a file edited during the campaign is not recorded as the code that ran. */
   constructor(store: Store | null, files: readonly (string | null)[], bug?: Repro["bug"]) {
     this.#store = store;
     this.#bug = bug;
     for (const file of files) this.#provenance.sources(file);
   }
 
-  /** The line of a run that came to its end. `write` adds its repro. */
+  /** Returns the result line of a run that finished. Its `repro` is null until `write` sets it. */
   lineOf({ run }: Task, { summary, wallMs, details }: Extract<PoolResult, { type: "done" }>): RunLine {
     if (summary.profile !== undefined) this.#store?.profiles.set(summary.scenario, summary.profile);
     const fields = Object.keys(RESULT_FIELDS).map((name) => [name, summary[name as keyof RunSummary]]);
@@ -50,7 +54,9 @@ export class Records {
     };
   }
 
-  /** The line of a run that left nothing but the reason why nothing is known. */
+  /**
+   * Returns the result line of a run that produced no result: its verdict is unknown, with this property and reason.
+   */
   lineWithout({ run }: Task, { name, reason }: { readonly name: string; readonly reason: string }): RunLine {
     return {
       scenario: run.entry.scenario.name,
@@ -84,11 +90,12 @@ export class Records {
   }
 
   /**
-   * Returns the line as it was stored. Known failures, and those beyond the first 200, have only a line, unless the run
-   * is the example of a kind: a frequent failure must not cost a rare one its repro.
+   * Stores a run's result, and returns the line as stored. Known failures, and failures beyond the first DETAILS_MAX,
+   * get no folder unless the run is the example of a kind. So a frequent failure cannot crowd out the repro of a rare
+   * one.
    */
   write({ run, job }: Task, given: RunLine, details: FailureDetails | null, isExample: boolean): RunLine {
-    // A guided or aimed run cannot be made again from its name.
+    // Always store the repro of a guided or aimed run, because such a run cannot be recreated from its name.
     const hasRoom = this.#detailsWritten < DETAILS_MAX || run.name !== undefined;
     const isOpen = !isKnown(given) || given.entry?.goneKinds !== undefined;
     const isKept = isExample ? this.#detailsWritten < EXAMPLES_MAX || hasRoom : hasRoom && isOpen;
@@ -116,7 +123,7 @@ export class Records {
   }
 
   /**
-   * The input of a failure from before an interruption whose trace was still to be recorded; null when there is none.
+   * Returns the input of a stored failure that has a repro but no trace yet, as after an interruption. Otherwise null.
    */
   inputWithoutTrace(run: RunName): RunInput | null {
     const failure = this.#failureOf(run);

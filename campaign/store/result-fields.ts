@@ -6,7 +6,7 @@ import { episodesSchema, remarkSchema, testedSchema } from "./stored-schemas.ts"
 const count = z.number().nonnegative();
 const counts = z.record(z.string(), z.number());
 
-/** A line of results.jsonl has these fields of the result, in this order. */
+/** The schema of the fields that a line of results.jsonl copies from a run's result, in their stored order. */
 export const RESULT_FIELDS: z.ZodRawShape = {
   scenario: z.string(),
   seed: z.string().min(1),

@@ -1,4 +1,4 @@
-/** What campaign.json says was asked, and whether a campaign may be gone on with. */
+/** Builds the configuration stored in campaign.json, and checks whether a campaign can be resumed. */
 import { hashSpecification } from "../../run/specification/specification-files.ts";
 import { quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
 import { changedSources, gitCommit, hashSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
@@ -10,8 +10,8 @@ import type { RunPlan } from "../runs/run-plan.ts";
 import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
 
 /**
- * `flags`: what decides which runs there are and what they do. They and the sources must be the same for a campaign to
- * be resumed.
+ * Returns the content of campaign.json. `flags` are those that determine the runs and their behaviour. A campaign can
+ * be resumed only with the same flags and sources.
  */
 export function configOf(
   flags: CampaignConfig["flags"],
@@ -33,20 +33,25 @@ function specificationSources({ selected }: ChosenRuns): Sources {
   return Object.fromEntries(hashes.filter(([, hash]) => hash !== undefined));
 }
 
-/** The rooms of the tool, and each file of a user with all it imports, relative to the working folder. */
+/**
+ * Returns the hashes of Seedbed's layers, and of each user file with its imports, keyed relative to the working folder.
+ */
 export function sourcesOf(files: readonly string[]): Sources {
   return Object.assign({}, hashSources(), ...files.map((file) => hashUserFile(file, process.cwd()))) as Sources;
 }
 
-/** The files of users that scenarios are from, each once. */
+/** Returns the distinct user files that define the selected scenarios. */
 export function filesOf({ selected }: Pick<ChosenRuns, "selected">): readonly string[] {
   return [...new Set(selected.flatMap(({ ref }) => (ref.file === null ? [] : [ref.file])))];
 }
 
-/** Of what differs, so that an edited file cannot fill the screen. */
+/** Maximum number of differing flags or sources listed in an error, so that an edited file cannot fill the screen. */
 const SHOWN_MAX = 10;
 
-/** Throws UsageError that names what is not the same. `next`: what to do where only the flags differ. */
+/**
+ * Throws a UsageError that lists the differences if two campaigns have different flags or sources. `next` is the advice
+ * to add if the flags differ.
+ */
 export function demandSameConfig(
   then: CampaignConfig,
   now: CampaignConfig,
@@ -72,8 +77,9 @@ export function demandSameConfig(
 }
 
 /**
- * Guests run on Node's own library, so under another version their stored digests would look like nondeterminism. The
- * version of each result counts, not that of campaign.json: until a guest has run, the version is free to change.
+ * Throws UsageError if a stored run with guests used another Node version. Guests run on Node's own library, so their
+ * digests would look nondeterministic. Each result's version counts, not that of campaign.json, because the version may
+ * change until a guest has run.
  */
 export function demandSameNode({ scenario, node }: RunLine, folder: string): void {
   const now = process.versions.node;
@@ -84,10 +90,12 @@ export function demandSameNode({ scenario, node }: RunLine, folder: string): voi
 }
 
 /**
- * Every result must be of a run that the campaign has, and the only one of it: the file may come from somewhere else.
+ * Returns a function that throws UsageError for a stored result that is a duplicate, or is not a run of this campaign.
+ * The results file may have been copied from elsewhere.
  */
 export function demandKnownLines(runs: RunPlan, folder: string): (placed: PlacedLine) => void {
-  // Which runs a guided campaign has shows only while it learns from these lines; it checks them then.
+  // A guided campaign knows its runs only as it learns from the stored results, so it checks them at that point
+  // instead.
   if (runs.rounds !== undefined) return () => {};
   const stored = new StoredCampaign(folder);
   const file = stored.path("results");

@@ -1,9 +1,10 @@
 /**
- * A line of results.jsonl: the CRC-32 of the JSON's UTF-8 bytes as eight hexadecimal digits, a space, the JSON.
+ * Reads and writes the lines of results.jsonl. A line is the CRC-32 of the JSON's UTF-8 bytes as eight hexadecimal
+ * digits, a space, and the JSON.
  *
- * A torn last line, as a crash leaves it, is dropped with a notice; damage anywhere else is an error, because results
- * must not vanish in silence. A line whose checksum fits and whose content is none of ours was written by another hand:
- * an error too.
+ * A torn last line, as a crash leaves it, is dropped with a notice. Damage anywhere else is an error, because results
+ * must not vanish silently. So is a line with a valid checksum but invalid content, which another program must have
+ * written.
  */
 import { crc32 } from "node:zlib";
 import { z } from "zod";
@@ -30,11 +31,11 @@ export type RunLine = {
   readonly wallMs: number;
   readonly operations: OperationCounts;
   readonly faults: FaultCounts;
-  /** How many faults the plan has. `unstruck` counts those that were never injected, by reason. */
+  /** The number of faults in the run's plan. `unstruck` counts those that were never injected, by reason. */
   readonly planned?: number;
   readonly unstruck?: { readonly [code: string]: number };
   readonly counts: { readonly [name: string]: number };
-  /** As in `RunResult`. */
+  /** The run's costs by name, such as messages and syncs, as in `RunResult.costs`. */
   readonly costs?: { readonly [name: string]: number };
   readonly inputHash?: number;
   readonly sometimes: { readonly [name: string]: boolean };
@@ -47,77 +48,103 @@ export type RunLine = {
   readonly tested?: NonNullable<RunResult["tested"]>;
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
-  /** Only in a guided campaign, and with --until. */
+  /** The abstract states that the run visited. Present only in a guided campaign, or with `--until`. */
   readonly states?: readonly StateVisit[];
-  /** Only for an aimed run. */
+  /** The points that the run reached, and the fault kinds injected at each. Present only for an aimed run. */
   readonly aimed?: AimedCoverage;
-  /** Properties that are not valid. */
+  /** The properties whose verdict is invalid or unknown. Valid properties are omitted. */
   readonly properties: readonly PropertyResult[];
-  /** Only where the run was validated against its specification. */
+  /** The result of validating the run against its specification. Absent if it was not validated. */
   readonly specification?: ValidationResult;
   /** The Node version, if the run had guests: their digests depend on it. */
   readonly node?: string;
   /** The hash of the files of each guest. */
   readonly programs?: { readonly [name: string]: string };
-  /** Why the campaign had this run. Absent before 0.9.0. */
+  /** Why the run was part of the campaign. Absent before 0.9.0. */
   readonly origin?: Origin;
-  /** The run came from the corpus. Such runs are counted separately. */
+  /** True if the run is a corpus entry. Such runs are counted separately from seeds. */
   readonly isCorpus: boolean;
-  /** The campaign added this seed, because no fault had had an effect in its scenario. */
+  /** Set if the campaign added this seed because no fault had an effect in the scenario's requested seeds. */
   readonly isAdded?: true;
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
   readonly corpusId?: string;
   readonly repro: string | null;
-  /** How the first property of a failed run failed. */
+  /** For a failed run, the signature of its first violated property: the property's name and the anomaly. */
   readonly signature?: string;
-  /** The kinds of its failure. */
+  /** For a failed run, its kinds of failure. */
   readonly kinds?: readonly string[];
-  /** The name that 0.5.0 gave each of them, if that differs. */
+  /** Maps each kind of failure to the name that an earlier release gave it, if that differs. */
   readonly formerKinds?: { readonly [kind: string]: string };
-  /** The reason for each of its kinds that is known. If all are, the run does not fail its campaign. */
+  /**
+   * Maps each of the run's kinds that is a known failure to its reason. If all kinds are known, the run does not fail
+   * the campaign.
+   */
   readonly known?: { readonly [kind: string]: string };
-  /** The same for the kinds that are known only in runs with faults, if this run had none. */
+  /**
+   * If the run had no faults, maps its kinds that are tolerated only in runs with faults to the known failure's reason.
+   */
   readonly knownWithFaults?: { readonly [kind: string]: string };
-  /** The seed was excused, and ran again without its faults. With "failed", the line describes that second run. */
+  /**
+   * Set if the seed matched a known failure, and was repeated without faults. "excused": it is still tolerated.
+   * "failed": the repetition failed and is not tolerated, and this line describes the repetition.
+   */
   readonly withoutFaults?: "excused" | "failed";
-  /** For an entry of the corpus: what the search near it did. */
+  /** For a corpus entry, the outcome of its replays and variations. */
   readonly entry?: EntryResult;
   readonly reason?: string;
-  /** Only for a run that was killed: why, without the calls that were open. Such runs are grouped by it. */
+  /**
+   * Why the run was killed, without the list of open calls. Killed runs are grouped by this text. Absent for other
+   * runs.
+   */
   readonly cause?: string;
-  /** Only for a run that was killed, which has no repro. */
+  /** The settings of a run that was killed, stored here because such a run has no repro. Absent for other runs. */
   readonly settings?: RunResult["input"]["settings"];
   readonly notes?: NonNullable<RunResult["notes"]>;
   readonly remarks?: NonNullable<RunResult["remarks"]>;
   readonly warnings?: NonNullable<RunResult["warnings"]>;
-  /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
+  /**
+   * The outcome of a determinism check, for programs that append their own lines. Campaigns do not set it, and count
+   * repeated runs in their report instead.
+   */
   readonly determinism?: "same" | "differed";
 };
 
 export type EntryResult = {
-  /** How many neighbours ran, and how many runs other than the first had no verdict. */
+  /**
+   * The number of variations of the corpus entry that ran. `unknownRuns` counts the runs after the first that had no
+   * verdict.
+   */
   readonly nearRuns: number;
   readonly unknownRuns?: number;
-  /** Which run the line describes, if not the repro's own: the other recorded run, or a neighbour. */
+  /**
+   * Which run the result line describes: the entry's second recorded run ("other") or a variation ("neighbour"). Absent
+   * for the repro's own run.
+   */
   readonly shows?: "other" | "neighbour";
-  /** The time limit ended the search. */
+  /** Set if the time limit ended the entry's variations early. */
   readonly isCut?: true;
-  /** For a known failure: "gone" if the whole search did not reproduce it. */
+  /** For a known failure, "gone" if none of its replays and variations reproduced it, and otherwise "open". */
   readonly known?: "open" | "gone";
-  /** The kinds of an open one that the search did not reproduce. */
+  /** For a known failure that still partly reproduces, its kinds of failure that no longer do. */
   readonly goneKinds?: readonly string[];
-  /** The run fails with none of the entry's kinds. */
+  /** Set if the run fails, but with none of the kinds of failure for which the corpus entry was kept. */
   readonly isOtherKind?: true;
-  /** A recorded run of an ordinary entry was excused, or a neighbour that had its own kind. */
+  /**
+   * Set if a known failure may hide a regression of this ordinary corpus entry: a recorded run was tolerated, or a
+   * variation with the entry's own kind was.
+   */
   readonly isSuspended?: true;
-  /** The reason of a known entry. For an ordinary one: that of the known failure whose kinds its neighbour has. */
+  /**
+   * The reason given to `keep --known` for this entry. For an ordinary entry, the reason of the known failure that its
+   * variation matches.
+   */
   readonly reason?: string;
 };
 
 const count = z.number().nonnegative();
 const counts = z.record(z.string(), z.number());
 
-/** The schema accepts fields that other versions add, and no summary counts them. */
+/** The schema of a result line. It accepts unknown fields from other versions, which summaries ignore. */
 const lineSchema = z.looseObject({
   ...RESULT_FIELDS,
   wallMs: count,
@@ -142,7 +169,8 @@ const lineSchema = z.looseObject({
 
 /** The key of a run within its campaign. */
 export function runKey({ scenario, seed, corpusId, origin }: RunName): string {
-  // A seed of the baseline runs again if the campaign has drawn another input for it.
+  // Distinguish baseline runs, because a baseline's seed runs again if the campaign generated another input for that
+  // seed.
   return JSON.stringify([scenario, seed, corpusId ?? null, origin === "baseline"]);
 }
 
@@ -157,15 +185,15 @@ function checksum(json: string): string {
 
 export type PlacedLine = {
   readonly line: RunLine;
-  /** From 1. */
+  /** The line number in the results file, starting at 1. */
   readonly number: number;
-  /** Where the next line begins, bytes. */
+  /** The byte offset at which the next line begins. */
   readonly end: number;
 };
 
 /**
- * The lines of a results file, one by one. `notice` is called for a torn last line. Throws UsageError for damage before
- * it.
+ * Streams the lines of a results file. Calls `notice` for a torn last line, and throws UsageError for any earlier
+ * damage.
  */
 export function* eachLine(file: string, notice: (message: string) => void): Generator<PlacedLine, void> {
   let damaged: RawLine | undefined;
@@ -183,7 +211,10 @@ export function* eachLine(file: string, notice: (message: string) => void): Gene
   if (damaged !== undefined) notice(`${file}: the last line is torn and was dropped; its run will be repeated.`);
 }
 
-/** Those of the lines that are wanted, by default all. Throws UsageError also for two of them about one run. */
+/**
+ * Reads the result lines that `isWanted` accepts, by default all. Throws UsageError for a damaged file, or for two
+ * accepted results of the same run.
+ */
 export function readLines(
   file: string,
   notice: (message: string) => void,
@@ -204,7 +235,9 @@ export function readLines(
   return { lines, bytes };
 }
 
-/** A run as messages name it; the file may have been edited, and its names may be of any length. */
+/**
+ * Formats a run's name for a message. Unusual names are quoted, because an edited file may contain names of any length.
+ */
 export function shownRun({ scenario, seed, corpusId, origin }: RunName): string {
   const name = /^[\w.-]{1,80}$/.test(scenario) ? scenario : quoted(scenario);
   return `${name}, ${runLabel({ seed, origin, isCorpus: corpusId !== undefined }, quoted)}`;

@@ -15,7 +15,7 @@ export const CAMPAIGN_FILES = {
   page: "report.html",
 } as const;
 
-/** Files in the folder of a run that did not hold. */
+/** The files in the folder of a failed or unknown run. */
 export const FAILURE_FILES = {
   repro: "repro.json",
   shrunk: "shrunk.json",
@@ -25,7 +25,7 @@ export const FAILURE_FILES = {
   page: "report.html",
 } as const;
 
-/** The file with every step of a repro's run, which `explain` writes. */
+/** Returns the path of the file in which `explain` writes every step of a repro's run. */
 export function storyFileOf(repro: string): string {
   return `${repro.replace(/\.json$/, "")}.story.txt`;
 }
@@ -33,7 +33,10 @@ export function storyFileOf(repro: string): string {
 export const FAILURES_FOLDER = "failures";
 export const COVERAGE_FOLDER = "coverage";
 
-/** Folder names have at most 255 bytes on most file systems, and the scenario's name and a suffix need some of them. */
+/**
+ * Maximum length of the seed's part of a folder name. Most file systems allow 255 bytes, and the scenario's name and a
+ * suffix need some of them.
+ */
 const SEED_NAME_MAX = 120;
 
 /** Where the campaign in `folder` keeps the files of a failure. */
@@ -41,16 +44,19 @@ export function failureFolderIn(folder: string, { scenario, seed, corpusId, orig
   const corpus = corpusId === undefined ? "" : `@corpus-${corpusId.slice(0, 8)}`;
   const failures = path.join(folder, FAILURES_FOLDER);
   const name = `${scenario}-${seedName(seed)}${corpus}${origin === "baseline" ? "@baseline" : ""}`;
-  // Windows refuses some names, and like macOS confuses those that differ only in case.
+  // Use a name with a hash where necessary: Windows rejects some names, and both Windows and macOS ignore case.
   const other = path.join(failures, `${name.replaceAll("*", "_")}~${hashOf(name)}`);
   const isRefused = process.platform === "win32" && /\*|\.$/.test(name);
   const isTaken = isMiscased(path.join(failures, name), failures);
   return isRefused || isTaken || fs.existsSync(other) ? other : path.join(failures, name);
 }
 
-/** The seed, percent-encoded. One that is long or not well-formed text is cut and ends in a hash. */
+/**
+ * Returns the seed, percent-encoded for a folder name. A long or ill-formed seed is truncated, and gets a hash as its
+ * suffix.
+ */
 export function seedName(seed: string): string {
-  // Half of a surrogate pair, as JSON can hold it, has no percent-encoding.
+  // Replace lone surrogates, which JSON can hold but which cannot be percent-encoded.
   const wellFormed = Buffer.from(seed, "utf8").toString("utf8");
   const name = encodeURIComponent(wellFormed);
   if (name.length <= SEED_NAME_MAX && wellFormed === seed) return name;

@@ -1,4 +1,4 @@
-/** Reads the store of a campaign, as this or any earlier release wrote it. `Store` writes it. */
+/** Reads the folder of a campaign that `Store` has written, in this or any earlier release. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -14,7 +14,7 @@ import { StoredFailure } from "./stored-failure.ts";
 import { configSchema, reportSchema } from "./stored-schemas.ts";
 import { shellFlag } from "../../runtime/text/shell.ts";
 
-/** What the campaign was asked to do, as far as other commands need it. */
+/** The parts of a campaign's stored configuration (campaign.json) that other commands need. */
 export type CampaignConfig = {
   readonly base: string | null;
   readonly flags: StoredFlags;
@@ -23,7 +23,10 @@ export type CampaignConfig = {
   readonly sources: { readonly [name: string]: string };
 };
 
-/** The flags by which --last-failed and merge choose runs have types; the others are only compared. */
+/**
+ * The flags stored in campaign.json. Those that `--last-failed` and `merge` use to choose runs are typed, and the
+ * others are only compared.
+ */
 export type StoredFlags = {
   readonly scenarios?: readonly string[] | undefined;
   readonly set?: readonly string[] | undefined;
@@ -64,7 +67,10 @@ export type StoredScenario = Omit<ScenarioReport, "wallMs" | "notRun" | "plans" 
 
 type CampaignFile = keyof typeof CAMPAIGN_FILES;
 
-/** Every method that reads throws UsageError for a file that is missing, damaged, or of a newer version. */
+/**
+ * Reads the files of a stored campaign. Its reading methods throw UsageError for a file that is missing, damaged, or of
+ * a newer version.
+ */
 export class StoredCampaign {
   readonly folder: string;
 
@@ -119,8 +125,8 @@ export class StoredCampaign {
   }
 
   /**
-   * The failure whose repro was at this path when the campaign ran. The store may have been moved since, also from
-   * Windows to another system.
+   * Returns the stored failure for a repro path that the campaign recorded. It works even if the store was moved since,
+   * including from Windows to another system.
    */
   failureOf(repro: string): StoredFailure {
     const name = path.win32.basename(path.win32.dirname(repro));
@@ -132,7 +138,10 @@ export class StoredCampaign {
     return parseJson(readTextFile(file), file, "Expected a file written by a campaign (docs/reference/store.md).");
   }
 
-  /** Reports of the first release list no reasons and no unknown runs, but the results have both. */
+  /**
+   * Fills in the failure reasons and unknown runs from the result lines, because reports of the first release lack
+   * them.
+   */
   #withReasons(report: StoredReport): StoredReport {
     const names = report.scenarios.map(({ name }) => name);
     const aggregate = new Aggregate(names);

@@ -1,4 +1,4 @@
-/** Reads the folder that a campaign keeps for a run that did not hold. */
+/** Reads the folder that a campaign keeps for a failed or unknown run. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { readHistoryJsonl } from "../../checkers/formats/history-jsonl.ts";
@@ -21,10 +21,13 @@ export type StoredVerdict = Pick<RunOutcome, "verdicts"> &
 
 type FailureFile = keyof typeof FAILURE_FILES;
 
-/** A stored trace or history is held in memory as a whole. */
+/** Maximum size of a stored trace or history, each of which is loaded into memory as a whole. */
 const LINES_FILE_BYTES_MAX = 1024 * MIB;
 
-/** Every method that reads throws UsageError for a file that is missing, damaged, or of a newer version. */
+/**
+ * Reads the files of one stored failure. Its reading methods throw UsageError for a file that is missing, damaged, or
+ * of a newer version.
+ */
 export class StoredFailure {
   readonly folder: string;
 
@@ -44,7 +47,7 @@ export class StoredFailure {
     return readRepro(this.path("repro"));
   }
 
-  /** Null if the failure was not shrunk. */
+  /** Returns the shrunk repro, or null if the failure was not shrunk. */
   shrunk(): Repro | null {
     return this.has("shrunk") ? readRepro(this.path("shrunk")) : null;
   }
@@ -60,7 +63,7 @@ export class StoredFailure {
     return this.#stream("history", (chunks) => [...readHistoryJsonl(chunks)]);
   }
 
-  /** Traces of the first release have no causes; each record then gets cause 0. */
+  /** Returns the stored trace. Traces of the first release have no causes, so each of their records gets cause 0. */
   trace(): TraceRecord[] {
     return this.#stream("trace", (chunks) => {
       const records: TraceRecord[] = [];

@@ -1,6 +1,6 @@
 /**
- * What the readers of a store rely on in its files. Other fields are let through, and fields that the first release did
- * not write are optional.
+ * The schemas of a store's files, covering the fields that readers rely on. Other fields are allowed, and fields that
+ * the first release did not write are optional.
  */
 import { z } from "zod";
 
@@ -8,7 +8,10 @@ const count = z.number().nonnegative();
 const verdict = z.enum(["held", "failed", "unknown"]);
 const propertyVerdict = z.enum(["valid", "invalid", "unknown"]);
 
-/** Flags that are only compared may be anything; those that --last-failed and merge use have types. */
+/**
+ * The schema of campaign.json. Only the flags that `--last-failed` and `merge` use are typed. The others are only
+ * compared.
+ */
 export const configSchema: z.ZodType = z.looseObject({
   base: z.string().min(1).nullable(),
   flags: z.looseObject({

@@ -1,4 +1,4 @@
-/** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
+/** Adds up the result lines of a campaign's runs into the report that `--json` prints. */
 import { Samples } from "../costs/samples.ts";
 import { distinctWarnings } from "../../run/warnings.ts";
 import type { FaultCounts } from "../../run/result.ts";
@@ -29,7 +29,10 @@ import { NOTE } from "../../run/verdict/denials.ts";
 export type FailureReport = {
   readonly seed: string;
   readonly property: string;
-  /** How its first property failed, and all its kinds (docs/campaigns/ci.md); absent where no evidence was kept. */
+  /**
+   * The first violated property with its anomaly. `kinds` has all kinds of the failure (docs/campaigns/ci.md). Both are
+   * absent if no evidence was kept.
+   */
   readonly signature?: string;
   readonly kinds?: readonly string[];
   /** A description of the failure, at most 2,000 characters. */
@@ -37,25 +40,25 @@ export type FailureReport = {
   readonly digest: string | null;
   readonly wallMs: number;
   readonly repro: string | null;
-  /** The run came from the corpus. */
+  /** Set if the run is a corpus entry. */
   readonly isCorpus?: true;
-  /** Absent for a seed, and for an entry of the corpus. */
+  /** Why the run was part of the campaign. Absent for an ordinary seed and for a corpus entry. */
   readonly origin?: Origin;
 };
 
-/** Runs that are unknown for the same reason, apart from numbers in its text. */
+/** A group of runs whose verdict is unknown for the same reason. Numbers in the reason's text may differ. */
 export type UnknownReport = {
   readonly property: string;
-  /** The reason of the first run. */
+  /** Why the verdict is unknown, as reported by the group's first run. */
   readonly reason: string;
   readonly runs: number;
-  /** The total time of these runs. */
+  /** The total wall-clock time of the runs in this group. */
   readonly wallMs: number;
-  /** The seed of the first run. */
+  /** The seed of the group's first run, which serves as its example. */
   readonly seed: string;
-  /** That run came from the corpus. */
+  /** Set if the example run is a corpus entry. */
   readonly isCorpus?: true;
-  /** Absent for a seed, and for an entry of the corpus. */
+  /** Why the example run was part of the campaign. Absent for an ordinary seed and for a corpus entry. */
   readonly origin?: Origin;
   readonly repro: string | null;
 };
@@ -63,18 +66,21 @@ export type UnknownReport = {
 /** How many faults were planned for a scenario, and how many were never injected, by reason. */
 export type PlansReport = { readonly faults: number; readonly unstruck: { readonly [code: string]: number } };
 
-/** Something that a scenario declares, and that its runs did not test. Without `isUnknown`, it is only a remark. */
+/**
+ * Something that a scenario declares, but that its runs left untested. If `isUnknown` is true, it makes the campaign's
+ * verdict unknown. Otherwise it is only a remark.
+ */
 export type Gap = {
   readonly text: string;
   readonly isUnknown: boolean;
-  /** It is about what the runs did see, such as an error. */
+  /** Set if this is a note about something that did happen, such as an error, rather than about something untested. */
   readonly isNote?: true;
 };
 
 export type ScenarioReport = {
   readonly name: string;
   readonly runs: number;
-  /** How many of `runs` were added because no fault had had an effect; absent if none. */
+  /** How many of `runs` were added because no fault had an effect in the requested seeds. Absent if zero. */
   readonly addedRuns?: number;
   /** How many of `runs` were added for settings that the first seeds lacked; absent if none. */
   readonly coveringRuns?: number;
@@ -82,11 +88,14 @@ export type ScenarioReport = {
   readonly baselineRuns?: number;
   readonly corpusRuns: number;
   readonly held: number;
-  /** Without the runs whose failures are all known; `known` counts those, and is absent if there are none. */
+  /**
+   * The number of failed runs, excluding those tolerated as known failures. `known` counts those, and is absent if
+   * zero.
+   */
   readonly failed: number;
   readonly known?: number;
   readonly unknown: number;
-  /** The total time of its runs. */
+  /** The total wall-clock time of the scenario's runs. */
   readonly wallMs: number;
   /** Planned runs that were not executed, because the campaign stopped early. */
   readonly notRun: number;
@@ -95,47 +104,57 @@ export type ScenarioReport = {
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: FaultCounts;
   readonly plans: PlansReport;
-  /** Sorted by seed; at most the first 10,000. */
+  /** The failed runs that are not known failures, sorted by seed. At most the first 10,000 are listed. */
   readonly failures: readonly FailureReport[];
   /** Why runs are unknown, the most frequent reason first. */
   readonly unknowns: readonly UnknownReport[];
-  /** The unknown runs, with the order and limit of `failures`. */
+  /** The runs whose verdict is unknown, sorted by seed. At most the first 10,000 are listed. */
   readonly unknownRuns: readonly FailureReport[];
   readonly floors: Floors;
-  /** How often each rare branch was reached, over all runs. */
+  /** How often each mark (a named place in the code) was reached, summed over all runs. */
   readonly marks: { readonly [name: string]: number };
   /** An estimate of the coverage that more runs would add. */
   readonly novelty: NoveltyReport;
-  /** Only if it had aimed runs. */
+  /** The points and fault kinds that aimed runs covered. Absent if the scenario had no aimed runs. */
   readonly aimed?: AimedReport;
-  /** Its account, and the gaps in it, the gravest first. Absent in reports of earlier releases. */
+  /**
+   * The summary of what was tested. `gaps` lists what was left untested, the most serious first. Both are absent in
+   * reports of earlier releases.
+   */
   readonly tested?: TestedReport;
   readonly gaps?: readonly Gap[];
-  /** The runs that held although they tested little; absent if there are none. */
+  /** The runs that passed although they tested too little. Absent if there are none. */
   readonly untested?: UntestedReport;
-  /** What happened in none of its runs; absent if there is nothing to report. */
+  /**
+   * Things that could have happened but did in no run, such as a monitor checking something. Absent if there are none.
+   */
   readonly never?: NeverReport;
-  /** The remarks of its runs; absent if there are none. */
+  /** Advisory remarks from the scenario's runs, the most frequent first. Absent if there are none. */
   readonly remarks?: readonly RemarkReport[];
-  /** Its remaining runs were left out, because most had the same `scenario-error`. */
+  /**
+   * Set if the scenario's remaining runs were skipped, because most runs had the same `scenario-error` or no operation
+   * ever succeeded.
+   */
   readonly hasRepeatedError?: true;
-  /** Fractions that were passed to random streams, and messages that their codec cannot carry. */
+  /**
+   * Warnings from the runs, such as a fraction passed to a random stream, or a message that its codec cannot encode.
+   */
   readonly warnings?: readonly string[];
-  /** Only if every run held without a successful write, although it had writes: how many were invoked. */
+  /** The number of writes invoked. Present only if every run passed although none of its writes succeeded. */
   readonly failedWrites?: number;
   /** How often each host exited or crashed by itself; absent if none did. */
   readonly restarts?: { readonly [host: string]: number };
-  /** Only if it had runs of episodes. */
+  /** The results of the service's episodes. Absent if the scenario had no runs of episodes. */
   readonly episodes?: EpisodesReport;
-  /** Only for an application with routes. */
+  /** The route report: which routes of a service were tested. Present only for an application with routes. */
   readonly account?: Account;
-  /** Only where runs were validated against a specification. */
+  /** The results of validating runs against the scenario's specification. Absent if no run was validated. */
   readonly specification?: SpecificationReport;
 };
 
 /** How the runs of one scenario compare with its specification. */
 export type SpecificationReport = {
-  /** The root module. */
+  /** The name of the specification's root module. */
   readonly module: string;
   /** How many runs were validated. `mismatches` of them violated the specification. */
   readonly runs: number;
@@ -197,7 +216,7 @@ type Sum = {
   } | null;
   counts: Map<string, Tally>;
   effective: Tally;
-  /** In whole milliseconds; `wallMsSum` is exact. */
+  /** The wall-clock times of the runs, rounded to whole milliseconds. `wallMsSum` is their exact total. */
   wallMs: Tally;
   wallMsSum: number;
   failures: FailureReport[];
@@ -216,7 +235,7 @@ type Sum = {
 
 const REASON_MAX = 2000;
 const FAILURES_MAX = 10_000;
-/** A scenario whose runs are unknown for more reasons than this says something new in each of them. */
+/** Maximum number of distinct reasons for unknown verdicts per scenario. Further reasons are grouped together. */
 const UNKNOWNS_MAX = 1_000;
 
 const MEASURED = new Set(["completed", "invoked", "invokedInFaultWindow", "hottestKeyConcurrency", "messages"]);
@@ -273,7 +292,7 @@ export class Aggregate {
     if (line.verdict !== "held" && !isKnown(line)) addFailure(sum, line);
   }
 
-  /** A run with the `scenario-error` that most runs of the scenario have had; null if there is none. */
+  /** Returns a run with the error that the scenario keeps failing with, or null if it has no such error. */
   repeatedError(name: string): RunLine | null {
     return this.#sums.get(name)?.repeatedError.example ?? null;
   }
@@ -284,7 +303,7 @@ export class Aggregate {
     return [...this.#sums].flatMap(([name, sum]) => (sum.faultEvidence.isMissing && mayPass(sum) ? name : []));
   }
 
-  /** How many runs of a scenario the plan does not count. */
+  /** Returns the number of a scenario's runs that were added beyond the run plan: added seeds and baseline runs. */
   addedRuns(name: string): number {
     const sum = this.#sums.get(name);
     return sum === undefined ? 0 : sum.faultEvidence.addedRuns + sum.baselineRuns;
@@ -297,8 +316,8 @@ export class Aggregate {
   }
 
   /**
-   * In order of scenario names as given; failures by seed. `notRun`: by scenario, how many runs were planned and not
-   * run.
+   * Returns a report for each scenario, in the order given to the constructor. `notRun` has each scenario's number of
+   * planned runs that were not executed.
    */
   scenarios(
     notRun: ReadonlyMap<string, number> = new Map(),
@@ -367,7 +386,7 @@ export class Aggregate {
     });
   }
 
-  /** How many new things the next run is expected to show, over all scenarios in turn. */
+  /** Returns the expected number of new coverage items in the next run, averaged over all scenarios. */
   newPerRun(): number {
     const all = [...this.#sums.values()].map(({ novelty }) => novelty);
     const sum = (pick: (novelty: Novelty) => number): number => all.reduce((total, each) => total + pick(each), 0);
@@ -407,8 +426,9 @@ export class Aggregate {
 }
 
 /**
- * Faults can leave a run of a correct system with too little to check, or with too many orders. One thin run in ten is
- * only a remark, and so is one in ten that is undecided and was followed up.
+ * Returns true if a scenario's unknown runs are few enough to be only a remark. Faults can leave a correct system's run
+ * with too little to check, or with too many orders to search. One run in ten may have too little to check, and one in
+ * ten may be undecided if its follow-up runs passed.
  */
 function hasFewUnknownRuns({ unknown, tested: { thinRuns, searchedRuns }, lines }: Sum): boolean {
   return unknown > 0 && unknown === thinRuns + searchedRuns && thinRuns * 10 <= lines && searchedRuns * 10 <= lines;
@@ -416,7 +436,7 @@ function hasFewUnknownRuns({ unknown, tested: { thinRuns, searchedRuns }, lines 
 
 function withUnknownRunsHeld({ held, unknown, unknowns, tested }: Sum): Partial<ScenarioReport> {
   const before = tested.report().untested ?? { runs: 0, reasons: {}, isStrict: false };
-  // The second line of an undecided run names the call.
+  // Keep two lines of the reason, because for an undecided run the second line names the call.
   const summaryOf = (reason: string): string =>
     reason
       .split("\n", 2)
@@ -430,7 +450,10 @@ function withUnknownRunsHeld({ held, unknown, unknowns, tested }: Sum): Partial<
   return { held: held + unknown, unknown: 0, unknowns: [], unknownRuns: [], untested: little };
 }
 
-/** Lines come in any order: the first by seed stay, the same for any number of workers. */
+/**
+ * Lists a failed or unknown run. Results arrive in any order, so trimming keeps the lowest seeds, whatever the number
+ * of workers.
+ */
 function addFailure(sum: Sum, line: RunLine): void {
   const list = line.verdict === "failed" ? "failures" : "unknownRuns";
   sum[list].push(failureOf(line));
@@ -438,7 +461,7 @@ function addFailure(sum: Sum, line: RunLine): void {
 }
 
 function firstFailures(failures: readonly FailureReport[]): FailureReport[] {
-  // Lines of the corpus may share their seed with each other and with a run of the campaign.
+  // Break ties, because corpus entries may share a seed with each other and with an ordinary run.
   const tie = ({ isCorpus, digest }: FailureReport): string => `${isCorpus === true ? "corpus" : "own"} ${digest}`;
   return [...failures]
     .sort((x, y) => compareSeeds(x.seed, y.seed) || compareSeeds(tie(x), tie(y)))
@@ -452,7 +475,7 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const told = `${property} ${(line.cause ?? reason).replace(/\d+/g, "#")}`;
   const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
   const before = unknowns.get(key);
-  // Lines come in any order: the first seed by number keeps the report the same for any number of workers.
+  // Use the lowest seed as the example. Results arrive in any order, and the report must not depend on the workers.
   const isFirst = before === undefined || (compareSeeds(line.seed, before.seed) || (line.isCorpus ? 1 : -1)) < 0;
   const first = isFirst ? line : before;
   const wallMs = (before?.wallMs ?? 0) + line.wallMs;
@@ -466,7 +489,10 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   });
 }
 
-/** The property that decided, and all that is not valid as the reason. */
+/**
+ * Describes a failed or unknown run: the property that decided its verdict, and the reasons of all its non-valid
+ * properties.
+ */
 function failureOf(line: RunLine): FailureReport {
   const deciding = line.verdict === "failed" ? "invalid" : "unknown";
   const decided = line.properties.filter(({ verdict }) => verdict === deciding).map(({ name }) => name);

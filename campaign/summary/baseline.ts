@@ -7,24 +7,28 @@ import { type EarlierReport, type Share, shareIn, withHigherShares } from "../co
 import { StoredCampaign, type StoredFlags } from "../store/stored-campaign.ts";
 
 export type Baseline = {
-  /** The path that was given, which may also be that of a file. */
+  /** The path given to `--baseline`: a campaign's folder, or a baseline file. */
   readonly folder: string;
   readonly flags: StoredFlags;
   readonly report: EarlierReport;
-  /** Absent in the folder of an earlier release. */
+  /** The content of the baseline file, with the saved costs. Absent for a campaign folder of an earlier release. */
   readonly file?: BaselineFile;
-  /** How many runs of the baseline reached a mark. The report only counts how often they did. */
+  /**
+   * Returns how many runs of the baseline reached a mark. The report has only the total number of times it was reached.
+   */
   readonly runsWith?: (scenario: string, mark: string) => number;
 };
 
-/** The accepted chance of calling a kind gone although its rate has not changed. */
+/**
+ * Significance level: the accepted probability of reporting a kind of failure as gone although its rate is unchanged.
+ */
 const ERROR_MAX = 0.05;
 
-/** Throws UsageError unless the path is that of a finished campaign's folder, or of a baseline file. */
+/** Reads a baseline from a finished campaign's folder or from a baseline file. Throws UsageError for any other path. */
 export function readBaseline(folder: string): Baseline {
   if (fs.existsSync(folder) ? fs.statSync(folder).isFile() : folder.endsWith(".json")) {
     const file = readBaselineFile(folder);
-    // Its marks are compared as costs.
+    // Leave `marks` empty, because the marks of a baseline file are compared as costs instead.
     const scenarios = file.scenarios.map((each) => ({ ...each, marks: {}, failures: [] }));
     return { folder, flags: file.flags, report: { ...file, scenarios }, file };
   }
@@ -42,8 +46,9 @@ function markRunsOf(stored: StoredCampaign): NonNullable<Baseline["runsWith"]> {
 }
 
 /**
- * At an unchanged rate, each of `count` failures falls into the baseline with a chance of its share of all runs. This
- * many runs make it unlikely that all of them did.
+ * Returns how many runs without a failure show that it is gone, if it occurred `count` times in `runs` baseline runs.
+ * At an unchanged rate, each failure falls into the baseline with a probability equal to its share of all runs. With
+ * this many new runs, it is unlikely that all of them did.
  */
 export function runsNeeded({ count, runs }: { readonly count: number; readonly runs: number }): number {
   return Math.ceil(runs * (Math.exp(-Math.log(ERROR_MAX) / count) - 1));
@@ -66,8 +71,8 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
       if (own === undefined) return { scenario, kind, count, status: "not run" };
       if (otherFlags.length > 0 || count === corpusCount) return { scenario, kind, count, status: "not seen" };
       const needed = runsNeeded({ count: count - corpusCount, runs });
-      // A run that another failure ended, or that has no verdict, may not have come to this one. The baseline's own
-      // seeds are no evidence either, because they were chosen for not failing.
+      // Count only passing seeds as evidence. A run that failed otherwise, or has no verdict, may not have reached this
+      // failure. The baseline's own seeds do not count either, because they were chosen for not failing.
       return {
         scenario,
         kind,
@@ -110,7 +115,10 @@ function withCurrentNames(stored: EarlierReport, { failureKinds: now = [] }: Cam
   return { ...stored, ...(failureKinds && { failureKinds }) };
 }
 
-/** A report of an earlier release has only signatures. Each stands for the kinds of today's runs that have it. */
+/**
+ * Returns the baseline's kinds of failure. A report of an earlier release has only signatures, so each is mapped to the
+ * kinds of the current runs with that signature.
+ */
 function earlierKinds({ failureKinds, scenarios }: EarlierReport, now: CampaignReport): readonly Counted[] {
   if (failureKinds !== undefined) return failureKinds;
   return scenarios.flatMap(({ name, failures }) => {

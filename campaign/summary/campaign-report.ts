@@ -20,7 +20,7 @@ export type CampaignReport = {
   readonly determinism: { readonly checked: number; readonly differed: number };
   /** Reachability properties that no run satisfied. */
   readonly sometimesMissed: readonly string[];
-  /** The same properties, with the scenarios that declare them. */
+  /** The reachability properties that no run satisfied, each with the scenario that declares it. */
   readonly unreached: readonly Unreached[];
   /** How much new coverage the next run is expected to add (docs/reference/cli.md). */
   readonly newPerRun: number;
@@ -29,69 +29,88 @@ export type CampaignReport = {
   /** Why some planned runs were not executed; absent if all were. */
   readonly stopped?: StopReason;
   readonly interrupted?: true;
-  /** The runs that were killed once, and whose second attempt the interruption prevented. */
+  /** The runs that were killed once, and were not retried because the campaign was interrupted. */
   readonly setAside?: readonly string[];
   /** The shards that `merge --partial` did not have, such as "2/4"; absent if it had all. */
   readonly missingShards?: readonly string[];
   /** The failures by scenario and kind, known ones included. Absent in reports of earlier releases. */
   readonly failureKinds?: readonly FailureKindReport[];
-  /** The failures that need no fault, or that need the strict disk model; absent if none was found. */
+  /** The failures that also occur without any fault, or that need the strict disk model. Absent if none was found. */
   readonly controlFindings?: readonly ControlFinding[];
-  /** Absent in reports of earlier releases. */
+  /** The results of the corpus entries. Absent in reports of earlier releases. */
   readonly corpus?: CorpusReport;
-  /** The scenarios whose aimed runs a range of seeds left out; absent if there are none. */
+  /** The scenarios whose aimed runs were skipped because the seeds were given as a range. Absent if there are none. */
   readonly aimedSkipped?: readonly string[];
-  /** The default number of seeds, if it ended the campaign before its time limit. */
+  /** The default number of seeds. Present only if the campaign ran out of those seeds before its time limit. */
   readonly endedByDefaultSeeds?: number;
-  /** With --baseline. */
+  /** The comparison of failures and marks with an earlier campaign. Present only with `--baseline`. */
   readonly baseline?: BaselineReport;
   /** With --baseline: how the costs have changed. */
   readonly costs?: CostReport;
   readonly scenarios: readonly ScenarioReport[];
   readonly totals: CampaignTotals;
   readonly residentMbPeak: number;
-  /** With --coverage (docs/campaigns/coverage.md). */
+  /** The code coverage of the runs. Present only with `--coverage` (docs/campaigns/coverage.md). */
   readonly codeCoverage?: CodeCoverage;
 };
 
 /**
- * `time`: --time-limit; `failures`: --bail, --max-failures or a repeated `scenario-error`; `novelty`: --until; `interrupted`: a signal; `shards`:
- * merged while some were missing.
+ * Why a campaign stopped early.
+ * - `time`: `--time-limit`.
+ * - `failures`: `--bail`, `--max-failures` or a repeated `scenario-error`.
+ * - `novelty`: `--until`.
+ * - `interrupted`: a signal.
+ * - `shards`: it was merged while some shards were missing.
  */
 export type StopReason = "time" | "failures" | "novelty" | "interrupted" | "shards";
 
-/** What a choice of runs leaves out that the user may have expected. */
+/** The runs that a campaign's options left out, although the user may have expected them. The report mentions them. */
 export type LeftOut = {
   readonly corpus?: CorpusReport["skipped"];
-  /** A sentence for each file of the corpus that belongs to no scenario. */
+  /** A message for each corpus file that belongs to no scenario. */
   readonly orphans?: readonly string[];
   readonly moved?: CorpusReport["moved"];
   readonly aimed?: readonly string[];
-  /** The settings that `--set` has fixed. Absent for listed seeds, which are not meant to cover any values. */
+  /**
+   * The names of the settings that `--set` fixed. Absent for individually listed seeds, which need not cover any
+   * values.
+   */
   readonly fixed?: readonly string[] | undefined;
-  /** The number of seeds, if it is the default. */
+  /** The number of seeds per scenario. Present only if the user did not choose it. */
   readonly defaultSeeds?: number | undefined;
 };
 
-/** A kind of the baseline that this campaign does not have. */
+/** A kind of failure that occurred in the baseline campaign, but not in this campaign. */
 export type AbsentKind = {
   readonly scenario: string;
   readonly kind: string;
-  /** In how many runs of the baseline it occurred. */
+  /** The number of the baseline's runs that had this kind of failure. */
   readonly count: number;
-  /** "not seen": its absence may be chance. "not run": this campaign does not have its scenario. */
+  /**
+   * "gone": chance is unlikely to explain the absence of this kind of failure. "not seen": the absence may be chance.
+   * "not run": this campaign does not have its scenario.
+   */
   readonly status: "gone" | "not seen" | "not run";
-  /** How many runs without it make it gone. Absent if no number would: only the corpus had it, or the flags differ. */
+  /**
+   * The number of passing runs needed to call this kind of failure gone. Absent if no number suffices, because only the
+   * corpus had it or the flags differ.
+   */
   readonly runsNeeded?: number;
 };
 
 export type BaselineReport = {
   readonly folder: string;
-  /** The flags that change the runs, and that the two campaigns do not share. */
+  /** The flags that affect the runs, and that differ between this campaign and the baseline. */
   readonly otherFlags: readonly string[];
-  /** An earlier release wrote the baseline, which has only signatures. They separate fewer causes than kinds. */
+  /**
+   * True if the baseline is from an earlier release, which stored only signatures. They distinguish fewer causes than
+   * kinds do.
+   */
   readonly isBySignature: boolean;
   readonly absentKinds: readonly AbsentKind[];
-  /** The marks that the baseline reached `count` times, and whose absence from this campaign is hardly chance. */
+  /**
+   * The marks that the baseline reached `count` times and this campaign never did, where chance is unlikely to explain
+   * that.
+   */
   readonly lostMarks: readonly { readonly scenario: string; readonly mark: string; readonly count: number }[];
 };

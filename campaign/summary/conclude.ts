@@ -1,4 +1,4 @@
-/** What a campaign came to: its document and its exit code. */
+/** Computes the report and the exit code of a finished campaign. */
 import { assertInvariant } from "../../sim/invariant.ts";
 import { EXIT, exitOfVerdict, worstExit } from "../../runtime/command/errors.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
@@ -21,14 +21,14 @@ export type Conclusion = {
   readonly base: string | null;
   readonly seedsText: string;
   readonly workers: number;
-  /** The seeds were asked for one by one. */
+  /** True if the user asked for specific seeds, all of which must run for the campaign to pass. */
   readonly isExact?: boolean | undefined;
-  /** Of each scenario one run was promised, and no more. */
+  /** True if the number of seeds is unlimited. Only one run per scenario is then required. */
   readonly isEndless?: boolean | undefined;
   readonly isPlanGiven?: boolean | undefined;
   readonly earlierEpisodes?: EpisodesReport | undefined;
   readonly leftOut?: LeftOut | undefined;
-  /** The entries of the corpus in all shards. */
+  /** The runs of all corpus entries, including those of other shards. */
   readonly corpus?: readonly PlannedRun[];
   readonly timeLimitMs?: number | undefined;
   readonly plan: RunPlan;
@@ -39,7 +39,7 @@ export type Conclusion = {
   readonly hasMonitors?: boolean;
   readonly hasDesignRules?: boolean | undefined;
   readonly validation?: unknown;
-  /** The tool itself failed in a run. */
+  /** True if some run ended with an internal error of Seedbed. */
   readonly hasBug: boolean;
   readonly wallMs: number;
   readonly residentBytesPeak: number;
@@ -69,7 +69,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
       : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
   const { corpus: skipped, orphans = [], moved = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
   const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
-  // Without its monitors or its specification, an entry may only look fixed, or its property gone.
+  // With monitors or validation turned off, a corpus entry may wrongly seem fixed, or its property removed.
   const hasAllMonitors = conclusion.hasMonitors !== false && conclusion.hasDesignRules !== false;
   const checksAll = hasAllMonitors && conclusion.validation !== "none";
   const corpus = {
@@ -129,9 +129,12 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   return { report: marked, exitCode };
 }
 
-/** The highest one, if several entries have the kind. */
+/**
+ * Returns how often a known failure occurred when it was kept. If several corpus entries have its kind, returns the
+ * highest rate.
+ */
 function shareAtKeep({ corpus = [] }: Conclusion, row: FailureKindReport): Share | undefined {
-  // The share of one former name among several is not comparable.
+  // Use a former name only if there is just one. The rate of one among several is not comparable with their total.
   const names = [row.kind, ...(row.formerKinds?.length === 1 ? row.formerKinds : [])];
   const shares = corpus.flatMap(({ kept }) =>
     kept?.scenario === row.scenario ? names.flatMap((name) => kept.kept?.shares?.[name] ?? []) : [],
@@ -146,7 +149,10 @@ function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion)
   return [`${count === 1 ? "1 entry" : `${count} entries`} of the corpus did not run: ${why}`];
 }
 
-/** What never happened is advice to the author of a scenario, and a user cannot follow it for a built-in one. */
+/**
+ * Removes the `never` advice from a built-in scenario's report, since only its author could follow it. It stays if a
+ * monitor checked nothing.
+ */
 function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
   const { never, ...rest } = report;
   const isBuiltIn = entries?.some(({ ref }) => ref.name === report.name && ref.file === null) === true;
@@ -165,9 +171,7 @@ function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusi
   return account.routes.length === 0 && !account.objections?.length ? report : { ...report, account };
 }
 
-/**
- * Whether something that was asked for by name was never looked at: a seed, a repro of the corpus, a whole scenario.
- */
+/** Returns true if something explicitly requested did not run: a specific seed, a corpus entry, or a whole scenario. */
 function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios: readonly ScenarioReport[]): boolean {
   if (missing > 0 && isExact === true) return true;
   if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;

@@ -1,4 +1,4 @@
-/** The runs of episodes in a campaign, and what they add up to. */
+/** Plans a campaign's runs of service episodes, and adds up their results. */
 import {
   type EpisodeReport,
   episodeRunsOf,
@@ -15,21 +15,26 @@ import type { RunLine } from "../store/run-line.ts";
 import type { PlannedRun, RunPlan } from "../runs/run-plan.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 
-/** `only`: no run with random faults. `skip`: no run of episodes. */
+/** The values of `--episodes`. With `only`, no run has random faults. With `skip`, no episodes run. */
 export const EPISODE_CHOICES = ["only", "skip"] as const;
 export type EpisodeChoice = (typeof EPISODE_CHOICES)[number];
 
-/** A finding with the first run that has it. `runs` counts all that do. */
+/**
+ * A bug found by episodes, with the seed and repro of the first run that showed it. `runs` counts all runs that did.
+ */
 export type CampaignFinding = Finding & { readonly seed: string; readonly repro: string | null; readonly runs: number };
 
-/** One finding for each cause. */
+/** The combined results of a scenario's runs of episodes. Findings with the same cause are merged. */
 export type EpisodesReport = Omit<EpisodeReport, "findings"> & {
   readonly runs: number;
   readonly wallMs: number;
   readonly findings: readonly CampaignFinding[];
 };
 
-/** Throws UsageError if only episodes are wanted, and there are none. */
+/**
+ * Returns the runs of episodes for the selected scenarios. Throws UsageError if episodes were explicitly requested, and
+ * there are none.
+ */
 export function episodeRuns(
   selected: readonly Cataloged[],
   choice: EpisodeChoice | undefined,
@@ -51,7 +56,7 @@ export function episodeRuns(
 
 /** How many runs of episodes of this scenario a plan has. */
 export function episodesPlanned(plan: RunPlan, scenario: string): number {
-  // In any other scenario than a service's, such names are ordinary seeds.
+  // In a scenario without episodes, seeds with the names of episode runs are ordinary seeds.
   const entry = plan.entries?.find(({ ref }) => ref.name === scenario);
   if (entry !== undefined && entry.scenario.service?.episodes === undefined) return 0;
   const isExhaustive = plan.indexOf({ scenario, seed: episodeSeed(1, true) }) >= 0;
@@ -60,7 +65,7 @@ export function episodesPlanned(plan: RunPlan, scenario: string): number {
   return count;
 }
 
-/** Why the episodes of a scenario cannot pass: a run is missing. */
+/** Returns a message if some of a scenario's planned runs of episodes were not executed, which prevents a pass. */
 export function episodesLeftOut(
   plan: RunPlan,
   { name, episodes }: { readonly name: string; readonly episodes?: EpisodesReport },
@@ -69,7 +74,10 @@ export function episodesLeftOut(
   return missing > 0 ? [`the campaign ended before ${missing} of the runs of episodes of ${name}`] : [];
 }
 
-/** `lines` are those of runs of episodes, in any order. The campaign had `planned` of them. */
+/**
+ * Combines the results of a scenario's runs of episodes, given in any order. `planned` is how many the campaign
+ * planned.
+ */
 export function episodesOf(lines: readonly RunLine[], planned: number): EpisodesReport {
   const sorted = lines.toSorted((x, y) => Number(x.isCorpus) - Number(y.isCorpus) || compareSeeds(x.seed, y.seed));
   const own = sorted.filter(({ isCorpus }) => !isCorpus);

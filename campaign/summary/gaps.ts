@@ -29,28 +29,40 @@ type Account = ScenarioReport & {
   readonly tested: TestedReport;
   readonly scenario: Scenario;
   readonly isPlanGiven: boolean;
-  /** False if the scenario accepts this gap. */
+  /** Returns false if the scenario lists this kind of gap in `acceptedGaps`, so that it is not reported. */
   readonly minds: (kind: GapKind, subject?: string) => boolean;
 };
 
-/** Fewer runs, or fewer calls outside faults, can all miss something by chance. */
+/**
+ * Minimum number of runs, and of calls outside faults, to conclude that something is untested. Fewer can miss it by
+ * chance.
+ */
 const RUNS_MIN = 8;
 const CALLS_MIN = 10;
-/** A short workload may miss the faults in every second run. */
+/**
+ * Minimum number of runs with faults to conclude that the workload does not overlap them. A short workload may miss the
+ * faults in every second run.
+ */
 const RUNS_FOR_OVERLAP_MIN = 12;
-/** A run draws only some of the fault kinds. */
+/** Minimum number of runs to conclude that a fault kind has no effect, since each run draws only some of the kinds. */
 const RUNS_FOR_KINDS_MIN = 20;
 /** An error is rare if it is thrown at most once in this many runs with faults. */
 const RUNS_PER_RARE_ERROR = 4;
-/** Runs with a known failure may be the majority if at least this many others held. */
+/** A campaign in which most runs end in a known failure can still pass if at least this many other runs passed. */
 const HELD_MIN = 100;
 
-/** The rules, by what they need. Their gaps are printed in this order, after those that make the campaign unknown. */
+/**
+ * The rules that find what was left untested, grouped by when they apply. Their findings are printed in this order,
+ * after those that make the campaign unknown.
+ */
 const RULES = {
-  /** These also hold for an application, and for stored results that have no counts. */
+  /** Rules that always apply, even to a service, and to stored results that have no counts. */
   always: [idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues],
   counts: [errors, excusedErrors, openCalls, rareError],
-  /** A run that fails or reaches a limit ends early, so what it left out means nothing. */
+  /**
+   * Rules that apply only if the runs were complete. A run that fails or reaches a limit ends early, and so skips
+   * things.
+   */
   wholeRuns: [workload, operations, thinRuns],
   ownFaults: [untouchedNodes, disks, faultKinds],
 };
@@ -59,13 +71,13 @@ export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
   const { scenario, ref } = conclusion.plan.entries?.find((each) => each.scenario.name === report.name) ?? {};
   const gaps = RULES.always.flatMap((rule) => rule(report, conclusion, scenario));
   const { tested, failed, unknownRuns } = report;
-  // An application has its account of routes.
+  // The remaining rules do not apply to a service, which has its route report instead.
   if (tested === undefined || scenario === undefined || scenario.service !== undefined) return gaps;
   const minds: Account["minds"] = (...gap) => !acceptsGap(scenario, ...gap);
   const account: Account = { ...report, tested, scenario, minds, isPlanGiven: conclusion.isPlanGiven === true };
   const isCut = failed > 0 || unknownRuns.filter(({ isCorpus }) => !isCorpus).length > tested.thinRuns;
   const rules = isCut ? [] : [...RULES.wholeRuns, ...(conclusion.isPlanGiven ? [] : RULES.ownFaults)];
-  // Their remarks are advice to the author of a scenario, and a user cannot follow it for a built-in one.
+  // For a built-in scenario, drop the mere remarks. They are advice that only the scenario's author can follow.
   const own = rules.flatMap((rule) => rule(account)).filter(({ isUnknown }) => isUnknown || ref?.file !== null);
   gaps.push(...RULES.counts.flatMap((rule) => rule(account)), ...own);
   return gaps.sort((x, y) => Number(y.isUnknown) - Number(x.isUnknown));
@@ -80,7 +92,9 @@ function gap(what: string, remedy: string, accept: string | null, isUnknown = fa
   return { text: isUnknown ? `${what}. ${next[0]!.toUpperCase()}${next.slice(1)}` : `${what} (${next})`, isUnknown };
 }
 
-/** A ready workload has none of the fields that the remedies for other scenarios name. */
+/**
+ * Returns `remedy`, or generic advice for a ready workload, which lacks the scenario fields that the remedy mentions.
+ */
 function remedyFor(scenario: Scenario, remedy: string): string {
   return readyOperations(scenario) === undefined ? remedy : "check what the participant's functions do and return";
 }
@@ -89,7 +103,7 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
   if (!isGiven(scenario.operations)) return [];
   const { writes, reads, runsWithData, emptyReads = 0, runsWithFaults: all, runsWithOverlap: some } = tested;
   const rows = Object.entries(tested.operations).flatMap(([f, row]) => (f.startsWith(ACTION_ROW) ? [] : row));
-  // Runs that miss their floor stay unknown, whatever the scenario accepts.
+  // If over a tenth of the runs had too little to check, they stay unknown, so `acceptedGaps` cannot help.
   const isAcceptable = tested.thinRuns * 10 <= runs;
   const lack = (kind: GapKind, what: string, remedy: string, isUnknown = false): Gap[] =>
     minds(kind) || (kind === "workload" && !isAcceptable)
@@ -113,7 +127,8 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
 }
 
 function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Account): Gap[] {
-  // A ready workload declares every write that its options allow, also as a part of a composition.
+  // Ignore a ready workload's declared writes. It declares every write that its options allow, even as part of a
+  // composition.
   const declared = readyOperations(scenario) ? undefined : scenario.floors?.writes;
   const isRead = (f: string): boolean => !f.startsWith(ACTION_ROW) && readTest(scenario)(f);
   const isOfPart = (f: string): boolean => scenario.floors?.byPrefix?.[`${f.split("/")[0]}/`] !== undefined;
@@ -133,10 +148,11 @@ function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Accoun
     if (succeeded === 0 && (isSure || row.threw > 0))
       return never(`succeeded (${invoked} invoked${causeOf(row)})`, "fix that operation", isSure && isGrave);
     if (tested.runsWithOverlap < RUNS_MIN || f.startsWith(ACTION_ROW)) return [];
-    // A ready workload schedules its operations itself.
+    // For a ready workload, suggest more seeds, because the user does not schedule its operations.
     const ready = readyOperations(scenario) && "run more seeds";
     if (invoked === 0) return never("was invoked by the workload", ready ?? "check operations()");
-    // A pause also stops the caller, so no number of seeds makes it overlap a call that does not wait.
+    // A pause also stops the calling host, so a call that does not wait can never overlap a pause, however many seeds
+    // run.
     const hasOnlyPauses = Object.keys({ ...tested.faults.nodes, ...tested.faults.clients }).join() === "pause";
     if (duringFaults > 0 || invoked < 2 * runs || (ready && hasOnlyPauses)) return [];
     return never("overlapped a fault", isPlanGiven ? "change the plan's times" : (ready ?? "spread it over chaosUs"));
@@ -149,7 +165,10 @@ function errors({ name, tested, minds }: Account): Gap[] {
   );
 }
 
-/** A run cannot tell a slow start from a race between participants, nor a conflict from a timer that did nothing. */
+/**
+ * Returns notes on errors that were excused because the participant was starting or busy. They may still be bugs: a run
+ * cannot distinguish a slow start from a race between participants, nor a conflict from a timer that did nothing.
+ */
 function excusedErrors({ name, failed, tested: { errorsWithExcuse = [] }, minds }: Account): Gap[] {
   const when = "while it was starting or had other work, which excuses it";
   return errorsWithExcuse.flatMap((it) =>
@@ -168,7 +187,10 @@ function openCalls({ name, failed, tested, minds }: Account): Gap[] {
   });
 }
 
-/** Faults make a correct system throw too, but its usual errors are frequent. */
+/**
+ * Returns a note on a rare error in runs with faults. Faults also make a correct system throw, but those errors are
+ * frequent.
+ */
 function rareError({ name, failed, tested, minds }: Account): Gap[] {
   const named = tested.errors.map(errorKey);
   const all = (tested.errorsWithFaults ?? []).filter((it) => minds("errors", it.f) && !named.includes(errorKey(it)));
@@ -183,7 +205,9 @@ function thrownText(name: string, { f, error, times, ...run }: TestedReport["err
   return `${quoted(f)} of ${name} threw this error ${often} ${when} (${runLabel(run, quoted)}: ${error})`;
 }
 
-/** If they are few, the aggregate has counted them as held, with their reasons. */
+/**
+ * Returns a remark if over a tenth of the runs had too little to check. Fewer such runs were already counted as passed.
+ */
 function thinRuns({ name, runs, scenario, tested: { thinRuns: count } }: Account): Gap[] {
   const last = count * 2 > runs && runs >= RUNS_MIN ? remedyFor(scenario, "check operations()") : "run more seeds";
   const remedy = readyOperations(scenario)
@@ -193,7 +217,10 @@ function thinRuns({ name, runs, scenario, tested: { thinRuns: count } }: Account
   return count * 10 <= runs ? [] : [remark(text)];
 }
 
-/** If the nodes have fault kinds, `faultKinds` names those without an effect. */
+/**
+ * Reports a scenario whose faults all hit clients, because it has no fault kinds for nodes. `faultKinds` covers the
+ * case that it has some.
+ */
 function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account): Gap[] {
   const { nodes, clients } = tested.faults;
   if (faults.kinds.length + Object.keys(nodes).length > 0 || Object.keys(clients).length === 0) return [];
@@ -203,7 +230,10 @@ function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account):
   return hosts.length === 0 ? [] : [gap(what, 'give these hosts a fault, such as "kill"', "crashes")];
 }
 
-/** A kill keeps the page cache, so only a power loss tests a sync. */
+/**
+ * Reports hosts that wrote to a disk but never lost power. A kill keeps the page cache, so only a power loss tests a
+ * sync.
+ */
 function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: Account): Gap[] {
   const mayLosePower = (host: string): boolean => {
     const isOnlyNode = !nodesAreClients && Object.hasOwn(tested.nodes ?? {}, host);
@@ -225,11 +255,12 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: A
 function faultKinds({ name, tested, faults: injected, scenario, minds, warnings = [] }: Account): Gap[] {
   const { faults, plan } = scenario;
   if (tested.runsWithOverlap < RUNS_FOR_KINDS_MIN || plan !== undefined) return [];
-  // The summary has the kinds that were injected without any effect. Learned timing omits those that can have none.
+  // Skip kinds that were injected without effect, which the summary already lists, and kinds that learned timing may
+  // omit as pointless.
   const isNews = (kind: FaultKind): boolean =>
     injected[kind]?.effective !== 0 &&
     !(faults.learnsTiming && !isLasting(kind) && ["network", "disk"].includes(familyOf(kind)));
-  // More seeds cannot help these kinds.
+  // Skip the fault kinds that already have a warning, because more seeds cannot help them.
   const warned = [...warnings, ...kindWarnings(scenario, {})];
   return (["nodes", "clients"] as const).flatMap((role) => {
     const declared = role === "nodes" ? faults.kinds : (faults.clientKinds ?? []);
@@ -247,7 +278,8 @@ export function belowFloors({ name, runs, tested, untested, failedWrites }: Scen
     return [grave(`${untested.runs} of ${runs} runs of ${name} tested too little: ${reasons}`)];
   if (failedWrites === undefined) return [];
   const [worst] = Object.values(tested?.operations ?? {}).sort((x, y) => y.threw - x.threw);
-  // An operation that never succeeded has its own gap, with its error.
+  // Name the error only if the operation sometimes succeeded. One that never did is reported separately, with its
+  // error.
   const cause = worst?.threw && worst.succeeded > 0 ? causeOf(worst) : "";
   return [grave(`no write succeeded in any run of ${name} (${failedWrites} invoked${cause})`)];
 }
@@ -259,7 +291,7 @@ function causeOf({ error, seed, origin }: OperationRow & RunOrigin): string {
 function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): Gap[] {
   const { name, runs, addedRuns = 0 } = report;
   if (isPlanGiven) return idlePlan(report).map(grave);
-  // With `floors.mustTest`, the reason is there already.
+  // Report nothing if `belowFloors` already explains that the runs tested too little, as with `floors.mustTest`.
   if (!aggregate.withoutFault().includes(name) || belowFloors(report).length > 0) return [];
   if ((plan.addable?.(name) ?? []).length === 0) return [];
   const which = runs === 1 ? "the one run" : `any of the ${runs} runs`;
@@ -268,7 +300,7 @@ function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Co
   return [grave(`no fault had an effect in ${which} of ${name}: ${next}`)];
 }
 
-/** Says so if none of the faults that were planned for a scenario was injected. */
+/** Returns a message if none of the faults planned for a scenario was injected. */
 function idlePlan({ name, plans }: ScenarioReport): string[] {
   const unstruck = Object.values(plans.unstruck).reduce((sum, count) => sum + count, 0);
   if (plans.faults === 0 || unstruck < plans.faults) return [];
@@ -279,7 +311,10 @@ function idlePlan({ name, plans }: ScenarioReport): string[] {
     : [`none of the ${plans.faults} faults planned for ${name} was injected (${why})`];
 }
 
-/** A known failure ends its run or hides what else is wrong in it, so only the other runs are evidence. */
+/**
+ * Reports a scenario in which most runs ended in a known failure. Such a failure ends its run or hides other bugs in
+ * it, so only the other runs are evidence.
+ */
 function knownFailures(report: ScenarioReport, { aggregate }: Conclusion, scenario?: Scenario): Gap[] {
   const { name, runs, known = 0, held, failed, unknowns } = report;
   const late = `a known entry of ${name} did not reproduce in time, so runs of its kind are unknown: raise --time-limit`;
@@ -289,7 +324,7 @@ function knownFailures(report: ScenarioReport, { aggregate }: Conclusion, scenar
   const heldRuns = held - entries.filter(({ verdict }) => verdict === "held").length;
   if (failed > 0 || knownRuns <= heldRuns) return [];
   const what = `${knownRuns} of ${runs} runs of ${name} ended in a known failure`;
-  // A story is written to show its bug in every run, and more seeds would not change that.
+  // A script without search is meant to show its bug in every run, and more seeds would not change that.
   if (scenario?.script?.search === false) return [remark(`${what}, which may hide a bug in the rest of the script`)];
   if (heldRuns >= HELD_MIN) return [remark(`${what}, which may hide a second bug of its kind`)];
   const remedy =

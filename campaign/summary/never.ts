@@ -1,11 +1,11 @@
-/** The gaps and remarks about what happened in no run of a scenario. */
+/** Reports things that happened in no run of a scenario, such as a monitor that never checked anything. */
 import type { Scenario } from "../../run/scenario.ts";
 import { coveredSettings } from "../../run/settings.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { Conclusion } from "./conclude.ts";
 import type { NeverReport } from "./tested.ts";
 
-/** The values of settings with `isCovered` that no run had. */
+/** Returns a remark for each setting with `isCovered` that has values which no run drew. */
 export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, scenario?: Scenario): Gap[] {
   const drawn = report.tested?.values;
   const fixed = leftOut?.fixed;
@@ -23,14 +23,20 @@ export function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[
   return [{ text, isUnknown: true }];
 }
 
-/** A given plan fixes the faults of every run and keeps features off, so more seeds may help only without it. */
+/**
+ * Adapts a report's advice to `--plan`. A given plan fixes every run's faults and keeps features off, so more seeds
+ * help only without it.
+ */
 export function withPlanAdvice(report: ScenarioReport): ScenarioReport {
   if (report.never === undefined) return report;
   const leftOut = report.never.leftOut?.map((what) => what.replace("(more seeds", "(without --plan: more seeds"));
   return { ...report, never: { ...report.never, ...(leftOut && { leftOut }), isPlanGiven: true } };
 }
 
-/** The remarks on what else never happened. They name no scenario, so that a summary prints each once for all. */
+/**
+ * Returns remarks about silent channels, connections that never broke and clients that no fault hit. They name no
+ * scenario, so that the summary can print each once.
+ */
 export function neverSentences({ failed, never = {} }: Pick<ScenarioReport, "failed" | "never">): string[] {
   if (failed > 0) return [];
   const toBreak = `"reset" in ${never.isPlanGiven ? "the plan" : "faults.kinds"} tests reconnection`;

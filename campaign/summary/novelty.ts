@@ -1,44 +1,51 @@
 /**
- * How much is left to see: what each run of a scenario showed is counted, and how rare the rare things are says how many
- * there are that no run has shown yet.
+ * Estimates how much new behaviour further runs would reach, from how many coverage items were seen only rarely.
  *
- * Things are abstract states (where runs record them), marks, reachability properties that were true, kinds of failure,
- * and pairs of kinds of faults that both made a difference.
+ * The coverage items ("things") are abstract states if runs record them, marks, reachability properties that were true,
+ * kinds of failure, and pairs of fault kinds that both had an effect.
  *
- * The expected number of new ones in the next run is that of the things seen in one run alone, divided by the runs
- * (Good and Turing; Good, "The population frequencies of species", Biometrika 40, 1953). Nothing here depends on the
- * order of the runs: any number of workers, and merged shards, come to the same.
+ * The expected number of new items in the next run is the number of items seen in exactly one run, divided by the
+ * number of runs (the Good-Turing estimate; Good, "The population frequencies of species", Biometrika 40, 1953).
+ * Nothing depends on the order of the runs, so any number of workers, and merged shards, give the same result.
  */
 import { STATES_MAX } from "../../run/states.ts";
 import type { RunLine } from "../store/run-line.ts";
 
-/** What a run has shown. */
+/** The fields of a run's result from which its coverage items are derived. */
 export type Showing = Pick<RunLine, "marks" | "sometimes" | "faults" | "signature" | "states">;
 
 export type NoveltyReport = {
   /** How many distinct coverage items were reached. `once` of them were reached by only one run. */
   readonly seen: number;
   readonly once: number;
-  /** The expected number of new items in the next run; at least 1 divided by the number of runs. */
+  /** The expected number of new coverage items in the next run. It is at least 1 divided by the number of runs. */
   readonly perRun: number;
-  /** How many more runs would halve `perRun`; null if there are too few rare items for an estimate. */
+  /**
+   * How many more runs would halve the rate of new coverage (`perRun`). Null if there are too few rare items for an
+   * estimate.
+   */
   readonly halvedAfter: number | null;
-  /** `perRun` after fewer runs, averaged over all orders of the runs. */
+  /**
+   * The expected number of new coverage items per run after smaller numbers of runs, averaged over all orders of the
+   * runs.
+   */
   readonly curve: readonly { readonly runs: number; readonly perRun: number }[];
 };
 
-/** Fewer runs say nothing. */
+/** Minimum number of runs per scenario before the novelty estimate may stop a campaign. */
 export const ESTIMATE_RUNS_MIN = 10;
 
-/** Beyond this many different things no further ones are counted: a name that holds a number would fill the memory. */
+/**
+ * Maximum number of distinct coverage items tracked. Names that contain a number would otherwise exhaust the memory.
+ */
 const THINGS_MAX = STATES_MAX + 100_000;
 
 export class Novelty {
-  /** In how many runs each thing was seen. */
+  /** For each coverage item, the number of runs that reached it. */
   readonly #runsOf: Map<string, number> = new Map();
   runs = 0;
 
-  /** Returns the things that no run before has shown. */
+  /** Counts a run's coverage items, and returns those that no earlier run reached. */
   add(line: Showing): string[] {
     this.runs++;
     const discoveries: string[] = [];
@@ -55,7 +62,7 @@ export class Novelty {
     return this.#runsOf.get(thing) ?? 0;
   }
 
-  /** Things that one run alone has shown. */
+  /** The number of coverage items that exactly one run reached. */
   get once(): number {
     return this.#seenIn(1);
   }
@@ -77,7 +84,7 @@ export class Novelty {
     return count;
   }
 
-  /** At 1, 2, 5, 10, 20, … runs: how many things the next one shows that these have not (rarefaction). */
+  /** Returns the rarefaction curve: the expected number of new items in the next run, after 1, 2, 5, 10, 20, … runs. */
   #curve(): NoveltyReport["curve"] {
     const counts = [...this.#runsOf.values()];
     return steps(this.runs).map((runs) => {
@@ -87,7 +94,10 @@ export class Novelty {
   }
 }
 
-/** Of `once` things seen in one run alone among `runs`. One that was just missed would be one in all runs. */
+/**
+ * Returns the expected number of new items per run, if `once` items were each seen in only one of `runs` runs. `once`
+ * counts as at least 1, since a rare item may just have been missed.
+ */
 export function perRun(once: number, runs: number): number {
   return runs === 0 ? 1 : rounded(Math.max(once, 1) / runs);
 }
@@ -96,7 +106,7 @@ export function stateThing(state: number): string {
   return `state ${state}`;
 }
 
-/** Names of what a run has shown. */
+/** Yields the names of the coverage items that a run reached. */
 export function* thingsOf({ marks, sometimes, faults, signature, states = [] }: Showing): Generator<string> {
   for (const [state] of states) yield stateThing(state);
   for (const name of Object.keys(marks)) yield `mark ${name}`;
@@ -109,8 +119,9 @@ export function* thingsOf({ marks, sometimes, faults, signature, states = [] }: 
 }
 
 /**
- * The extrapolation of Chao et al., "Rarefaction and extrapolation with Hill numbers" (Ecological Monographs 84, 2014),
- * for samples with several things each: with every run the rate falls by the same share.
+ * Estimates how many more runs would halve the rate of new items, or returns null without enough data. It assumes that
+ * each run lowers the rate by the same fraction, as in the extrapolation for incidence data of Chao et al.,
+ * "Rarefaction and extrapolation with Hill numbers" (Ecological Monographs 84, 2014).
  */
 function halvedAfter(runs: number, once: number, twice: number): number | null {
   if (once === 0 || runs < 2) return null;
@@ -120,7 +131,10 @@ function halvedAfter(runs: number, once: number, twice: number): number | null {
   return Math.ceil(Math.log(0.5) / Math.log1p(-once / (runs * unseen + once)));
 }
 
-/** The chance that a thing of `seen` of all runs is in none of the first `runs` and in the next, in a random order. */
+/**
+ * Returns the probability that an item reached by `seen` of `all` runs first appears in run `runs + 1`, if the runs are
+ * shuffled.
+ */
 function firstSeenAfter(runs: number, seen: number, all: number): number {
   if (all - seen < runs) return 0;
   const missed =
@@ -128,7 +142,10 @@ function firstSeenAfter(runs: number, seen: number, all: number): number {
   return (Math.exp(missed) * seen) / (all - runs);
 }
 
-/** Stirling's series; exact to ten digits from 10 on, and below that added up. */
+/**
+ * Returns ln(n!). It is computed directly below 10, and from there on with Stirling's series, which is accurate to ten
+ * digits.
+ */
 function logFactorial(n: number): number {
   if (n < 10) {
     let product = 1;

@@ -1,18 +1,21 @@
-/** Reachability properties (`host.sometimes`, `host.reachable`) over all runs: where the campaign is blind. */
+/** Finds the reachability properties (`host.sometimes`, `host.reachable`) that no run of a campaign satisfied. */
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import { type Origin, referenceTo, type RunOrigin } from "../runs/run-name.ts";
 
-/** A property that no run has reached, and where to begin to look. */
+/** A reachability property that no run satisfied, with the run that came closest. */
 export type Unreached = {
   readonly name: string;
   readonly scenario: string;
-  /** The runs that asked for it in vain, and the nearest of them; of equally near ones the first by seed. */
+  /**
+   * The number of runs in which the property stayed false. `seed` is the run that came closest, and the lowest seed in
+   * a tie.
+   */
   readonly runs: number;
   readonly seed: string;
-  /** That run came from the corpus. */
+  /** Set if the run that came closest is a corpus entry. */
   readonly isCorpus?: true;
-  /** Absent for a seed, and for an entry of the corpus. */
+  /** Why the closest run was part of the campaign. Absent for an ordinary seed and for a corpus entry. */
   readonly origin?: Origin;
   readonly distance?: number;
 };
@@ -32,7 +35,7 @@ export class Reachability {
       if (this.#reached.has(name)) continue;
       const key = JSON.stringify([name, scenario]);
       const before = this.#unreached.get(key);
-      // Lines come in any order.
+      // Results arrive in any order, so compare this run with the closest so far.
       const own = {
         name,
         scenario,
@@ -45,7 +48,10 @@ export class Reachability {
     }
   }
 
-  /** By name and scenario. What one scenario has reached is not missed in another. */
+  /**
+   * Returns the unreached properties, sorted by name and scenario. A property that any scenario reached is not
+   * included.
+   */
   missed(): Unreached[] {
     return [...this.#unreached]
       .filter(([, { name }]) => !this.#reached.has(name))

@@ -6,7 +6,7 @@ import { type Origin, referenceTo } from "../runs/run-name.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import type { RunLine } from "../store/run-line.ts";
 
-/** A remark as its first seed has it, with the number of runs that had it and the sum of their events. */
+/** A remark as worded by the lowest seed that had it, with the number of runs that had it and their total events. */
 export type RemarkReport = Remark & {
   readonly seed: string;
   readonly origin?: Origin;
@@ -17,7 +17,7 @@ export type RemarkReport = Remark & {
 const REMARKS_MAX = 50;
 
 export class RemarkSum {
-  /** Subjects that differ only in numbers, hosts or quoted values count as one. */
+  /** The remarks by kind and subject. Subjects that differ only in numbers, hosts or quoted values share a key. */
   readonly #byKey: Map<string, RemarkReport> = new Map();
 
   add(line: RunLine): void {
@@ -29,7 +29,7 @@ export class RemarkSum {
     }
   }
 
-  /** The most frequent remark is first. */
+  /** Returns the remarks, the most frequent first. */
   report(): { readonly remarks?: readonly RemarkReport[] } {
     const sorted = [...this.#byKey].sort(([a, x], [b, y]) => y.runs - x.runs || compareText(a, b));
     return sorted.length === 0 ? {} : { remarks: sorted.slice(0, REMARKS_MAX).map(([, remark]) => remark) };

@@ -1,4 +1,7 @@
-/** A round of `--watch` runs a last failure, and later its seed. If both fail in the same way, they count as one run. */
+/**
+ * Removes double counting from a `--watch` report. A round replays the previous failure and later runs its seed, and if
+ * both fail in the same way, they count as one run.
+ */
 import { isLastFailure } from "../runs/run-name.ts";
 import type { FailureReport, ScenarioReport } from "./aggregate.ts";
 import type { CampaignReport } from "./campaign-report.ts";

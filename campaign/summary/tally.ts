@@ -1,6 +1,10 @@
-/** Numbers of which a median is wanted, counted by value: runs are many, their values few. */
+/**
+ * A histogram for computing medians. It stores a count per value, because there are many runs but few distinct values.
+ */
 
-/** Beyond this many different values they are rounded to three digits, which no reader of a median misses. */
+/**
+ * Above this many distinct values, they are rounded to three significant digits, which is precise enough for a median.
+ */
 const VALUES_MAX = 10_000;
 
 export class Tally {
@@ -8,7 +12,7 @@ export class Tally {
   #isRounding = false;
   length = 0;
   sum = 0;
-  /** How many of them are above zero. */
+  /** The number of added values that are above zero. */
   positive = 0;
 
   add(value: number): void {
@@ -20,7 +24,7 @@ export class Tally {
     if (this.#counts.size > VALUES_MAX && !this.#isRounding) this.#round();
   }
 
-  /** The lower one of two in the middle; 0 without any value. */
+  /** Returns the median, which is the lower middle value for an even count, or 0 if there are no values. */
   median(): number {
     let left = Math.floor((this.length - 1) / 2);
     for (const [value, count] of [...this.#counts].sort(([x], [y]) => x - y)) {

@@ -1,4 +1,4 @@
-/** Adds up the account of a scenario from those of its runs. The sum does not depend on their order. */
+/** Adds up what each run of a scenario tested. The totals do not depend on the order of the runs. */
 import { compareText } from "../../checkers/values.ts";
 import type { Counts, Tested } from "../../run/result.ts";
 import { errorKey } from "../../run/verdict/error-rows.ts";
@@ -11,7 +11,7 @@ type Reference = { readonly seed: string; readonly origin?: Origin };
 type Example = Tested["errors"][number] & Reference;
 type LoopExample = Reference & { readonly error: string };
 
-/** The account of a scenario: the sums over its seeds. Each error has the first seed that shows it. */
+/** The summary of what a scenario tested, added up over its seeds. Each error names the first seed that shows it. */
 export type TestedReport = Omit<Tested, `${"errors" | "openCalls"}${string}`> & {
   readonly errors: readonly Example[];
   readonly errorsWithFaults?: readonly Example[];
@@ -21,13 +21,13 @@ export type TestedReport = Omit<Tested, `${"errors" | "openCalls"}${string}`> & 
 };
 
 export type UntestedReport = {
-  /** How many runs have at least one of the reasons. */
+  /** The number of runs that tested too little, for at least one of the `reasons`. */
   readonly runs: number;
-  /** How many runs have each reason. */
+  /** For each reason why a run tested too little, the number of such runs. */
   readonly reasons: { readonly [reason: string]: number };
-  /** The campaign is unknown if these are most of its runs. */
+  /** True if the campaign becomes unknown when most of the scenario's runs tested too little. */
   readonly isStrict: boolean;
-  /** One run for each reason that is a crash loop. */
+  /** For each reason that is a crash loop, an example run and its error. */
   readonly examples?: { readonly [reason: string]: LoopExample };
 };
 
@@ -37,13 +37,16 @@ export type NeverReport = {
   readonly monitors?: readonly string[];
   /** The channels that `watch` listens to, and on which no record was published. */
   readonly channels?: readonly string[];
-  /** Possible causes of those: add-ons and APIs that were refused, and names that did not resolve. */
+  /**
+   * Possible causes of idle monitors and silent channels: add-ons and APIs that were refused, and names that did not
+   * resolve.
+   */
   readonly notes?: readonly string[];
   readonly connectionBroke?: true;
   readonly clientWasHit?: true;
-  /** The faults came from `--plan`, so neither the scenario nor more seeds can add any. */
+  /** Set if the faults came from `--plan`, so that neither the scenario nor more seeds can add any. */
   readonly isPlanGiven?: true;
-  /** What no run has tested of the scenario's `leftOut`. */
+  /** The items of the scenario's `leftOut` that no run tested, and the limitations that its runs reported. */
   readonly leftOut?: readonly string[];
 };
 
@@ -54,7 +57,7 @@ const ERRORS_MAX = 10;
 const NOTES_MAX = 4;
 
 export class TestedSum {
-  /** Everything that is counted. What only happens or not counts the runs in which it did. */
+  /** All counters, as a tree of sums. A boolean is summed as the number of runs in which it was true. */
   readonly #sums: Sums = new Map();
   readonly #errors: Examples = new Map();
   readonly #errorsWithFaults: Examples = new Map();
@@ -62,13 +65,13 @@ export class TestedSum {
   readonly #openCalls: Examples = new Map();
   readonly #openCallsWithFaults: Examples = new Map();
   readonly #loops: Examples = new Map();
-  /** By operation: the error of the run in which it threw most often outside faults. */
+  /** For each operation, the error from the run in which it threw most often while no fault was active. */
   readonly #failures: Examples = new Map();
 
   add({ tested, untested, happened = {}, restarts, failedWrites, seed, origin, isCorpus }: RunLine): void {
     const { monitors, channels, notes, connectionBroke, clientWasHit, leftOut, limits, inapplicable = [] } = happened;
     const omitted = leftOut && { leftOut, notTested: [...leftOut, ...inapplicable], totals: { withLeftOut: 1 } };
-    // An entry of the corpus is shrunk to what one failure needed, so what it leaves out is no gap.
+    // Ignore what did not happen in a corpus entry, since it is shrunk to what one failure needed.
     const faults = { connectionBroke, clientWasHit };
     addTo(this.#sums, { restarts, monitors, channels, notes, faults, limits, ...omitted }, { skipsZero: isCorpus });
     if (isCorpus) return;
@@ -81,7 +84,7 @@ export class TestedSum {
       openCallsWithFaults = [],
       ...counts
     } = tested ?? {};
-    // A thin run is no evidence of a write.
+    // A run with too little to check is no evidence that a write succeeded.
     const mayHaveWritten = failedWrites === undefined && tested?.thinRuns !== 1;
     const totals = { failedWrites, mayHaveWritten, little: untested !== undefined, strict: untested?.isStrict };
     addTo(this.#sums, { tested: tested && counts, reasons: untested?.reasons, totals });
@@ -155,7 +158,7 @@ export class TestedSum {
   }
 }
 
-/** A list counts each of its names once. */
+/** Adds nested numbers and booleans to the sums. In an array, each distinct name counts as 1. */
 function addTo(sums: Sums, counts: object, options = { skipsZero: false }): Sums {
   const entries = Array.isArray(counts) ? [...new Set(counts)].map((name) => [name, 1]) : Object.entries(counts);
   for (const [name, value] of entries) {
@@ -178,12 +181,12 @@ function addExample(examples: Examples, key: string, example: Example): void {
   examples.set(key, { ...better, times: example.times + (before?.times ?? 0) });
 }
 
-/** Seeds come first, because `--seed` repeats them. */
+/** Orders example runs. Ordinary seeds come first, because `--seed` can repeat them. */
 function compareExamples(run: Reference, other: Reference): number {
   return Number(isSeed(other)) - Number(isSeed(run)) || compareSeeds(run.seed, other.seed);
 }
 
-/** The most frequent first. */
+/** Returns the example errors, the most frequent first. */
 function ranked(examples: Examples): Example[] {
   return [...examples].sort(([a, x], [b, y]) => y.times - x.times || compareText(a, b)).map(([, example]) => example);
 }

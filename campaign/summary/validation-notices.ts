@@ -5,7 +5,7 @@ import type { RunningOptions } from "../campaign-options.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { CampaignReport } from "./campaign-report.ts";
 
-/** Names the validation that was declared or requested, and that no run of the campaign had. */
+/** Returns a notice for each validation against a specification that was declared or requested, but that no run had. */
 export function validationNotices(
   { validation = "sampled", scenarios }: RunningOptions & { readonly scenarios: readonly Cataloged[] },
   report: CampaignReport,

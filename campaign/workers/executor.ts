@@ -1,6 +1,7 @@
 /**
- * The one way from a command to its workers. A command makes an executor with its limits, and they then apply to all of
- * its runs: seeds, repeats, control runs, shrinking and explaining. What changes a result is in the job (job.ts).
+ * The executor is a command's only access to worker processes. The command creates it with its limits, which then apply
+ * to all its runs: seeds, repeats, control runs, shrinking and explaining. Everything that affects a result is in the
+ * job (job.ts).
  */
 import type { StopReason } from "../summary/campaign-report.ts";
 import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
@@ -15,12 +16,15 @@ export type Task = { readonly index: number; readonly run: PlannedRun; readonly 
 
 export type RemoteListener = {
   readonly onResult: (task: Task, result: PoolResult) => void;
-  /** Called instead of `onResult` for a run that kills its workers. It must not be executed locally. */
+  /**
+   * Called instead of `onResult` for a run that repeatedly killed its remote workers. That run must not be executed
+   * locally.
+   */
   readonly onDeadly: (task: Task) => void;
   readonly onDiverged: (task: Task, difference: string) => void;
 };
 
-/** Executes runs on other machines. */
+/** Executes runs outside the local worker pool: on other machines, or against real processes. */
 export type Elsewhere = {
   /** Executes the tasks. The result of a run that did not pass includes its details. */
   run(tasks: Iterable<Task>, listener: RemoteListener): Promise<void>;
@@ -30,17 +34,17 @@ export type Elsewhere = {
 
 export type ExecutorOptions = Pick<PoolOptions, "runMsMax" | "execPath" | "entry"> & {
   readonly residentMbMax?: number | undefined;
-  /** Ends every process. */
+  /** Aborting this signal ends all worker processes. */
   readonly signal?: AbortSignal | undefined;
 };
 
-/** The processes for one kind of work. */
+/** The options for the pool of worker processes that does one kind of work. */
 export type Runners = Omit<PoolOptions, keyof ExecutorOptions | "onResult">;
 
 export type LaboratoryOptions = Runners & { readonly onRun?: ((summary: RunSummary) => void) | undefined };
 
 export type OpenLaboratory = Laboratory & {
-  /** The processor time of its runners and of this process, since it was opened. */
+  /** Returns the processor time that the workers and this process have used since this object was created. */
   processorMs(): number;
   close(): void;
 };
@@ -48,26 +52,31 @@ export type OpenLaboratory = Laboratory & {
 export class Executor {
   readonly #options: ExecutorOptions;
   readonly #closing: AbortController = new AbortController();
-  /** The first does the main work. A second one works during its pause. */
+  /** The active pools. The first does the main work, and a second exists only while the first is paused. */
   readonly #pools: Pool[] = [];
   readonly #inPause: (() => Promise<void>)[] = [];
   #inHand: Map<Job, Task> = new Map();
   #failure: unknown = null;
-  /** The largest resident size seen in any runner, bytes. */
+  /** The largest resident memory of any worker process so far, in bytes. */
   residentBytesPeak = 0;
 
   constructor(options: ExecutorOptions = {}) {
     this.#options = options;
   }
 
-  /** For a caller that hands out its jobs itself. It must close the pool. */
+  /**
+   * Opens a pool with the executor's limits, for a caller that dispatches jobs itself. The caller must close the pool.
+   */
   open(runners: Runners, onResult: PoolOptions["onResult"]): Pool {
     const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, signal } = this.#options;
     const signals = [this.#closing.signal, signal, ...(runners.signals ?? [])];
     return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, signals, onResult });
   }
 
-  /** For the variants of a failure. All of them go to the same processes, until the caller closes the laboratory. */
+  /**
+   * Returns an object that runs batches of variations of a failure. All batches share the same processes, until the
+   * caller closes it.
+   */
   laboratory({ onRun, ...runners }: LaboratoryOptions): OpenLaboratory {
     let results: (PoolResult | undefined)[] = [];
     let runnersMs = -processorMs();
@@ -91,8 +100,8 @@ export class Executor {
   }
 
   /**
-   * Does the tasks; each is made when a runner will soon be free for it. What fails while one is made or its result is
-   * taken in (a full disk, say) ends all work and is thrown from here.
+   * Executes the tasks, pulling them from the iterable on demand. An exception from the iterable or from `onResult`,
+   * such as for a full disk, ends all work and is rethrown here.
    */
   run<T extends Task>(
     workers: number,
@@ -102,7 +111,10 @@ export class Executor {
     return this.runRounds({ workers, sentMax: 1 }, [tasks], onResult);
   }
 
-  /** As `run`, with the same processes for all rounds. A round is asked for when the one before has its results. */
+  /**
+   * Like `run`, for several rounds of tasks on the same processes. The next round is requested once the previous round
+   * has all its results.
+   */
   async runRounds<T extends Task>(
     runners: Runners,
     rounds: Iterable<Iterable<T>>,
@@ -135,13 +147,13 @@ export class Executor {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** Does `work` within the present round, as soon as the runners have finished what they have in hand. */
+  /** Pauses the current round, and calls `work` once the workers have finished the jobs already sent to them. */
   pauseFor(work: () => Promise<void>): void {
     this.#inPause.push(work);
     this.#pools[0]?.pause();
   }
 
-  /** Forgets what no runner has in hand yet. */
+  /** Discards the tasks that have not been sent to a worker yet. */
   dropWaiting(): void {
     this.#pools[0]?.dropWaiting();
   }
@@ -154,7 +166,7 @@ export class Executor {
     return tasks;
   }
 
-  /** Ends every process, for good. */
+  /** Ends all worker processes. The executor cannot be used afterwards. */
   close(): void {
     this.#closing.abort();
   }

@@ -1,4 +1,7 @@
-/** Builds jobs. A job has all that decides its result, and a repro stores that, so every later execution is alike. */
+/**
+ * Builds the jobs for worker processes. A job has everything that determines its result, and a repro stores the same,
+ * so every later execution is identical.
+ */
 import type { RunInput } from "../../run/result.ts";
 import { hasSpecification, isValidated, type ValidationMode } from "../../run/specification/validation.ts";
 import type { Cataloged } from "../catalog.ts";
@@ -9,7 +12,7 @@ import type { RunsAs } from "../shrink/laboratory.ts";
 
 type NewJob = Omit<Job, "id">;
 
-/** The options of a campaign that reach its jobs. See `CampaignOptions`. */
+/** The subset of `CampaignOptions` that affects a campaign's jobs. */
 type JobOptions = {
   readonly runMsMax?: number;
   readonly hasMonitors?: boolean;
@@ -23,17 +26,21 @@ export function jobOf(as: Pick<Job, "scenario"> & Partial<NewJob>, input: RunInp
   return { hasMonitors: input.hasMonitors ?? true, isDeepChecking: false, isTracing: false, ...as, input };
 }
 
-/** How the run of a repro was executed, apart from the switches in its input. */
+/** Returns the run options with which a repro was recorded, except those that are stored in its input. */
 export function recordedAs(repro: Repro, { ref, scenario }: Cataloged): RunsAs {
   const isValidating = repro.isValidated === true && hasSpecification(scenario);
   return { scenario: ref, isValidating, runMsMax: repro.runMsMax };
 }
 
-/** `isGuided`: the results determine later runs, so the states that a run visits are needed. */
+/**
+ * Builds the job for a planned run. `isGuided` means that results determine later runs, so the run must record the
+ * states that it visits.
+ */
 export function plannedJobOf(run: PlannedRun, options: JobOptions, isGuided: boolean, runCount?: number): NewJob {
   const { hasMonitors = true, validation = "sampled", newPerRunMin, runMsMax = run.kept?.runMsMax } = options;
   const { scenario, ref } = run.entry;
-  // A run from the corpus has failed before, so it gets every check.
+  // Always validate a corpus entry against its specification, since it has failed before. Validate its variations only
+  // if the recorded run was validated.
   const isKept = run.isNeighbour === true ? run.kept?.isValidated === true : run.isCorpus;
   const isWanted = isKept && validation === "sampled" && hasSpecification(scenario);
   const as = {
@@ -48,7 +55,10 @@ export function plannedJobOf(run: PlannedRun, options: JobOptions, isGuided: boo
   return jobOf(as, { ...inputOf(run, options), ...(!hasMonitors && { hasMonitors }) });
 }
 
-/** An entry of the corpus must hold after a correct change. Only a known failure needs the rules of its release. */
+/**
+ * Returns a run's input with the mode for design rules. By default they only warn in a built-in corpus entry, which
+ * must still pass after a correct change. A known failure keeps the rules of its release.
+ */
 function inputOf({ input, kept, entry }: PlannedRun, { hasDesignRules }: JobOptions): RunInput {
   if (hasDesignRules === false) return { ...input, designRules: "off" };
   if (kept?.kept?.known !== undefined) return input;
@@ -61,13 +71,14 @@ export function campaignJobOf(
   options: JobOptions & { readonly scenarios: readonly Cataloged[] },
   plan: RunPlan,
 ): NewJob {
-  // The length includes other shards, so that sharding does not change which runs are validated.
+  // Use the plan's full length, which includes other shards, so that sharding does not change which runs are validated.
   const runCount = (plan.length - plan.corpusLength) / options.scenarios.length;
   return plannedJobOf(run, options, plan.rounds !== undefined, runCount);
 }
 
 /**
- * Scenarios of one system share the first word of their names (kv, kv-disk). A wrong guess costs time and nothing else.
+ * Returns a key that groups jobs which load the same code: the user's file, or the first word of a built-in scenario's
+ * name (kv, kv-disk). A wrong guess only costs time.
  */
 export function familyOf({ scenario }: Job): string {
   return scenario.file ?? scenario.name.replace(/-.*/, "");

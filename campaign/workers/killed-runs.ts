@@ -1,6 +1,6 @@
 /**
- * The runs of a campaign whose workers were killed. The machine may have been busy, so each is repeated alone, and with
- * the patience that an endless loop needs to fail its run (run/stuck/hangs.ts).
+ * Handles the runs whose worker processes were killed. The machine may have been busy, so each is repeated alone, with
+ * enough time and memory for an endless loop to be detected as a failure (run/stuck/hangs.ts).
  */
 import { hasHung } from "../../run/stuck/hangs.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
@@ -16,13 +16,13 @@ type KilledRun = Task & { readonly killed: Killed };
 
 type Parts = Pick<ConductedOptions, "onEvent" | "measurement" | "elsewhere"> & {
   readonly executor: Executor;
-  /** Why no further repeat may begin, or null. */
+  /** Returns the reason why no further run may be repeated, or null if repeating is allowed. */
   readonly refusal: () => string | null;
   readonly onResult: (task: Task, result: PoolResult) => void;
 };
 
 export class KilledRuns {
-  /** Those that have no result yet. */
+  /** The killed runs that have not been repeated yet. */
   readonly waiting: Set<KilledRun> = new Set();
   readonly #parts: Parts;
   #first: KilledRun | undefined;
@@ -33,12 +33,15 @@ export class KilledRuns {
     this.#parts = parts;
   }
 
-  /** The plan must pause for `repeatAll`. */
+  /** True if the campaign must pause its planned runs and call `repeatAll`. */
   get isDue(): boolean {
     return this.#isDue || this.waiting.size >= WAITING_MAX;
   }
 
-  /** A repeat leaves the other workers idle, so it comes at once only if the user or the corpus's search waits for it. */
+  /**
+   * Queues a killed run for repetition. That leaves the other workers idle, so it happens at once only for the first
+   * such run, a corpus entry, or a suspected endless loop.
+   */
   add(run: KilledRun): void {
     const { executor, elsewhere, onEvent, refusal } = this.#parts;
     this.#first ??= run;

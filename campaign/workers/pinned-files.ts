@@ -1,5 +1,5 @@
 /**
- * The files of users' scenarios as they were when a campaign began. A worker that starts after one was saved gets the
+ * Snapshots the user's scenario files at the start of a campaign. If a file is saved later, new workers load its
  * earlier text through an overlay, so that all runs of the campaign test the same code.
  */
 import * as fs from "node:fs";
@@ -11,14 +11,17 @@ import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 type Pins = {
   readonly texts: ReadonlyMap<string, string>;
-  /** Also of the data files that these name, which cannot be pinned. */
+  /**
+   * The modification time of each snapshotted file, and of the data files that they mention, which cannot be
+   * snapshotted.
+   */
   readonly changedMs: ReadonlyMap<string, number | undefined>;
   overlay?: string;
 };
 
 const QUOTED_FILE = /(?<=["'`])[\w./-]{1,200}\.\w{1,8}(?=["'`])/g;
 
-/** One for each campaign that this process is conducting. */
+/** The file snapshot of each campaign that is running in this process. */
 const open = new Set<Pins>();
 
 export async function withPinnedFiles<T>(scenarioFiles: readonly string[], work: () => Promise<T>): Promise<T> {
@@ -37,13 +40,16 @@ export async function withPinnedFiles<T>(scenarioFiles: readonly string[], work:
   }
 }
 
-/** The pinned files that were written since, relative to the working folder. */
+/** Returns the files that were modified since a running campaign began, relative to the working folder. */
 export function savedFiles(): string[] {
   const saved = [...open].flatMap(({ changedMs }) => [...changedMs]).filter(([file, ms]) => changedMsOf(file) !== ms);
   return saved.map(([file]) => path.relative(".", file));
 }
 
-/** What a new worker needs in its environment. Where campaigns overlap, it is not known whose worker it is. */
+/**
+ * Returns the environment variables that make a new worker load the snapshotted files. Empty if no file has changed, or
+ * if several campaigns are running, since the worker's campaign is then unknown.
+ */
 export function pinnedEnvironment(): { readonly [name: string]: string } {
   const [pins] = open;
   if (pins === undefined || open.size > 1 || savedFiles().length === 0) return {};

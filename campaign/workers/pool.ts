@@ -1,6 +1,6 @@
 /**
- * A pool of runner processes under watch. A runner that is silent too long, or grows too large, is killed; the run it
- * was at is reported as such and the others go on in a new process.
+ * A pool of monitored worker processes (runners). A runner that exceeds its limit of time or memory is killed. Its
+ * current run is reported as killed, and its other jobs continue in a new process.
  */
 import { EPISODES_TIME_FACTOR } from "../../run/episodes/episodes.ts";
 import { hasHung } from "../../run/stuck/hangs.ts";
@@ -22,46 +22,53 @@ export type PoolResult =
 
 export type PoolOptions = RunnerLimits & {
   readonly workers: number;
-  /** A run that takes longer is killed, milliseconds of wall time. Default: its job's or its scenario's limit. */
+  /**
+   * The wall-clock limit after which a run is killed, in milliseconds. Default: the limit of its job or its scenario.
+   */
   readonly runMsMax?: number | undefined;
   readonly execPath?: string | undefined;
-  /** See SpawnOptions. Default false. */
+  /** True to tune the processes for running the same code for a long time (see SpawnOptions). Default: false. */
   readonly isLongLived?: boolean;
-  /** For this long, runs go to runners that start quickly, which long-lived ones then replace. Default 0. */
+  /**
+   * For this many milliseconds, the pool uses processes that start quickly, and then replaces them with long-lived
+   * ones. Default: 0.
+   */
   readonly earlyMs?: number;
-  /** Within a campaign, its runners come from and go to other pools of this use. Default: they are its own. */
+  /** Within a campaign, pools with the same `use` pass idle processes to each other. By default, a pool shares none. */
   readonly use?: Use | undefined;
-  /** The runner of another build of the tool; default: our own. */
+  /** The entry point of the worker processes, to run another build of Seedbed. Default: this build's runner. */
   readonly entry?: URL | undefined;
   /**
-   * How many jobs a runner has in hand: they still run after `dropWaiting`. Default 3, so that it never waits for the
-   * next.
+   * Maximum number of unfinished jobs sent to one runner. They still run after `dropWaiting`. Default: 3, so that a
+   * runner never waits for its next job.
    */
   readonly sentMax?: number;
-  /** Takes the runs that a runner postpones. Default: none is postponed. */
+  /** Collects the runs that a runner postpones because they are hard to check. If absent, no run is postponed. */
   readonly hardRuns?: HardRuns;
   /** Gets the code coverage of each run. */
   readonly measurement?: Measurement | undefined;
-  /** Each of them closes the pool. */
+  /** Aborting any of these signals closes the pool. */
   readonly signals?: readonly (AbortSignal | undefined)[];
   readonly onResult: (job: Job, result: PoolResult) => void;
 };
 
 type Runner = WatchedRunner & {
-  /** Jobs that were sent and have not come back, the present one first. */
+  /** The jobs sent to this runner that have no result yet, the current job first. */
   readonly sent: Job[];
-  /** Families of scenarios that it has run: their code is loaded and compiled there. */
+  /** The groups of scenarios (see `familyOf`) that this runner has run, and whose code it has therefore compiled. */
   readonly families: Set<string>;
   readonly isEarly: boolean;
 };
 
 const WATCH_MS = 100;
 const BOOT_MS_MAX = 60_000;
-/** Enough that a runner never waits for the coordinator, few enough that little is left when one is killed. */
+/**
+ * Default number of jobs queued at one runner: enough that it never waits, and few enough to resend if it is killed.
+ */
 const SENT_MAX_DEFAULT = 3;
 /**
- * How far ahead a runner looks for a run that suits it: some three seeds of each default scenario, so that a campaign
- * that is cut short has still seen all of them.
+ * Number of upcoming jobs from which a runner may pick one whose code it has loaded. That is about three seeds of each
+ * default scenario, so a campaign that is cut short has still run all scenarios.
  */
 const AHEAD = 64;
 
@@ -69,15 +76,15 @@ export class Pool {
   readonly #options: PoolOptions;
   readonly #runners: Set<Runner> = new Set();
   readonly #watch: NodeJS.Timeout;
-  /** Jobs that nobody has asked for yet: they are taken one by one, since there may be more than a memory holds. */
+  /** The jobs not yet fetched. They are pulled one by one, since there may be more than fit in memory. */
   #source: Iterator<Job> | null = null;
-  /** The next of them, and what came back from a runner that was killed. */
+  /** The jobs that were fetched but not yet sent, including those taken back from a killed runner. */
   #waiting: Job[] = [];
   readonly #earlyUntilMs: number;
   isClosed = false;
   #isPaused = false;
   #onIdle: (() => void) | null = null;
-  /** The largest resident size seen in any runner, bytes. */
+  /** The largest resident memory of any runner so far, in bytes. */
   residentBytesPeak = 0;
 
   constructor(options: PoolOptions) {
@@ -88,13 +95,13 @@ export class Pool {
     if (options.signals?.some((signal) => signal?.aborted)) this.close();
   }
 
-  /** Runs all jobs; settles when each has a result. Called again, it goes on with the same runners. */
+  /** Runs the jobs, and resolves when each has a result. Later calls reuse the same runners. */
   async run(jobs: Iterable<Job>): Promise<void> {
     if (!this.isClosed) this.#source = jobs[Symbol.iterator]();
     await this.resume();
   }
 
-  /** Hands out no further job, so that `run` settles when those in hand have their results. */
+  /** Stops dispatching jobs, so that `run` resolves once the jobs already sent have their results. */
   pause(): void {
     this.#isPaused = true;
   }
@@ -107,7 +114,7 @@ export class Pool {
       this.#onIdle = resolve;
     });
     while (!this.isClosed && this.#runners.size < Math.min(this.#options.workers, this.#waiting.length)) this.#spawn();
-    // One for each first: so each finds a system that no other has.
+    // Send one job to each runner before filling their queues, so that each can pick a system that no other has loaded.
     for (const runner of this.#runners) this.#send(runner);
     for (const runner of this.#runners) this.#feed(runner);
     await idle;
@@ -120,13 +127,13 @@ export class Pool {
     return jobs;
   }
 
-  /** Forgets what waits; jobs that a runner has in hand still come back. */
+  /** Discards all jobs not yet sent. Jobs that a runner has already received still produce results. */
   dropWaiting(): void {
     this.#source = null;
     this.#waiting = [];
   }
 
-  /** Gives up every runner at once. What had no result gets none. */
+  /** Releases all runners immediately. Unfinished jobs get no result. */
   readonly close = (): void => {
     this.isClosed = true;
     for (const signal of this.#options.signals ?? []) signal?.removeEventListener("abort", this.close);
@@ -174,7 +181,7 @@ export class Pool {
     while (this.#send(runner));
   }
 
-  /** Gives the runner one more job, if it may have one. */
+  /** Sends the runner one more job. Returns false if there is none, or if the runner cannot take one. */
   #send(runner: Runner): boolean {
     if (runner.killing !== null || !this.#hasWork || runner.sent.length >= this.#handMax()) return false;
     const job = this.#nextFor(runner);
@@ -187,8 +194,8 @@ export class Pool {
   }
 
   /**
-   * The next run that no other runner is better prepared for: a process loads and compiles what it runs, and two that
-   * took every scenario in turn would do all of that twice. Where there is none nearby, the first that waits.
+   * Picks a runner's next job: the first whose code this runner has loaded, or no other runner has. Otherwise it takes
+   * the first waiting job. This avoids loading and compiling every scenario in every process.
    */
   #nextFor(runner: Runner): Job {
     const taken = new Set([...this.#runners].flatMap((other) => (other === runner ? [] : [...other.families])));
@@ -198,7 +205,9 @@ export class Pool {
     return job!;
   }
 
-  /** Looks at least as far ahead as all runners together can take, so that it is known when few jobs are left. */
+  /**
+   * Prefetches at least as many jobs as all runners together can take, so that the pool knows when only a few are left.
+   */
   #look(): void {
     const { sentMax = SENT_MAX_DEFAULT, workers } = this.#options;
     while (this.#source !== null && this.#waiting.length < Math.max(AHEAD, sentMax * workers)) {
@@ -209,8 +218,8 @@ export class Pool {
   }
 
   /**
-   * How many jobs a runner may have in hand: where few are left they are shared, or one runner would do what others
-   * could.
+   * Returns how many unfinished jobs one runner may have. When few jobs are left, they are divided evenly, so that no
+   * runner is idle.
    */
   #handMax(): number {
     const { sentMax = SENT_MAX_DEFAULT, workers } = this.#options;
@@ -219,7 +228,8 @@ export class Pool {
   }
 
   #onMessage(runner: Runner, message: FromRunner): void {
-    // What it finishes while it is asked for its host would leave the next run with the blame.
+    // Ignore a runner that is about to be killed. If a late result were accepted, its next run would be blamed for the
+    // kill.
     if (runner.killing !== null) return;
     if (message.type === "settings") {
       runner.settings = message.settings;
@@ -243,7 +253,7 @@ export class Pool {
     runner.clock = loadingClock();
     runner.settings = null;
     runner.openCalls = undefined;
-    // An abandoned event may have left the state of a module half changed.
+    // Replace a runner after a hang, because the aborted event may have left a module's state inconsistent.
     const isSpoiled = message.type === "done" && job.knownLoop === undefined && hasHung(message.summary);
     const isReplaced = isSpoiled || (runner.isEarly && performance.now() >= this.#earlyUntilMs);
     if (isReplaced) {
@@ -266,7 +276,7 @@ export class Pool {
   #onExit(runner: Runner): void {
     if (!this.#runners.delete(runner)) return;
     const [present, ...later] = runner.sent;
-    // The others were not at fault: they go to the front of the queue.
+    // Only the current job is reported as killed. The runner's other jobs return to the front of the queue.
     this.#waiting.unshift(...later);
     runner.sent.length = 0;
     if (present !== undefined) this.#options.onResult(present, { type: "killed", id: present.id, ...killedOf(runner) });

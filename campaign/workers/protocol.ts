@@ -1,4 +1,4 @@
-/** What the coordinator of a campaign and its runner processes say to each other; all of it JSON. */
+/** The JSON messages between a campaign's main process and its worker processes (runners). */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
@@ -13,29 +13,37 @@ export type Job = {
   readonly id: number;
   readonly scenario: ScenarioRef;
   readonly input: RunInput;
-  /** The `--run-timeout` with which this run, or the failure that it varies, was found. It can only raise the limit. */
+  /**
+   * The `--run-timeout` with which this run, or the failure that it varies, was found. It can only raise the time
+   * limit.
+   */
   readonly runMsMax?: number | undefined;
   readonly hasMonitors: boolean;
-  /** The input is whole, but was drawn from its seed, so it is followed up like any seed. */
+  /**
+   * True if the input is fully specified but was generated from its seed, so that it gets the same follow-up runs as
+   * any seed.
+   */
   readonly isDrawn?: boolean;
   readonly hasStates?: boolean;
   readonly countsCalls?: boolean;
-  /** With deep checks, for the second execution of a sampled run. */
+  /** Enables extra checks, such as that messages are not modified. Used for the second execution of a sampled run. */
   readonly isDeepChecking: boolean;
   readonly isSampling?: boolean;
-  /** For every second execution. */
+  /** Adds real delays and garbage collection pressure to guests. Set for the repeats that check determinism. */
   readonly isDisturbed?: boolean;
-  /** Also when the run holds: resolved input and trace are wanted. */
+  /** Records a trace, and returns it with the resolved input even if the run passes. */
   readonly isTracing: boolean;
   readonly isTracingContents?: boolean;
-  /** Monitors only watch: the run goes on after they fire, to see what clients would have seen. */
+  /** True to continue the run after a monitor fires, to find out what the clients would have seen. */
   readonly goesOnAfterMonitors?: boolean;
-  /** Against the scenario's specification, which it must have. */
+  /** True to validate the run against the scenario's specification, which must exist. */
   readonly isValidating?: boolean;
   readonly isSpecificationAlone?: boolean;
   readonly eventsMax?: number;
   readonly stepsShare?: number;
-  /** If that does not decide its history, the runner replies "postponed". */
+  /**
+   * True to give the checker only a small budget. If that does not decide the history, the runner replies "postponed".
+   */
   readonly isCheckedBriefly?: boolean;
   readonly soleProperty?: string;
   readonly soughtProperty?: string;
@@ -57,55 +65,64 @@ export type FailureDetails = {
   readonly trace: readonly string[];
 };
 
-/** The reply to "forget", which no pool receives. */
+/** A runner's reply to "forget", which is handled outside any pool. `isFit` is true if the process can be reused. */
 export type Forgotten = { readonly type: "forgotten"; readonly isFit: boolean };
 
 export type RunSummary = Omit<RunResult, "input"> & {
-  /** See `RunOutcome`. */
+  /** A hash of the run's input. The costs of runs with the same hash are comparable. */
   readonly inputHash?: number;
-  /** Only for a job with a recorded workload. */
+  /** The operations that were called but never succeeded. Present only for a job with a recorded workload. */
   readonly failedOperations?: readonly FailedOperation[];
-  /** Only with the first run for which the runner has learned it. */
+  /** The scenario's learned timing profile. A runner sends it only once per scenario. */
   readonly profile?: Profile;
 };
 
 export type ToRunner =
   | { readonly type: "job"; readonly job: Job }
   | { readonly type: "stop" }
-  /** Drops the waiting jobs, and after the present one all that was read of users' files. */
+  /**
+   * Makes the runner drop its waiting jobs, and after the current job, discard everything that it loaded from users'
+   * files.
+   */
   | { readonly type: "forget" }
-  /** For the runner of campaign/coverage, before its first job. */
+  /** Selects the files whose code coverage to measure. Sent to campaign/coverage/runner.ts before its first job. */
   | { readonly type: "measure"; readonly selection: Selection };
 
 export type FromRunner =
   | { readonly type: "ready" }
-  /** `runMsMax`: the limit that the scenario states. Episodes may take several times as long. */
+  /**
+   * A run has started. `runMsMax` is the scenario's own time limit, which a run of episodes may exceed several times
+   * over.
+   */
   | {
       readonly type: "start";
       readonly id: number;
       readonly runMsMax?: number | undefined;
       readonly isOfEpisodes?: boolean;
-      /** The runner has not yet run this scenario, so it has a longer limit until its sign "warm". */
+      /** True if the runner has not run this scenario yet. It then gets a longer time limit until it sends "warm". */
       readonly isCold?: boolean;
     }
-  /** A runner that exhausts its heap cannot be asked for its open calls. */
+  /**
+   * A progress signal. It includes the open calls, because a runner that exhausts its heap cannot be asked for them
+   * afterwards.
+   */
   | { readonly type: Sign; readonly openCalls?: string }
   | { readonly type: "settings"; readonly settings: RunSettings }
   | { readonly type: "postponed"; readonly id: number }
-  /** What a run executed of the measured code. Its "done" follows. */
+  /** The code coverage counts of a run. The run's "done" message follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
   | {
       readonly type: "done";
       readonly id: number;
       readonly summary: RunSummary;
       readonly wallMs: number;
-      /** Processor time of the runner: unlike `wallMs` it does not depend on what else the machine does. */
+      /** The processor time of the run. Unlike `wallMs`, it does not depend on the machine's load. */
       readonly cpuMs: number;
-      /** All its processor time since its last "done", which includes starting, loading and sending. */
+      /** All processor time of the runner since its previous "done" message, including startup, loading and sending. */
       readonly spentMs?: number;
       readonly details: FailureDetails | null;
     }
-  /** An error of ours, or of the user's input. */
+  /** The job threw, because of an internal error of Seedbed or invalid input from the user. */
   | {
       readonly type: "error";
       readonly id: number;

@@ -1,4 +1,7 @@
-/** Executes the runs of real processes in this process. They mostly wait, and they share one prepared database. */
+/**
+ * Executes runs against real processes from within this process, without workers. The runs mostly wait, and they share
+ * one prepared database.
+ */
 import {
   demandRealTime,
   demandSimulated,
@@ -13,7 +16,10 @@ import type { RunChoice } from "../runs/choose.ts";
 import type { Elsewhere, RemoteListener, Task } from "./executor.ts";
 import type { RunningOptions } from "../campaign-options.ts";
 
-/** Real processes have only runs of episodes. Throws UsageError for a choice that needs others. */
+/**
+ * Adapts the choice of runs to scenarios of real processes, which have only runs of episodes. Throws UsageError if the
+ * choice needs other runs.
+ */
 export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]): RunChoice {
   const real = selected.find(({ scenario }) => isRealTime(scenario))?.scenario;
   const simulated = selected.find(({ scenario }) => !isRealTime(scenario))?.scenario;
@@ -41,7 +47,10 @@ type Request = {
   readonly coverage?: readonly string[] | undefined;
 };
 
-/** Undefined for simulated scenarios. Throws UsageError for a request that does not fit them. */
+/**
+ * Returns the executor for scenarios of real processes, or undefined for simulated scenarios. Throws UsageError if the
+ * request's options do not fit the scenarios.
+ */
 export function realTimeCrewOf(
   { realTime, running, queue, coverage }: Request,
   selected: readonly Cataloged[],

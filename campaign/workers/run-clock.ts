@@ -1,18 +1,24 @@
-/** The real time of one run: when it is over, and whether the run was slow or stuck then. */
+/** Tracks the wall-clock time of one run: when it exceeds its limit, and whether it was then slow or stuck. */
 import type { Sign } from "../../runtime/processes/progress.ts";
 
 export const RUN_MS_MAX = 30_000;
 
-/** A run that reports progress may take this many times its limit. */
+/** A run that keeps reporting progress may take up to about this many times its time limit. */
 const PROGRESS_TIME_FACTOR = 30;
 /** A worker may take this many times a run's limit to compile the programs and to learn their timing. */
 const WARM_UP_FACTOR = 5;
-/** A run is only slow if its virtual time has advanced twice in the last third of its limit, or in this time. */
+/**
+ * Minimum length of the window that decides whether a run is slow rather than stuck. A run is slow if its virtual time
+ * advanced twice in that window, which is normally the last third of its limit.
+ */
 const RECENT_MS_MIN = 2_000;
 
-/** An event that gets less of the processor than this is waiting for something, and not computing. */
+/** An event that uses less than this fraction of a processor is considered to be blocked rather than computing. */
 const BUSY_SHARE_MIN = 0.02;
-/** A runner does not answer while it collects garbage. */
+/**
+ * Maximum number of unanswered status queries before a run is killed. A runner cannot respond while it collects
+ * garbage.
+ */
 const SILENCES_MAX = 3;
 
 const RAISE = "raise --run-timeout, or limits.runMsMax of the scenario";
@@ -22,7 +28,7 @@ export class RunClock {
   #isWarmingUp: boolean;
   #startedMs: number;
   #progressMs: number;
-  /** The last two times at which virtual time had advanced. */
+  /** The last two wall-clock times at which the runner reported that virtual time had advanced. */
   #advancedMs: readonly number[] = [];
   #extension: { readonly atMs: number; readonly longMs: number } | null = null;
   #silences = 0;
@@ -47,7 +53,7 @@ export class RunClock {
     this.#progressMs = nowMs;
   }
 
-  /** The limit that applies now. */
+  /** The current time limit of the run, which is higher while the worker is warming up. */
   get allowedMs(): number {
     return (this.#isWarmingUp ? WARM_UP_FACTOR : 1) * this.limitMs;
   }
@@ -56,13 +62,19 @@ export class RunClock {
     return nowMs - this.#progressMs > this.allowedMs && nowMs - (this.#extension?.atMs ?? -Infinity) > RUN_MS_MAX;
   }
 
-  /** Whether the run's longest event has grown since the last extension. See `askRunner` for `longMs`. */
+  /**
+   * Returns true if the run's long events have used noticeably more processor time since its limit was last extended.
+   * `longMs` is their processor time so far, as `askRunner` reports it.
+   */
   isInLongEvent(longMs: number | null): boolean {
     const periodMs = this.#extension === null ? Math.min(this.limitMs, RUN_MS_MAX) : RUN_MS_MAX;
     return (longMs ?? 0) - (this.#extension?.longMs ?? 0) > periodMs * BUSY_SHARE_MIN;
   }
 
-  /** Returns whether a run that is over gets more time. That ends, because the length of an event has a limit. */
+  /**
+   * Returns true if a run that has exceeded its time limit gets more time. Extensions cannot go on forever, because the
+   * length of an event is limited.
+   */
   extend(nowMs: number, longMs: number | null, isLoopLikely: boolean): boolean {
     if (longMs === null) return ++this.#silences <= SILENCES_MAX;
     if (!this.isInLongEvent(longMs) && !(isLoopLikely && this.#extension === null)) return false;
@@ -76,7 +88,9 @@ export class RunClock {
     return this.#advancedMs.filter((atMs) => nowMs - atMs <= recentMs).length === 2;
   }
 
-  /** What to do about a run that is killed now, in an event of `host`. */
+  /**
+   * Returns advice for the user about a run that is being killed, while executing an event of `host` if that is known.
+   */
   advice(nowMs: number, host: string | null = null): string[] {
     if (this.isAdvancing(nowMs)) return [`The run is slow, but it was still advancing. To let it finish, ${RAISE}.`];
     return [

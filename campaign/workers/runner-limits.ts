@@ -1,4 +1,7 @@
-/** Kills a runner that takes too long or grows too large. That is a backstop, and never a verdict about the system. */
+/**
+ * Kills a worker process that takes too long or grows too large. That is a safety net, and never a verdict about the
+ * system.
+ */
 import type { ChildProcess } from "node:child_process";
 import { workersMbMax } from "../../runtime/processes/capacity.ts";
 import { deathOf } from "../../runtime/processes/last-words.ts";
@@ -10,46 +13,56 @@ export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 
 export type Killed = {
   readonly reason: KillReason;
-  /** For "killed: time": the limit that it exceeded. */
+  /** The time limit that the run exceeded. Present only for "killed: time". */
   readonly limitMs?: number;
-  /** Lines that say what to do about it. */
+  /** Advice for the user about the killed run, in one or more lines. */
   readonly advice?: string;
-  /** The calls that its clients were waiting for. */
+  /** A description of the calls that the run's clients were waiting for when it was killed. */
   readonly openCalls?: string;
-  /** Absent if it was killed before it began. */
+  /** The settings of the killed run. Absent if it was killed before they were resolved. */
   readonly settings?: RunSettings;
-  /** One event took a noticeable share of its time. */
+  /** True if a single event took a noticeable share of the run's time, which suggests an endless loop. */
   readonly hadLongEvent?: boolean;
-  /** What became of its repeat. Absent until that is decided. */
+  /**
+   * Text about the retry of the killed run, such as "twice, the second time alone". Absent until the retry is done or
+   * refused.
+   */
   readonly how?: string;
 };
 
 export type RunnerLimits = {
-  /** A runner whose resident memory passes this is killed, MiB. */
+  /** The limit on a worker's resident memory, in MiB. A worker that exceeds it is killed. */
   readonly residentMbMax: number;
   /**
-   * Gives an endless loop the time and memory that it needs to fail its run. If one is likely, the run also gets more
-   * time to reach it. So does a campaign's first repeat, unless it is in one of Seedbed's servers.
+   * Set when repeating a killed run, to give an endless loop the time and memory needed to detect it as a failure. With
+   * "likely", the run also gets more time to reach the loop. So does a campaign's "first" repeat, unless it is
+   * executing one of Seedbed's servers.
    */
   readonly loop?: "possible" | "first" | "likely" | undefined;
 };
 
 export type WatchedRunner = {
   readonly process: ChildProcess;
-  /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
+  /** The clock of the current run. Between runs, it enforces a separate limit for booting and loading a scenario. */
   clock: RunClock;
   isAsked?: boolean;
-  /** Of the present run. */
+  /** The settings of the current run, or null until the runner reports them. */
   settings: RunSettings | null;
-  /** What the present run last reported. */
+  /** The open client calls that the current run last reported. */
   openCalls?: string | undefined;
   killing: Killed | null;
 };
 
-/** An array that grows needs its old and its new storage at once. */
+/**
+ * The heap limit and extra memory, in MiB, for repeating a run that may loop forever. A growing array needs its old and
+ * its new storage at once.
+ */
 export const LOOP_MB = 2_048;
 
-/** Beyond the container's memory, the kernel would choose what to kill, and may choose the campaign itself. */
+/**
+ * Returns the memory limit for repeating a killed run. It stays within the container's memory, since the kernel might
+ * otherwise kill the campaign itself.
+ */
 export function repeatMbMax(residentMbMax: number, availableMb: number = workersMbMax()): number {
   return Math.max(residentMbMax, Math.min(residentMbMax + LOOP_MB, availableMb));
 }
@@ -62,12 +75,13 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
   if (bytes > mbMax * 1024 * 1024) return kill(runner, { reason: "killed: memory" });
   if (runner.isAsked === true || !clock.isOver(nowMs)) return;
   runner.isAsked = true;
-  // From here on, the pool takes no result.
+  // Mark the runner as being killed before querying it, so that the pool accepts no further result from it.
   if (loop === undefined) runner.killing = { reason: "killed: time" };
   const { host, longMs, isWatched, openCalls } = await askRunner(runner.process);
   if (runner.clock === clock) runner.openCalls = openCalls ?? runner.openCalls;
   runner.isAsked = false;
-  // A short limit may pass before the runner has measured anything.
+  // Also count a run as stuck by its virtual time, because a short limit may expire before the runner has measured any
+  // long event.
   const isStuck = isWatched && !clock.isAdvancing(nowMs);
   const mayReachLoop = isStuck || loop === "likely" || (loop === "first" && isWatched);
   if (runner.clock !== clock || (loop !== undefined && clock.extend(nowMs, longMs, mayReachLoop))) return;
@@ -80,16 +94,19 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
   });
 }
 
-/** For a runner that has exited in the midst of a run. */
+/** Describes why and where a runner ended in the middle of a run. */
 export function killedOf({ killing, settings, openCalls }: WatchedRunner): Killed {
   const cause = killing ?? { reason: "killed: crash" };
   return { ...cause, ...(settings && { settings }), ...(openCalls && { openCalls }) };
 }
 
-/** For a runner that has exited. If it died by itself in a run, its last words decide the reason. */
+/**
+ * Called when a runner has exited. If it died by itself during a run, its last output decides between "out of memory"
+ * and "crash".
+ */
 export async function noteDeath(runner: WatchedRunner, wasBusy: boolean): Promise<void> {
   if (!wasBusy || runner.killing !== null) return;
-  // It gets no further job while they are read.
+  // Set `killing` at once, so that the runner gets no further job while its last output is read.
   runner.killing = { reason: "killed: crash" };
   const { isOutOfMemory, lines } = await deathOf(runner.process);
   runner.killing = isOutOfMemory ? { reason: "killed: memory" } : { reason: "killed: crash", advice: lines.join("\n") };

@@ -1,6 +1,6 @@
 /**
- * Starts the processes of runners, and keeps the idle ones of a campaign for its later work: a new process loads and
- * compiles everything again. The first one can load its modules while the parent still plans.
+ * Starts worker processes (runners), and keeps idle ones for a campaign's later work, because a new process must load
+ * and compile everything again. The first runner can load its modules while the parent is still planning.
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -11,12 +11,12 @@ import { pinnedEnvironment, savedFiles } from "./pinned-files.ts";
 import type { Forgotten, FromRunner, ToRunner } from "./protocol.ts";
 
 /**
- * What a runner is used for. A repeat checks that a run has the same digest in another process, so no runner does both
- * seeds and repeats. Shrinking and control runs take any.
+ * What a worker process is used for. A repeat checks that a run has the same digest in another process, so no worker
+ * does both seeds and repeats. Shrinking and control runs can use any worker.
  */
 export type Use = "seeds" | "repeats" | "any";
 
-/** See PoolOptions. */
+/** The fields of PoolOptions that determine how a worker process is started, and whether it can be reused. */
 type RunnerKind = Pick<RunnerLimits, "loop"> & {
   readonly execPath?: string | undefined;
   readonly entry?: URL | undefined;
@@ -26,21 +26,30 @@ type RunnerKind = Pick<RunnerLimits, "loop"> & {
 };
 
 const HEAP_MB_MAX = 512;
-/** To wait longer for the end of a run would save nothing, since a new runner takes about as long to start. */
+/** How long to wait for a runner to finish its run and reset itself. Starting a new runner takes about as long. */
 const FORGET_MS_MAX = 1_000;
 
-/** The one that worked last is at the end. */
+/** The idle worker processes, with the most recently used last. */
 const idle: ChildProcess[] = [];
-/** A runner that has done nothing yet has no use. */
+/** What each worker process has been used for. A process that has not run anything yet has no entry. */
 const uses = new WeakMap<ChildProcess, Use>();
 const overlaid = new WeakSet<ChildProcess>();
 let campaigns = 0;
-/** Campaigns overlap in this process. They keep no runners, which may have loaded another version of a file. */
+/**
+ * True if several campaigns overlap in this process. Workers are then not reused, since they may have loaded another
+ * version of a file.
+ */
 let isShared = false;
-/** Not null if idle runners outlive their campaign. It has a promise for each runner that is to forget its files. */
+/**
+ * Non-null during a series of campaigns that share their workers. It holds a promise for each busy worker that is
+ * discarding its loaded user files.
+ */
 let forgetting: Promise<void>[] | null = null;
 
-/** Calls `work` with an ordinary runner already starting, for the next pool to take. Then it ends the idle runners. */
+/**
+ * Starts one worker process ahead of time for the next pool to take, and calls `work`. Afterwards it ends the idle
+ * workers.
+ */
 export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
   void endIdle();
   campaigns++;
@@ -54,14 +63,16 @@ export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Call it before each campaign of a series, which then shares its runners. They read the files of users again. */
+/**
+ * Call it before each campaign of a series that shares its workers. It makes the idle workers reload the user's files.
+ */
 export async function renewRunners(): Promise<void> {
   await Promise.all(forgetting ?? []);
   forgetting = [];
   await Promise.all(idle.splice(0).map(keepIfItForgets));
 }
 
-/** Ends the series. */
+/** Ends a series of campaigns that share their workers (see `renewRunners`), and kills the idle workers. */
 export async function endRunners(): Promise<void> {
   await Promise.all(forgetting ?? []);
   forgetting = null;
@@ -69,10 +80,11 @@ export async function endRunners(): Promise<void> {
 }
 
 export function startRunner(kind: RunnerKind): ChildProcess {
-  // The runner that was started ahead lacks the flags for a long life, so it waits for the repeats.
+  // A worker that was started ahead of time lacks the flags for long-lived processes, so leave it for the repeats in
+  // that case.
   const fits = (child: ChildProcess): boolean =>
     child.connected && (uses.has(child) ? kind.use === "any" || kind.use === uses.get(child) : !kind.isLongLived);
-  // An idle runner has no overlay, and may not have loaded the scenario yet.
+  // Do not reuse a worker after a file was edited. An idle worker has no overlay, and might load the edited file.
   const child = isOrdinary(kind) && savedFiles().length === 0 ? idle.findLast(fits) : undefined;
   if (child === undefined) return spawn(kind);
   idle.splice(idle.indexOf(child), 1);
@@ -81,11 +93,14 @@ export function startRunner(kind: RunnerKind): ChildProcess {
   return child;
 }
 
-/** `isBusy`: it has jobs, whose results are no longer wanted. */
+/**
+ * Keeps a worker process for reuse if possible, and otherwise kills it. `isBusy` means that it still has jobs, whose
+ * results are no longer wanted.
+ */
 export function releaseRunner(child: ChildProcess, kind: RunnerKind, isBusy = false): void {
   const isUseful = campaigns > 0 && !isShared && kind.use !== undefined && isOrdinary(kind);
   if (isUseful && !uses.has(child)) uses.set(child, kind.use === "any" ? "repeats" : kind.use);
-  // One that has started after an edit has an overlay with the earlier files.
+  // Never reuse a worker that started after an edit, because it has an overlay with the earlier files.
   if (!isUseful || overlaid.has(child) || (isBusy && forgetting === null)) child.kill("SIGKILL");
   else if (isBusy) forgetting?.push(keepIfItForgets(child));
   else keep(child);
@@ -107,7 +122,10 @@ async function keepIfItForgets(child: ChildProcess): Promise<void> {
   else child.on("error", () => {}).kill("SIGKILL");
 }
 
-/** Waits for their exits, because `time` counts only the children that a process has waited for. */
+/**
+ * Kills the idle workers, and waits for them to exit, because the `time` command counts only children that were waited
+ * for.
+ */
 async function endIdle(): Promise<void> {
   if (forgetting !== null) return;
   const killed = idle.splice(0).filter((child) => child.kill("SIGKILL"));
@@ -122,7 +140,8 @@ function isOrdinary({ execPath, entry, measurement, loop }: RunnerKind): boolean
 function keep(child: ChildProcess): void {
   child.on("error", () => {});
   idle.push(child);
-  // It must not hide that a user's file waits for nothing (load-file.ts).
+  // An idle worker must not keep the event loop alive, because load-file.ts relies on an empty loop to detect a stuck
+  // import.
   child.unref();
   child.channel?.unref();
 }

@@ -1,4 +1,4 @@
-/** Chooses the kind of processes for the planned runs of a campaign. */
+/** Chooses the options of the worker pool that executes a campaign's planned runs. */
 import { isLongLived, LONG_MS_MIN } from "../../runtime/processes/spawn.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
 import type { Runners } from "./executor.ts";
@@ -10,10 +10,10 @@ export function seedRunners(
 ): Runners {
   const { workers, scenarios, timeLimitMs, measurement, failuresMax, newPerRunMin } = options;
   const load = { runs: runs.planned - runs.done, scenarios: scenarios.length, runners: workers, timeLimitMs };
-  // A campaign that ends at a failure may be short whatever its plan says.
+  // A campaign that stops at a failure may be short despite a long plan, so begin with workers that start quickly.
   const earlyMs = failuresMax === undefined ? 0 : LONG_MS_MIN;
   const tuning = isLongLived(load) && { isLongLived: true, earlyMs };
-  // A worker gets one run at a time, so that little is run after the campaign should have stopped.
+  // If the campaign may stop early, each worker gets one run at a time, so that few runs finish after the stop.
   const mayStop = [failuresMax, timeLimitMs, newPerRunMin].some((limit) => limit !== undefined);
   return { workers, ...tuning, ...(mayStop && { sentMax: 1, hardRuns: new HardRuns() }), measurement, use: "seeds" };
 }
