@@ -1,6 +1,6 @@
 /**
  * The extension for actions: functions of a program, such as a compaction, that a plan calls among its faults
- * (nemesis/kinds/action.ts). Healing waits for running actions, and the run's account of what it tested counts them.
+ * (nemesis/kinds/action.ts). Healing waits for running actions, and the run's `tested` statistics count them.
  */
 import { actionCalls, actionsOf, runningActions } from "../../nemesis/kinds/action.ts";
 import type { CallFate } from "../clients/call-fates.ts";
@@ -9,7 +9,7 @@ import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import { withPresumedExports } from "./presumed.ts";
 
-/** The prefix of an action's row name in the account, which is the record of what a run tested. */
+/** The prefix of an action's row name in `Tested.operations`, which counts the calls of a run by name. */
 export const ACTION_ROW = "actions.";
 
 const WAIT_US_MAX = 30_000_000;

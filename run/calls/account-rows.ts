@@ -1,5 +1,5 @@
 /**
- * Completes a run's account of what it tested with the rows for errors and open calls, which the call log knows better
+ * Completes a run's `tested` statistics with the rows for errors and open calls, which the call log knows better
  * than the history does.
  */
 import type { CallFate } from "../clients/call-fates.ts";
@@ -11,7 +11,7 @@ import type { CallLog } from "./call-log.ts";
 import type { UnexcusedError } from "./excuses.ts";
 
 /**
- * Returns the run's account of what it tested, with errors reclassified now that the expected and excused ones are
+ * Returns the run's `tested` statistics, with errors reclassified now that the expected and excused ones are
  * known, and with rows for the overdue calls.
  */
 export function withCallRows(calls: CallLog, outcome: RunOutcome, unexcused: readonly UnexcusedError[]): Tested {

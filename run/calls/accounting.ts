@@ -149,7 +149,7 @@ export function refusalsInBlamedCalls(
 }
 
 /**
- * Returns the account's rows for calls that are still open past their timeout, one row per function. The field `error`
+ * Returns the `Tested` rows for calls that are still open past their timeout, one row per function. The field `error`
  * describes the function's oldest such call.
  */
 export function overdueCallRows(calls: CallLog): Pick<Tested, "openCalls" | "openCallsWithFaults"> {

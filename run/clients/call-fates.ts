@@ -30,7 +30,7 @@ const CAUGHT = /^\w*Error\b/;
 const functions: WeakMap<PlannedOperation, string> = new WeakMap();
 
 /**
- * Records which of the user's functions an operation chose to call. Each function gets its own row in the account of
+ * Records which of the user's functions an operation chose to call. Each function gets its own row in the counts of
  * what was tested, so that the successes of one cannot hide the failures of another.
  */
 export function noteFunction(operation: PlannedOperation, name: string): void {

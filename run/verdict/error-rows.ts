@@ -1,5 +1,5 @@
 /**
- * Classifies the errors of a run's operations for its account of what was tested: those that a fault may have caused,
+ * Classifies the errors of a run's operations for its `tested` statistics: those that a fault may have caused,
  * and the others.
  */
 import { actionFates } from "../actions/actions.ts";
@@ -39,7 +39,7 @@ export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
 }
 
 /**
- * Returns the account's lists of errors: the most frequent ones without faults, and the rarest ones with faults. Both
+ * Returns the error lists of `Tested`: the most frequent ones without faults, and the rarest ones with faults. Both
  * arguments are results of `countErrors`.
  */
 export function errorRows(

@@ -1,5 +1,5 @@
 /**
- * Collects one run's contribution to the account: the record of what a campaign has tested. campaign/summary/ sums
+ * Collects one run's contribution to the statistics on what a campaign has tested. campaign/summary/ sums
  * these contributions, and decides what is enough.
  */
 import { countsOf } from "../../checkers/values.ts";
@@ -56,7 +56,7 @@ const LOOP_EXITS = 3;
 /** An exit within this time after a fault is attributed to the fault, and does not count towards a crash loop. */
 const AFTERMATH_US = 2_000_000;
 /**
- * Maximum number of operation names with their own row in the account. The limit is needed because a workload may put
+ * Maximum number of operation names with their own row in `Tested`. The limit is needed because a workload may put
  * an id into each name.
  */
 const NAMES_MAX = 100;

@@ -16,7 +16,7 @@ export function placeKind(frame: string): string {
 }
 
 /**
- * Maximum length of an error's first line, as the history and the account store it. Both must use the same limit,
+ * Maximum length of an error's first line, as the history and `Tested` store it. Both must use the same limit,
  * because they are matched by their text.
  */
 export const ERROR_LENGTH_MAX = 160;
