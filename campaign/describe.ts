@@ -14,7 +14,7 @@ import { chaosEndsUs } from "./runs/given-plan.ts";
 import { demandSimulated } from "../run/real-time/real-time.ts";
 import { PATTERNS } from "../nemesis/draw/patterns.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
-import { kindWarnings } from "../run/obstacles.ts";
+import { kindWarnings } from "../run/untestable-faults.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
 
 /** The host names in the scenario's largest run. Every run has at least the first `countMin` of these hosts. */

@@ -21,10 +21,10 @@ export type RemembersOptions = {
  * or a possibly later one ("last"). The verdict is unknown if no read follows a write.
  */
 export function remembers(options: RemembersOptions): Check {
-  return { name: "remembers", check: (run) => judge(run, options) };
+  return { name: "remembers", check: (run) => checkReads(run, options) };
 }
 
-function judge({ history }: RunData, { write, read, keeps }: RemembersOptions): Verdict {
+function checkReads({ history }: RunData, { write, read, keeps }: RemembersOptions): Verdict {
   const operations = pairOperations(history);
   const writes = operations.filter(({ f }) => f === write);
   let judged = 0;

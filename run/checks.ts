@@ -104,10 +104,10 @@ export function unknownVerdict(checker: string, operations: number, reason: stri
  * later write of the same key. See checkers/durability.ts.
  */
 export function durableWrites(): Check {
-  return { name: "durable-writes", needsFinal: true, check: ({ history }) => judgeDurability(history) };
+  return { name: "durable-writes", needsFinal: true, check: ({ history }) => verifyDurability(history) };
 }
 
-function judgeDurability(history: readonly HistoryEvent[]): Verdict {
+function verifyDurability(history: readonly HistoryEvent[]): Verdict {
   const values = new Map<string, PlainJson>();
   for (let i = history.length - 1; i >= 0 && history[i]!.f === "get"; i--) {
     const { type, key, value } = history[i]!;

@@ -46,7 +46,7 @@ export async function awaitConditions(
     });
     return pending[0]?.reason ?? null;
   };
-  while (run.goesOn) {
+  while (run.shouldContinue) {
     if (poll() === null) {
       if (hasMonitors) for (const { name } of conditions) eventually.set(name, validVerdict(name, 0));
       return;
@@ -76,11 +76,11 @@ export async function endOperations(run: Run): Promise<void> {
   const { control, workload, limits } = run;
   const endUs = control.nowUs + limits.livenessUsMax;
   workload.assign([], { mustSucceed: false });
-  while (run.goesOn && !workload.isIdle && control.nowUs < endUs) await run.runUntil(control.nowUs + POLL_US);
+  while (run.shouldContinue && !workload.isIdle && control.nowUs < endUs) await run.runUntil(control.nowUs + POLL_US);
 }
 
 /** Ends the run at a missed deadline, unless an extension lets it continue. */
 export async function missDeadline(run: Run, verdict: Verdict, wait: Wait): Promise<void> {
   for (const extension of run.extensions) if (await extension.missedDeadline?.(run, verdict, wait)) return;
-  run.isOverdue = run.goesOn;
+  run.isOverdue = run.shouldContinue;
 }

@@ -13,7 +13,7 @@ import { malformedOperations } from "./definition/malformed-operations.ts";
 import { underGuards } from "./definition/under-guards.ts";
 import { extensionsOf } from "./extensions.ts";
 import { withProfile } from "./fitted/learn.ts";
-import { learnedWarnings } from "./obstacles.ts";
+import { learnedWarnings } from "./untestable-faults.ts";
 import { goThroughPhases } from "./phases.ts";
 import { type Simulation, withReruns } from "./reruns.ts";
 import { resolveParts, type WholeInput } from "./resolve.ts";

@@ -10,7 +10,7 @@ import type { Remark, RunInput, RunOutcome } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Run } from "./run.ts";
 import type { PlannedOperation, Scenario, ScenarioContext, Watch } from "./scenario.ts";
-import type { Course } from "./verdict/denials.ts";
+import type { RunActivity } from "./verdict/denials.ts";
 
 /**
  * The hooks of an optional feature of a run. All are optional, and they are listed in the order in which a run reaches
@@ -37,7 +37,7 @@ export type Extension = {
   // Hooks that are called while the run executes events.
   /** Called at each boot of a client, before the scenario's `client` function. */
   readonly clientBoots?: (host: Host) => void;
-  /** Wraps phases of the run, to add work before or after them. A hook must stop once `run.goesOn` is false. */
+  /** Wraps phases of the run, to add work before or after them. A hook must stop once `run.shouldContinue` is false. */
   readonly phases?: { readonly [phase in Phase]?: Around<Promise<void>> };
   /** Returns the final reads to perform instead of `reads`, which are the scenario's. */
   readonly finalOperations?: (reads: readonly PlannedOperation[]) => readonly PlannedOperation[];
@@ -101,7 +101,7 @@ export type Findings = {
    * For each property that blames certain calls: one list per call, with the add-ons and APIs that the simulator
    * refused during it.
    */
-  readonly refusalsInBlamed?: Course["refusalsInBlamed"];
+  readonly refusalsInBlamed?: RunActivity["refusalsInBlamed"];
 };
 
 /** Executes `step` inside the hooks of the run's extensions. The first extension's hook is the outermost. */

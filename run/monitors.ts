@@ -47,18 +47,23 @@ function momentOf(control: Control, machine: Machine, incarnation: number): Mome
 type Delivery = { readonly before: (machine: Machine) => void; readonly after: (host: string) => void };
 
 /** The number of records delivered so far, by kind of observation. */
-type Heard = ReadonlyMap<string, { count: number }>;
+type DeliveryCounts = ReadonlyMap<string, { count: number }>;
 
 /**
  * Delivers each observation to all listeners of its kind, in the order of `tables`, between the hooks `steps.before`
  * and `steps.after`. Returns live counts of the records delivered.
  */
-function deliver(control: Control, nodes: readonly string[], tables: readonly object[], steps: Delivery): Heard {
+function deliver(
+  control: Control,
+  nodes: readonly string[],
+  tables: readonly object[],
+  steps: Delivery,
+): DeliveryCounts {
   const listeners = byKind(tables);
-  const heard: Heard = new Map([...listeners.keys()].map((kind) => [kind, { count: 0 }]));
+  const delivered: DeliveryCounts = new Map([...listeners.keys()].map((kind) => [kind, { count: 0 }]));
   for (const [kind, ofKind] of listeners) {
     if (kind.startsWith("host.")) continue;
-    const tally = heard.get(kind)!;
+    const tally = delivered.get(kind)!;
     control.world.onObservation(kind, (host, incarnation, record, hostIndex) => {
       tally.count++;
       const machine = control.hosts[hostIndex]!; // only hosts of this run publish observations
@@ -76,10 +81,10 @@ function deliver(control: Control, nodes: readonly string[], tables: readonly ob
     if (change === "up") steps.before(machine);
     const moment = momentOf(control, machine, machine.incarnationNumber);
     for (const listener of listeners.get(`host.${change}`) ?? []) listener(host, moment);
-    const tally = heard.get(`host.${change}`);
+    const tally = delivered.get(`host.${change}`);
     if (tally !== undefined) tally.count++;
   });
-  return heard;
+  return delivered;
 }
 
 /**
@@ -145,10 +150,10 @@ export function watchMonitors<Records>(
     }
   };
   const tables = monitors.map(({ listens }) => listens);
-  const heard = deliver(control, nodes, tables, { before: noticeHarm, after: stopAtNew });
+  const delivered = deliver(control, nodes, tables, { before: noticeHarm, after: stopAtNew });
   const judged = monitors.map((monitor) => ({
     name: monitor.name,
-    verdict: () => verdictOf(monitor, control.nowUs, heardBy(monitor.listens, heard), findings, options),
+    verdict: () => verdictOf(monitor, control.nowUs, countDeliveredTo(monitor.listens, delivered), findings, options),
   }));
   return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
 }
@@ -190,24 +195,24 @@ function reportedOf(violations: readonly Violation[], options: WatchOptions): re
  * Returns the number of records that a monitor received. Host events, such as boots and crashes, count only if it
  * listens to nothing else.
  */
-function heardBy(listens: object, heard: Heard): number {
+function countDeliveredTo(listens: object, delivered: DeliveryCounts): number {
   const kinds = Object.keys(listens);
   const own = kinds.filter((kind) => !kind.startsWith("host."));
-  return (own.length > 0 ? own : kinds).reduce((sum, kind) => sum + heard.get(kind)!.count, 0);
+  return (own.length > 0 ? own : kinds).reduce((sum, kind) => sum + delivered.get(kind)!.count, 0);
 }
 
 /** Finishes a monitor and returns its verdict. Call it once, at the end of the run. */
 function verdictOf(
   monitor: Omit<Monitor<unknown>, "listens">,
   timeUs: number,
-  heard: number,
+  delivered: number,
   findings: ReadonlyMap<Violation, Finding>,
   options: WatchOptions,
 ): Verdict {
   monitor.finish?.(timeUs);
   const { name } = monitor;
   const violations = reportedOf(monitor.violations, options);
-  const judged = monitor.judged?.() ?? heard;
+  const judged = monitor.judged?.() ?? delivered;
   const [first] = violations;
   const kinds = [...new Set(violations.flatMap((each) => each.kinds ?? []))];
   if (first !== undefined) {

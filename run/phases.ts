@@ -10,7 +10,7 @@ import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
 import { awaitConditions, endOperations, missDeadline } from "./deadlines.ts";
 import { around, type Phase } from "./extension.ts";
 import { noLeak, resourceBounds } from "./leaks.ts";
-import { healAllButOutsiders, runReplacingRefusers, withoutOutsiders } from "./outsiders.ts";
+import { healAllButMinority, runReplacingRefusers, reassignFromDownClients } from "./minority.ts";
 import type { Run } from "./run.ts";
 import type { PlannedOperation } from "./scenario.ts";
 import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
@@ -22,19 +22,19 @@ const SETTLE_US = 1_000_000;
 
 export async function goThroughPhases(run: Run): Promise<void> {
   await boot(run);
-  if (!run.goesOn) return;
+  if (!run.shouldContinue) return;
   const remaining = await chaos(run);
-  if (run.goesOn) await heal(run);
-  if (run.goesOn) await phase(run, "silence", silence);
+  if (run.shouldContinue) await heal(run);
+  if (run.shouldContinue) await phase(run, "silence", silence);
   const silenceEndUs = run.control.nowUs;
-  if (run.goesOn) await phase(run, "liveness", liveness);
-  if (run.goesOn) await awaitConditions(run, run.watch.eventually ?? [], { startUs: silenceEndUs });
-  if (!run.goesOn) return;
+  if (run.shouldContinue) await phase(run, "liveness", liveness);
+  if (run.shouldContinue) await awaitConditions(run, run.watch.eventually ?? [], { startUs: silenceEndUs });
+  if (!run.shouldContinue) return;
   const reads = finalOperationsOf(run);
   await catchUp(run, remaining, reads);
   await phase(run, "finalReads", () => finalReads(run, reads));
-  if (run.goesOn) await run.stuck.wait();
-  if (run.goesOn) await checkLeaks(run);
+  if (run.shouldContinue) await run.stuck.wait();
+  if (run.shouldContinue) await checkLeaks(run);
 }
 
 /** Executes a phase inside the hooks that the run's extensions have for it. */
@@ -74,11 +74,11 @@ async function chaos(run: Run): Promise<readonly PlannedOperation[]> {
 
 /**
  * The healing phase: all faults end, and the hosts that are down boot again. Some runs keep a minority down
- * (outsiders.ts).
+ * (minority.ts).
  */
 async function heal(run: Run): Promise<void> {
   await phase(run, "heal", async () => {
-    healAllButOutsiders(run);
+    healAllButMinority(run);
     run.stuck.healed();
   });
   run.faultsEndUs = run.control.nowUs;
@@ -143,10 +143,10 @@ async function catchUp(
   if (missing() <= 0 || remaining.length < missing()) return;
   const endUs = control.nowUs + catchUpUsMax;
   const runWhile = async (isNeeded: () => boolean): Promise<void> => {
-    while (run.goesOn && !workload.isIdle && control.nowUs < endUs && isNeeded())
+    while (run.shouldContinue && !workload.isIdle && control.nowUs < endUs && isNeeded())
       await run.runUntil(Math.min(endUs, control.nowUs + CATCH_UP_STEP_US));
   };
-  workload.assign(withoutOutsiders(run, remaining), { mustSucceed: false });
+  workload.assign(reassignFromDownClients(run, remaining), { mustSucceed: false });
   await runWhile(() => missing() > 0);
   // The final reads expect an idle system, so let the outstanding operations end, and wait for the liveness conditions
   // again.
@@ -159,11 +159,11 @@ async function catchUp(
 async function finalReads(run: Run, reads: readonly PlannedOperation[]): Promise<void> {
   const { control, workload, limits } = run;
   const withinUs = limits.finalUsMax ?? FINAL_US_MAX;
-  const lateAnswers = (): Promise<void> => workload.late.wait(control.world, withinUs, run.runUntil);
-  if (run.goesOn && reads.length > 0) await lateAnswers();
-  if (run.goesOn && reads.length > 0) await complete(run, reads, { name: "final-reads", withinUs });
-  run.hasReadFinally = reads.length === 0 || (run.goesOn && workload.isIdle);
-  if (run.goesOn) await lateAnswers();
+  const awaitLateReplies = (): Promise<void> => workload.late.wait(control.world, withinUs, run.runUntil);
+  if (run.shouldContinue && reads.length > 0) await awaitLateReplies();
+  if (run.shouldContinue && reads.length > 0) await complete(run, reads, { name: "final-reads", withinUs });
+  run.hasReadFinally = reads.length === 0 || (run.shouldContinue && workload.isIdle);
+  if (run.shouldContinue) await awaitLateReplies();
 }
 
 /** With `checksLeaks`, each host must release the files, sockets and timers that it no longer needs. */
@@ -178,7 +178,7 @@ async function complete(run: Run, planned: readonly PlannedOperation[], bound: B
   const { control, workload, context } = run;
   const runUntil = runReplacingRefusers.bind(null, run);
   assertInvariant(run.nemesis.isOver, "an operation must succeed only after the faults have ended");
-  const operations = withoutOutsiders(run, planned);
+  const operations = reassignFromDownClients(run, planned);
   const isLiveness = bound.name === "liveness";
   const startUs = control.nowUs - (bound.silentUs ?? 0);
   const backsOff = behavioursOf(context.settings).backsOffRetries;

@@ -51,18 +51,20 @@ const CALLERS_SHOWN = 3;
  */
 const FRAMES_MAX = 50;
 /** Matches Seedbed's files that only observe a built-in system, and so are not code under test. */
-const BYSTANDER = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+const OBSERVER_FILES = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
 /**
  * Matches the RPC and journal helpers, which only relay the user's calls. If one is on a stack, no frame of systems/kit
  * counts as code under test.
  */
-const CARRIER = /^systems\/kit\/(rpc|json-journal)\./;
+const RELAY_FILES = /^systems\/kit\/(rpc|json-journal)\./;
 
 /** Returns a predicate for whether a frame of this stack belongs to the code under test. */
-function actingIn(stack: readonly Frame[]): (frame: Frame) => boolean {
-  const isCarried = stack.some((frame) => CARRIER.test(nameOf(frame)));
+function underTestIn(stack: readonly Frame[]): (frame: Frame) => boolean {
+  const isRelayed = stack.some((frame) => RELAY_FILES.test(nameOf(frame)));
   return (frame) =>
-    isOfContent(frame) && !BYSTANDER.test(nameOf(frame)) && !(isCarried && nameOf(frame).startsWith("systems/kit/"));
+    isOfContent(frame) &&
+    !OBSERVER_FILES.test(nameOf(frame)) &&
+    !(isRelayed && nameOf(frame).startsWith("systems/kit/"));
 }
 
 /**
@@ -100,7 +102,7 @@ function callersIn(error: Error): string | undefined {
   // Skip the innermost frames, up to the simulator's: they are its listeners. In a patched copy of Seedbed, listeners
   // from the original would be mistaken for code under test.
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
-  const acting = frames.slice(simulator + 1).filter(actingIn(frames));
+  const acting = frames.slice(simulator + 1).filter(underTestIn(frames));
   // Show frames of a built-in scenario only if there are no others, as when it acts as an operator.
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
   const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);
@@ -161,12 +163,12 @@ export function ownFramesOf(error: unknown): Frame[] {
  * Returns an error's stack frames in the code under test, innermost first, each as in "Leader.advance (leader.ts:40)".
  */
 export function callsOf(error: Error): string[] {
-  const isActing = actingIn(framesOf(error));
+  const isUnderTest = underTestIn(framesOf(error));
   return String(error.stack)
     .split("\n")
     .flatMap((text) => {
       const frame = frameAt(text);
-      if (frame === null || !isActing(frame)) return [];
+      if (frame === null || !isUnderTest(frame)) return [];
       const name = /^\s*at (?:async )?(.*?) \(/.exec(text)?.[1] ?? "a callback";
       return `${name} (${frame.file.startsWith(TOOL + path.sep) ? nameOf(frame) : shownPath(frame.file)}:${frame.line})`;
     });

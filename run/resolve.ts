@@ -70,8 +70,8 @@ export function resolveInput(scenario: Scenario, input: RunInput): WholeInput {
 export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   const removeGuards = installGuards();
   try {
-    const sound = guarded(underGuards(scenario, input.seed));
-    return planOf(sound, input, contextOf(settingsOf(sound, input, true), sound));
+    const checked = guarded(underGuards(scenario, input.seed));
+    return planOf(checked, input, contextOf(settingsOf(checked, input, true), checked));
   } finally {
     removeGuards();
   }

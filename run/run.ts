@@ -23,7 +23,7 @@ import { callScenario } from "./definition/checked-scenario.ts";
 import { environmentOf } from "./environment.ts";
 import type { Extension } from "./extension.ts";
 import { designOptions } from "./monitors.ts";
-import { allowRefusalsAfterDamage } from "./outsiders.ts";
+import { allowRefusalsAfterDamage } from "./minority.ts";
 import { enforceProductionLimits } from "./production-limits.ts";
 import { clientHostsOf, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { SimulationOptions } from "./run-options.ts";
@@ -189,17 +189,17 @@ export class Run {
   }
 
   /** False once the run has failed, has missed a deadline or has reached a limit. */
-  get goesOn(): boolean {
+  get shouldContinue(): boolean {
     const hasFailed = this.#hasViolation || this.stuck.loops.isBlocked;
     return !hasFailed && !this.isOverdue && !this.isStopped && !this.isOutOfEvents;
   }
 
-  /** Executes events until this time, or until something pauses the world. Resolves to `goesOn`. */
+  /** Executes events until this time, or until something pauses the world. Resolves to `shouldContinue`. */
   readonly runUntil = async (timeUs: number): Promise<boolean> => {
     const stop = await this.control.run(Math.min(timeUs, this.untilUs));
     if (stop === "events-max") this.isOutOfEvents = true;
     else if (stop !== "paused" && this.untilUs <= timeUs) this.isStopped = true;
-    return this.goesOn;
+    return this.shouldContinue;
   };
 
   /** Ends the run after the current event. The caller is responsible for recording the reason. */

@@ -6,7 +6,7 @@ import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { isServerKind } from "../nemesis/kinds/servers.ts";
 import { learnTiming, run } from "../run/execute.ts";
-import { kindWarnings, obstaclesOf, strategyWarnings } from "../run/obstacles.ts";
+import { kindWarnings, untestableKindsOf, strategyWarnings } from "../run/untestable-faults.ts";
 import { resolvePlan } from "../run/resolve.ts";
 import { keyValue, lock } from "./index.ts";
 
@@ -93,7 +93,7 @@ describe.each(Object.entries(WAYS))("%s", (_, define) => {
 // tests/guests/backends.long.test.ts and tests/rabbitmq have the effects of these kinds.
 test("each kind that a server carries out has a reason where that server is missing", async () => {
   const kinds = KNOWN_KINDS.filter(isServerKind);
-  const obstacles = obstaclesOf(await learnTiming(ready(kinds)));
+  const obstacles = untestableKindsOf(await learnTiming(ready(kinds)));
   expect(obstacles).toMatchObject(kinds.map((kind) => ({ kind, reason: expect.stringMatching(/^they did not /) })));
 });
 
@@ -104,13 +104,13 @@ test.each([
   ["disk-lost-sync", 'only a crash shows the effect, so add "power-loss"', ready(["kill", "disk-lost-sync"])],
   ["wipe", "a composition has only the kinds on which all parts agree", both(ready(["kill", "wipe"]), ready(["kill"]))],
 ])("without a run, %s is named: %s", (kind, reason, defined) => {
-  expect(obstaclesOf(defined)).toEqual([{ kind, role: "nodes", reason }]);
-  expect(obstaclesOf({ ...defined, acceptedGaps: [`faults: ${kind}`] })).toEqual([]);
+  expect(untestableKindsOf(defined)).toEqual([{ kind, role: "nodes", reason }]);
+  expect(untestableKindsOf({ ...defined, acceptedGaps: [`faults: ${kind}`] })).toEqual([]);
 });
 
 test("a budget that only some seeds have is no obstacle", () => {
   const defined = plain({ kinds: ["wipe"], lastingHarmMax: ({ nodes }) => nodes >> 2 }, { settings: {} });
-  expect([{}, { nodes: 3 }].map((settings) => obstaclesOf(defined, { settings }).length)).toEqual([0, 1]);
+  expect([{}, { nodes: 3 }].map((settings) => untestableKindsOf(defined, { settings }).length)).toEqual([0, 1]);
 });
 
 test("a run and the description report what the profile rules out, except for a workload's own kinds", async () => {

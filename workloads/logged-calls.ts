@@ -136,7 +136,7 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   log.end(call, isExpected ? "ended" : namesTimeout ? "timed-out" : "threw");
   const isAllowed = policy.exempt.includes(f) || (policy.excusesByFacts && call.hasTimedOut && mayWait.includes(f));
   const blamesLoad = policy.isCrowded && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
-  const mayHaveConflict = hasFacts && !isExpected && !isAllowed && !namesTimeout && log.isCalm;
+  const mayHaveConflict = hasFacts && !isExpected && !isAllowed && !namesTimeout && log.isFaultFree;
   const hasMetConflict = mayHaveConflict && log.activity.hasMetConflict(call);
   if (hasMetConflict) log.conflicts.add(describe(error));
   const claim = hasMetConflict || policy.conflicts.some(says) ? "conflict" : blamesLoad ? "load" : null;

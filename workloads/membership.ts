@@ -1,7 +1,7 @@
 /** `membership`: each participant has a view of who is alive. */
 import type { PlainJson } from "../checkers/history.ts";
 import { isSpared } from "../nemesis/reach.ts";
-import { running } from "../run/outsiders.ts";
+import { running } from "../run/minority.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { assemble } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";

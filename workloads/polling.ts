@@ -2,7 +2,7 @@
 import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { simulatedClients } from "../run/clients/client-stage.ts";
-import { running } from "../run/outsiders.ts";
+import { running } from "../run/minority.ts";
 import type { Eventually, ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { type Definition, TIMEOUT_US, WITHIN_US } from "./definition.ts";

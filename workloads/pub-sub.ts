@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
-import { running } from "../run/outsiders.ts";
+import { running } from "../run/minority.ts";
 import type { Client, Outcome, Scenario } from "../run/scenario.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, WITHIN_US } from "./definition.ts";

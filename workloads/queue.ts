@@ -130,7 +130,7 @@ function watchOf(definition: QueueDefinition, guarantee: (typeof GUARANTEES)[num
   return (control, context, options) => {
     const log = callLogOf(control);
     const isCalm = (): boolean =>
-      log?.isCalm === true && log.calmUntilUs === Infinity && control.exits.length === 0 && !hung.has(context);
+      log?.isFaultFree === true && log.firstOutageUs === Infinity && control.exits.length === 0 && !hung.has(context);
     const jobs = new Jobs(guarantee, () => definition.repeatsOnlyAfterFaults === true && isCalm());
     const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
     const allFinish = {

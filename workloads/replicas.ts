@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
-import { noteFunction } from "../run/clients/call-fates.ts";
+import { noteFunction } from "../run/clients/call-records.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { behavioursOf } from "../sim/behaviours.ts";

@@ -3,7 +3,7 @@ import type { PlainJson } from "../checkers/history.ts";
 import { jsonOf } from "../checkers/linearizability/plain/results.ts";
 import { STATES_PROPERTY as NAME } from "../run/actions/presumed.ts";
 import { partPrefixOf } from "../run/compose/part.ts";
-import { OUTSIDERS, running } from "../run/outsiders.ts";
+import { MINORITY_DOWN, running } from "../run/minority.ts";
 import type { Eventually, Scenario } from "../run/scenario.ts";
 import { warn } from "../run/warnings.ts";
 import { starterOf } from "../runtime/guests/go/starter.ts";
@@ -137,7 +137,7 @@ export function unreplicated(
   const how = claim ? "more seeds, or --set healing=core" : "survivesMinorityDown: true";
   return [
     ...(expectsState ? [{ what: "equal replicas (export state)", unless: NAME }] : []),
-    ...((claim ?? mostOf(nodes) > 2) ? [{ what: `a minority that stays down (${how})`, unless: OUTSIDERS }] : []),
+    ...((claim ?? mostOf(nodes) > 2) ? [{ what: `a minority that stays down (${how})`, unless: MINORITY_DOWN }] : []),
   ];
 }
 

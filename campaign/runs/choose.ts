@@ -27,7 +27,7 @@ import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/st
 import type { Shard } from "./shard.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
 import { unexportedScripts } from "../../run/scenario-file.ts";
-import { kindWarnings, strategyWarnings } from "../../run/obstacles.ts";
+import { kindWarnings, strategyWarnings } from "../../run/untestable-faults.ts";
 
 /** Default number of seeds per scenario. */
 const SEEDS_DEFAULT = 60;

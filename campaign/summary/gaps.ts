@@ -21,7 +21,7 @@ import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { TestedReport } from "./tested.ts";
 import { idleMonitors, undrawnValues } from "./never.ts";
 import { runLabel, type RunOrigin } from "../runs/run-name.ts";
-import { isWarnedOf, kindWarnings } from "../../run/obstacles.ts";
+import { isWarnedOf, kindWarnings } from "../../run/untestable-faults.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
 import type { Conclusion } from "./conclude.ts";
 

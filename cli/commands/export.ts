@@ -30,14 +30,14 @@ export async function exportCommand(args: ExportArguments): Promise<number> {
 }
 
 async function itfOf(args: ExportArguments): Promise<string> {
-  const { listened, toItf } = await import("../../run/specification/behaviour.ts");
-  let heard: ReturnType<typeof listened> | undefined;
+  const { withRecordedObservations, toItf } = await import("../../run/specification/behaviour.ts");
+  let heard: ReturnType<typeof withRecordedObservations> | undefined;
   const through = (scenario: Scenario): Scenario => {
     if (!hasSpecification(scenario))
       throw new UsageError(
         `--format itf exports the states of a specification, and ${scenario.name} has none here. The kv scenarios with fixed membership have one.`,
       );
-    heard = listened(scenario, scenario.specification!);
+    heard = withRecordedObservations(scenario, scenario.specification!);
     return heard.scenario;
   };
   const { outcome } = await tracedRun("export", args, { through, isValidating: true });

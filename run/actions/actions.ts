@@ -3,7 +3,7 @@
  * (nemesis/kinds/action.ts). Healing waits for running actions, and the run's `tested` statistics count them.
  */
 import { actionCalls, actionsOf, runningActions } from "../../nemesis/kinds/action.ts";
-import type { CallFate } from "../clients/call-fates.ts";
+import type { CallRecord } from "../clients/call-records.ts";
 import type { Extension } from "../extension.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
@@ -55,7 +55,7 @@ export function missingActions({ control, input }: Run): string[] {
   return [...new Set(stored)].filter((name) => !isOffered(name));
 }
 
-export function actionFates({ control }: Run): CallFate[] {
+export function actionRecords({ control }: Run): CallRecord[] {
   return actionCalls(control).map(({ name, startUs, end = { endUs: control.nowUs, error: "it did not end" } }) => {
     const operation = { f: ACTION_ROW + name, value: null, process: 0, afterUs: 0 };
     const flags = { isOk: end.error === undefined, isThrown: false, isOfWorkload: false, hasResult: false };

@@ -8,7 +8,7 @@ import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import type { Tested } from "../result.ts";
 import type { Eventually } from "../scenario.ts";
 import { milliseconds } from "../stuck/stuck.ts";
-import type { Course } from "../verdict/denials.ts";
+import type { RunActivity } from "../verdict/denials.ts";
 import { beganBeforeEndOf, type CallLog, type LoggedCall } from "./call-log.ts";
 import { WRITES_ANSWER } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
@@ -33,7 +33,7 @@ const ARGUMENT_LENGTH_MAX = 30;
  */
 function blamesEveryCall(calls: CallLog): boolean {
   const { context } = calls.run;
-  return calls.requires("checksCalls") && calls.isCalm && behavioursOf(context.settings).accountsForCalls;
+  return calls.requires("checksCalls") && calls.isFaultFree && behavioursOf(context.settings).accountsForCalls;
 }
 
 /**
@@ -43,9 +43,9 @@ function blamesEveryCall(calls: CallLog): boolean {
  */
 export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventually {
   const { control, limits } = calls.run;
-  const isCalm = phase === "last" && blamesEveryCall(calls);
+  const isFaultFree = phase === "last" && blamesEveryCall(calls);
   const hasNoExcuse = ({ boot: { rules }, startUs }: LoggedCall): boolean =>
-    isCalm && rules.checksCalls && startUs + rules.timeoutUs <= calls.calmUntilUs;
+    isFaultFree && rules.checksCalls && startUs + rules.timeoutUs <= calls.firstOutageUs;
   const awaited = calls.open().filter((call) => hasNoExcuse(call) || call.boot.rules.awaitsOpenCalls);
   const left = (): LoggedCall[] => {
     const { boots } = calls;
@@ -58,7 +58,7 @@ export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventuall
     name: CALLS_RETURN,
     withinUs,
     withinUsMax: BACKLOG_DEADLINES * withinUs,
-    applies: () => isCalm || calls.requires("awaitsOpenCalls"),
+    applies: () => isFaultFree || calls.requires("awaitsOpenCalls"),
     pending: () => {
       const [oldest, ...others] = left();
       if (oldest === undefined) return null;
@@ -117,10 +117,10 @@ export function callsSucceed(calls: CallLog, unexcused: readonly UnexcusedError[
 function errorOutsideCalls(calls: CallLog): Verdict | undefined {
   const { scenario, workload } = calls.run;
   if (!calls.requires("excusesNeedFacts") || readyOperations(scenario) === undefined) return undefined;
-  const found = workload.fates.find(
+  const found = workload.callRecords.find(
     ({ isThrown, error = "", endUs, operation }) =>
       isThrown &&
-      endUs < calls.calmUntilUs &&
+      endUs < calls.firstOutageUs &&
       !calls.wasThrownByCall(error) &&
       !acceptsGap(scenario, "errors", operation.f),
   );
@@ -135,7 +135,7 @@ function errorOutsideCalls(calls: CallLog): Verdict | undefined {
 export function refusalsInBlamedCalls(
   calls: CallLog,
   unexcused: readonly UnexcusedError[],
-): Course["refusalsInBlamed"] {
+): RunActivity["refusalsInBlamed"] {
   const failedWrites = calls.unanswered.flatMap(
     (name) => calls.all.findLast(({ f, end }) => f === name && end?.how === "threw") ?? [],
   );
@@ -160,8 +160,8 @@ export function overdueCallRows(calls: CallLog): Pick<Tested, "openCalls" | "ope
   });
   if (rows.length === 0) return {};
   const { startUs, boot } = overdue[0]!;
-  const isCalm = calls.isCalm && startUs + boot.rules.timeoutUs <= calls.calmUntilUs;
-  return isCalm ? { openCalls: rows } : { openCallsWithFaults: rows };
+  const isFaultFree = calls.isFaultFree && startUs + boot.rules.timeoutUs <= calls.firstOutageUs;
+  return isFaultFree ? { openCalls: rows } : { openCallsWithFaults: rows };
 }
 
 /** Describes the first few calls, as in "take(3) of c1 at 12.5 ms, … and 4 more". */

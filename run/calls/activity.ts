@@ -109,7 +109,7 @@ export class Activity {
     const { nowUs } = this.#run.control;
     // Trust the replies only if there was no fault, which could delay a reply in transit, and no other call, whose
     // reply could hide that this call still waits.
-    const isAnswered = this.#calls.isCalm && this.#exchanges.wasAnsweredBy(boot.host, nowUs - this.#slackUs());
+    const isAnswered = this.#calls.isFaultFree && this.#exchanges.wasAnsweredBy(boot.host, nowUs - this.#slackUs());
     if (isAnswered && this.#isAloneSince(call, startUs)) return false;
     const firings = (this.#firings.get(boot.host) ?? []).filter(({ timeUs }) => timeUs > startUs);
     // Include timers that fired a moment ago, because an abort may reach its caller a few turns of the event loop

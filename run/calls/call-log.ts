@@ -113,7 +113,7 @@ export type LoggedError = ErrorFacts & {
   readonly isAfterExit: boolean;
   readonly isAfterFault: boolean;
   /**
-   * True if the error was thrown after a host was stopped on purpose or had a tolerated crash (`CallLog.calmUntilUs`).
+   * True if the error came after a host was stopped on purpose or had a tolerated crash (`CallLog.firstOutageUs`).
    */
   readonly isAfterOutage: boolean;
   readonly isAfterBuggify: boolean;
@@ -166,7 +166,7 @@ export class CallLog {
    * The time at which a host was first stopped on purpose, or crashed in a test that tolerates crashes. Infinity if
    * neither has happened.
    */
-  calmUntilUs: number = Number.POSITIVE_INFINITY;
+  firstOutageUs: number = Number.POSITIVE_INFINITY;
   endedCount = 0;
   /** True once a participant or server has registered, which happens only in a ready workload. */
   hasCallers = false;
@@ -185,7 +185,7 @@ export class CallLog {
       if (change !== "down") return;
       this.#boots.delete(host);
       if (control.host(host).isHeldDown || (scenario.uncaughtIsFailure === false && this.succeeded.size > 0))
-        this.calmUntilUs = Math.min(this.calmUntilUs, control.nowUs);
+        this.firstOutageUs = Math.min(this.firstOutageUs, control.nowUs);
     });
   }
 
@@ -221,7 +221,7 @@ export class CallLog {
   }
 
   /** True if the run has had no fault and no action so far. */
-  get isCalm(): boolean {
+  get isFaultFree(): boolean {
     const { nemesis, unplanned, input } = this.run;
     this.#hasFaults ||= nemesis.windows({ hasActions: true }).length + unplanned.length + input.choices.length > 0;
     return !this.#hasFaults;
@@ -255,7 +255,7 @@ export class CallLog {
   threw(call: LoggedCall, facts: ErrorFacts, readDetails: () => readonly string[]): void {
     const { nowUs, world } = this.run.control;
     const key = `${call.f} ${facts.text}`;
-    const isAfterFault = !this.isCalm;
+    const isAfterFault = !this.isFaultFree;
     const isAfterExit = this.#boots.get(call.boot.host) !== call.boot;
     const mayBeShown = !facts.isExpected && !isAfterFault && !isAfterExit;
     if (mayBeShown && !this.#details.has(key)) this.#details.set(key, readDetails());
@@ -266,7 +266,7 @@ export class CallLog {
       isPrompt: this.activity.isPrompt(call),
       isAfterExit,
       isAfterFault,
-      isAfterOutage: nowUs >= this.calmUntilUs,
+      isAfterOutage: nowUs >= this.firstOutageUs,
       isAfterBuggify: hasBuggified(world),
       refusals: this.refusalsDuring(call),
     });

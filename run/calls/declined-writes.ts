@@ -69,7 +69,7 @@ function declinedSince(calls: CallLog, sinceUs: number): string[] {
 const confirm: Confirm = async (simulate, scenario, input, options) => {
   const first = await simulate(scenario, input, options);
   const calls = first.run && callLogOf(first.run.control);
-  if (!calls?.declined.length || (calls.isCalm && calls.calmUntilUs === Infinity)) return first;
+  if (!calls?.declined.length || (calls.isFaultFree && calls.firstOutageUs === Infinity)) return first;
   const calm = withoutFaults(first.outcome.result.input);
   for (let i = 0; i < RERUNS; i++) {
     noteProgress();

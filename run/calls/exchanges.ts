@@ -59,7 +59,7 @@ export class Exchanges implements Meter {
       client.repliedUs = control.nowUs;
     }
     // A fault excuses any later error, so there is no need to record bytes for the detection of conflicts.
-    if (!this.#calls.isCalm) return;
+    if (!this.#calls.isFaultFree) return;
     const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, askedUs: -1, repliedUs: -1 };
     client.connections.set(key, connection);
     connection.undecoded.push({ bytes: Buffer.from(bytes), isOfClient });

@@ -42,7 +42,7 @@ export const EXCUSES: readonly Excuse[] = [
   { name: "outage", applies: ({ isAfterOutage }) => isAfterOutage },
   { name: "buggify", applies: ({ isAfterBuggify }) => isAfterBuggify },
   { name: "start", applies: (error, { calls }) => mayBeStarting(error, calls) && !isRaceOnFirstUse(error, calls) },
-  { name: "conflict", applies: ({ claim, call }, { calls }) => claim === "conflict" && hasRival(call, calls) },
+  { name: "conflict", applies: ({ claim, call }, { calls }) => claim === "conflict" && hasCompetingWork(call, calls) },
   { name: "load", applies: ({ claim, call }, { isBacklogged }) => claim === "load" && isBacklogged(call) },
 ];
 
@@ -93,11 +93,11 @@ export function hasDoubtfulErrors({ nemesis }: Run, decided: readonly DecidedErr
 }
 
 function mayBeStarting({ call, text }: LoggedError, calls: CallLog): boolean {
-  const { context, goesOn, isOverdue } = calls.run;
+  const { context, shouldContinue, isOverdue } = calls.run;
   if (call.boot.rules.blamesEarlyMistakes && isProgrammingError(text)) return false;
   if (!call.isWarm) return true;
   // Only a complete run without faults can show that a function never begins to work.
-  const hadTime = calls.isCalm && (goesOn || isOverdue) && calls.boots.includes(call.boot);
+  const hadTime = calls.isFaultFree && (shouldContinue || isOverdue) && calls.boots.includes(call.boot);
   const neverStarts = hadTime && !call.boot.started.has(call.f);
   return call.isEarly && !neverStarts && !isMistake(text) && behavioursOf(context.settings).excusesByFacts;
 }
@@ -119,7 +119,7 @@ function isRaceOnFirstUse({ call, text, isPrompt }: LoggedError, calls: CallLog)
  * True if other work existed with which the call could conflict: an overlapping call, background work, or an earlier
  * call that timed out, whose work may continue indefinitely.
  */
-function hasRival(call: LoggedCall, calls: CallLog): boolean {
+function hasCompetingWork(call: LoggedCall, calls: CallLog): boolean {
   const mayOverlap = (other: LoggedCall): boolean =>
     other !== call && beganBeforeEndOf(other, call) && (beganBeforeEndOf(call, other) || other.hasTimedOut === true);
   return calls.all.some(mayOverlap) || calls.activity.hasBackgroundWork(call);

@@ -8,7 +8,7 @@ import { awaitConditions, endOperations, POLL_US } from "../deadlines.ts";
 import type { Extension } from "../extension.ts";
 import { failingStartNotes } from "../stuck/failing-starts.ts";
 import { HALF_OPEN } from "../verdict/connections.ts";
-import { withCallRows } from "./account-rows.ts";
+import { withCallRows } from "./tested-rows.ts";
 import { callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
 import { CallLog } from "./call-log.ts";
 import { declinedNotes } from "./declined-writes.ts";
@@ -16,7 +16,7 @@ import { type DecidedError, decideErrors, hasDoubtfulErrors, unexcusedErrors } f
 import { writesAnswer } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
 import { collectRemarks } from "./remarks.ts";
-import { strandingNotes } from "./stranding.ts";
+import { hangCauseNotes } from "./hang-causes.ts";
 
 /** Maximum wait for TCP retransmissions after healing. TCP backs off for at most 120 s between two retransmissions. */
 const RETRANSMISSION_US_MAX = 130_000_000;
@@ -37,13 +37,13 @@ export function loggedCalls(): Extension {
     phases: {
       async silence(run, silence) {
         await awaitOpenCalls(calls);
-        if (run.goesOn) await silence();
-        if (run.goesOn) await awaitRest(calls);
+        if (run.shouldContinue) await silence();
+        if (run.shouldContinue) await awaitRest(calls);
       },
       async finalReads(run, finalReads) {
         await finalReads();
-        if (run.goesOn) await awaitConditions(run, [callsReturn(calls, "last")]);
-        if (run.goesOn) await awaitConditions(run, [writesAnswer(calls)]);
+        if (run.shouldContinue) await awaitConditions(run, [callsReturn(calls, "last")]);
+        if (run.shouldContinue) await awaitConditions(run, [writesAnswer(calls)]);
       },
     },
     mayWait: ({ f }) => mayWait(calls, f),
@@ -53,7 +53,7 @@ export function loggedCalls(): Extension {
       const unexcused = unexcusedErrors(errors);
       return {
         verdicts: callsSucceed(calls, unexcused),
-        notes: [...failingStartNotes(run), ...strandingNotes(calls), ...declinedNotes(run)],
+        notes: [...failingStartNotes(run), ...hangCauseNotes(calls), ...declinedNotes(run)],
         covered: abandonsConnections(calls) ? [HALF_OPEN] : [],
         refusalsInBlamed: refusalsInBlamedCalls(calls, unexcused),
       };
@@ -80,7 +80,12 @@ async function awaitOpenCalls(calls: CallLog): Promise<void> {
   // The system is not responsible for TCP's back-off, so the deadline starts only after retransmissions have ended.
   const endUs = control.nowUs + RETRANSMISSION_US_MAX;
   const condition = callsReturn(calls, "healed");
-  while (run.goesOn && condition.pending() !== null && control.network.isRetransmitting && control.nowUs < endUs)
+  while (
+    run.shouldContinue &&
+    condition.pending() !== null &&
+    control.network.isRetransmitting &&
+    control.nowUs < endUs
+  )
     await run.runUntil(control.nowUs + POLL_US);
   await awaitConditions(run, [condition], { isSilent: true });
 }

@@ -22,7 +22,7 @@ export type WaitOptions = RunOptions & {
 };
 
 /** The progress of one participant through the writes that follow the final reads. */
-type Turn = {
+type WriteProgress = {
   readonly done: Set<string>;
   attempts: number;
   /** The number of consecutive attempts that did not end in time. */
@@ -52,33 +52,33 @@ export function writesAnswer(calls: CallLog): Eventually {
   const { run } = calls;
   const { context, limits, workload } = run;
   const writes = new LastWrites(calls);
-  const debtors = (): Boot[] => calls.boots.filter((boot) => writes.owedBy(boot).length > 0);
+  const unfinishedBoots = (): Boot[] => calls.boots.filter((boot) => writes.pendingWritesOf(boot).length > 0);
   return {
     name: WRITES_ANSWER,
     withinUs: limits.livenessUsMax,
-    applies: () => behavioursOf(context.settings).repeatsWrites && debtors().length > 0,
+    applies: () => behavioursOf(context.settings).repeatsWrites && unfinishedBoots().length > 0,
     pending: () => {
       if (!workload.isIdle) return "the operations of the workload have not ended.";
       if (!workload.late.isClosed) checkHistoryNow(run);
       // Stop accepting late replies: a late read could see these writes, which are not in the history.
       workload.late.isClosed = true;
-      const owing = debtors();
-      for (const each of run.options.isSerial ? owing.slice(0, 1) : owing) writes.advance(each);
-      const [boot] = owing;
+      const unfinished = unfinishedBoots();
+      for (const each of run.options.isSerial ? unfinished.slice(0, 1) : unfinished) writes.advance(each);
+      const [boot] = unfinished;
       if (boot === undefined) return null;
-      const f = writes.owedBy(boot)[0]!;
+      const f = writes.pendingWritesOf(boot)[0]!;
       if (writes.keepsThrowing(boot, f))
         return `after the final reads, ${f}() of ${boot.host} keeps throwing ${boot.lastErrors.get(f)}`;
       const past = calls.succeeded.has(f) ? "succeeded earlier, but" : "has never succeeded, and";
       return `${f}() ${past} after the final reads it gives ${boot.host} no response.`;
     },
     mismatch: () => {
-      const debts = debtors().flatMap((boot) => writes.owedBy(boot).map((f) => ({ boot, f })));
-      if (calls.unanswered.length === 0) calls.unanswered = [...new Set(debts.map(({ f }) => f))];
-      const kinds = debts.map(
+      const missing = unfinishedBoots().flatMap((boot) => writes.pendingWritesOf(boot).map((f) => ({ boot, f })));
+      if (calls.unanswered.length === 0) calls.unanswered = [...new Set(missing.map(({ f }) => f))];
+      const kinds = missing.map(
         ({ boot, f }) => `${f}() ${writes.keepsThrowing(boot, f) ? "keeps throwing" : "no longer responds"}`,
       );
-      return { about: debts.slice(0, 1).map(({ boot }) => boot.host), kinds: [...new Set(kinds)] };
+      return { about: missing.slice(0, 1).map(({ boot }) => boot.host), kinds: [...new Set(kinds)] };
     },
   };
 }
@@ -99,7 +99,7 @@ class LastWrites {
   readonly #run: Run;
   readonly #startUs: number;
   readonly #endUs: number;
-  readonly #turns: Map<Boot, Turn> = new Map();
+  readonly #progressByBoot: Map<Boot, WriteProgress> = new Map();
   /**
    * The calls that threw before their function had ever worked in their boot, although all participants were serving.
    * Empty in a run with faults.
@@ -113,15 +113,15 @@ class LastWrites {
     this.#run = calls.run;
     this.#startUs = control.nowUs;
     this.#endUs = control.nowUs + limits.livenessUsMax;
-    const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? decideErrors(calls) : [];
+    const errors = behavioursOf(context.settings).excusesByFacts && calls.isFaultFree ? decideErrors(calls) : [];
     const passing = errors.filter(({ excuse }) => excuse === null || PASSING_EXCUSES.includes(excuse));
     this.#early = passing.flatMap(({ call }) =>
       call.isEarly && call.isWarm && call.boot.rules.checksCalls ? call : [],
     );
   }
 
-  owedBy(boot: Boot): string[] {
-    return [...boot.writes.keys()].filter((f) => this.#isOwed(boot, f));
+  pendingWritesOf(boot: Boot): string[] {
+    return [...boot.writes.keys()].filter((f) => this.#isPending(boot, f));
   }
 
   keepsThrowing(boot: Boot, f: string): boolean {
@@ -150,22 +150,29 @@ class LastWrites {
    */
   advance(boot: Boot): void {
     const { control } = this.#run;
-    const owed = this.owedBy(boot);
-    const turn = this.#turns.get(boot) ?? { done: new Set(), attempts: 0, waits: 0, skips: 0, dueUs: 0, awaited: null };
-    this.#turns.set(boot, turn);
-    if (turn.awaited !== null && owed.includes(turn.awaited)) {
-      if (control.nowUs < turn.dueUs) return;
-      turn.attempts++;
-      turn.waits++;
+    const pendingWrites = this.pendingWritesOf(boot);
+    const state = this.#progressByBoot.get(boot) ?? {
+      done: new Set(),
+      attempts: 0,
+      waits: 0,
+      skips: 0,
+      dueUs: 0,
+      awaited: null,
+    };
+    this.#progressByBoot.set(boot, state);
+    if (state.awaited !== null && pendingWrites.includes(state.awaited)) {
+      if (control.nowUs < state.dueUs) return;
+      state.attempts++;
+      state.waits++;
     }
-    const f = owed[turn.attempts % owed.length]!;
+    const f = pendingWrites[state.attempts % pendingWrites.length]!;
     const sinceUs = control.nowUs;
-    turn.awaited = f;
-    turn.dueUs = sinceUs + boot.rules.timeoutUs * (1 + turn.waits);
-    simulatedClients(control).schedule(boot.host, 1, () => this.#attempt(boot, f, turn, sinceUs));
+    state.awaited = f;
+    state.dueUs = sinceUs + boot.rules.timeoutUs * (1 + state.waits);
+    simulatedClients(control).schedule(boot.host, 1, () => this.#attempt(boot, f, state, sinceUs));
   }
 
-  async #attempt(boot: Boot, f: string, turn: Turn, sinceUs: number): Promise<void> {
+  async #attempt(boot: Boot, f: string, state: WriteProgress, sinceUs: number): Promise<void> {
     const calls = this.#calls;
     const { control, limits } = this.#run;
     const earlier = calls.all.length;
@@ -174,20 +181,20 @@ class LastWrites {
     // The operation may skip the function for lack of an argument. If the function has thrown before, retry a few
     // times.
     const isSkipped = !calls.all.slice(earlier).some((call) => call.boot === boot && call.f === f);
-    turn.skips = isSkipped ? turn.skips + 1 : 0;
-    const isInDoubt = isSkipped && boot.rules.errorIsNoResponse && boot.lastErrors.has(f) && turn.skips <= SKIPS_MAX;
-    if (boot.failedUs <= sinceUs && !isInDoubt) turn.done.add(f);
+    state.skips = isSkipped ? state.skips + 1 : 0;
+    const isInDoubt = isSkipped && boot.rules.errorIsNoResponse && boot.lastErrors.has(f) && state.skips <= SKIPS_MAX;
+    if (boot.failedUs <= sinceUs && !isInDoubt) state.done.add(f);
     else if (boot.rules.errorIsNoResponse) {
       // Retry soon, because each dead connection of a pool may cause one error.
       const pauseUs = isSkipped
         ? Math.min(SKIP_PAUSE.usMax, SKIP_PAUSE.share * limits.livenessUsMax)
-        : retryPauseUs(simulatedClients(control), turn.attempts, this.#endUs);
-      turn.waits = 0;
-      turn.dueUs = control.nowUs + pauseUs;
+        : retryPauseUs(simulatedClients(control), state.attempts, this.#endUs);
+      state.waits = 0;
+      state.dueUs = control.nowUs + pauseUs;
     }
   }
 
-  #isOwed(boot: Boot, f: string): boolean {
+  #isPending(boot: Boot, f: string): boolean {
     const calls = this.#calls;
     const { control } = this.#run;
     const { usualWaits = [] }: WaitOptions = this.#run.options;
@@ -196,11 +203,11 @@ class LastWrites {
     if (!boot.started.has(f) && this.#early.some((call) => call.boot === boot && call.f === f))
       return control.nowUs < this.#endUs;
     // In a test without an edition, a function may block if it also blocks without faults (usual-waits.ts).
-    const waitsAnyway = !checksCalls && (calls.isCalm || usualWaits.includes(f));
+    const waitsAnyway = !checksCalls && (calls.isFaultFree || usualWaits.includes(f));
     const isUsed = calls.succeeded.has(f) || (errorIsNoResponse && boot.lastErrors.has(f));
     if (mayWait.includes(f) && (!errorIsNoResponse || !boot.lastErrors.has(f) || this.#hasWaited(boot, f)))
       return false;
     if (!isUsed || waitsAnyway || control.host(boot.host).disk.hasLastingHarm) return false;
-    return this.#turns.get(boot)?.done.has(f) !== true && (boot.answeredUs.get(f) ?? 0) <= this.#startUs;
+    return this.#progressByBoot.get(boot)?.done.has(f) !== true && (boot.answeredUs.get(f) ?? 0) <= this.#startUs;
   }
 }

@@ -67,10 +67,10 @@ export async function completeAll(
   // Cut a client's pause from the previous phase short if needed, so that it does not use up the system's deadline.
   const beginByUs = behavioursOn(control.world).shortensThinkTime ? control.nowUs + withinUs / 4 : undefined;
   workload.assign(operations, { mustSucceed: true, deadlineUs, backOffUntilUs, beginByUs });
-  let goesOn = true;
-  while (goesOn && !workload.isIdle && control.nowUs < endUs) goesOn = await runUntil(endUs);
+  let shouldContinue = true;
+  while (shouldContinue && !workload.isIdle && control.nowUs < endUs) shouldContinue = await runUntil(endUs);
   workload.onIdle = null;
-  if (!goesOn) return null;
+  if (!shouldContinue) return null;
   if (workload.isIdle) return validVerdict(name, operations.length);
   const states = nodes.map((node) => `${node} ${control.stateOf(node)}`).join(", ");
   const errors = workload.lastErrors().map((error) => `last error: ${error}`);

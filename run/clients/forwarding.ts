@@ -5,7 +5,7 @@
 import type { ClientStage } from "./client-stage.ts";
 import { type Call, hasRoom, isIdle, processOf, type Slot } from "./slot.ts";
 
-type Start = (slot: Slot, call: Omit<Call, "fate" | "phase">, isInterrupted: () => boolean) => void;
+type Start = (slot: Slot, call: Omit<Call, "record" | "phase">, isInterrupted: () => boolean) => void;
 
 export function forward(stage: ClientStage, slots: readonly Slot[], call: Call, start: Start): void {
   const from = slots[call.process % slots.length]!;

@@ -1,13 +1,13 @@
 /** The state of one client of the workload. */
 import type { Client, PlannedOperation } from "../scenario.ts";
-import type { CallFate } from "./call-fates.ts";
+import type { CallRecord } from "./call-records.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 
 /** An outstanding operation. If it threw, `thrown` has the error's message; the history has only the error's name. */
 export type Call = {
   readonly operation: PlannedOperation;
   readonly process: number;
-  readonly fate: CallFate;
+  readonly record: CallRecord;
   readonly onEnd?: ((completion: HistoryEvent) => void) | undefined;
   readonly phase: number;
   readonly arrival?: HistoryEvent["arrival"];

@@ -9,11 +9,11 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { requireOutcome } from "../definition/return-checks.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
-import { type CallFate, settle, WAITS } from "./call-fates.ts";
+import { type CallRecord, settle, WAITS } from "./call-records.ts";
 import { type Assignment, type ClientStage, retryPauseUs } from "./client-stage.ts";
-import { entryOf, type Said } from "./entry.ts";
+import { entryOf, type CallEvent } from "./entry.ts";
 import { forward, handOver, resume } from "./forwarding.ts";
-import { LateAnswers } from "./late-answers.ts";
+import { LateReplies } from "./late-replies.ts";
 import {
   type Call,
   describeWait,
@@ -36,9 +36,9 @@ export const REFUSED = "refused by the participant";
 export const isRefusal = (error?: string | null): boolean => error?.startsWith(REFUSED) === true;
 
 export class Workload {
-  readonly late: LateAnswers = new LateAnswers();
+  readonly late: LateReplies = new LateReplies();
   readonly thrown: ThrownErrors = new ThrownErrors();
-  readonly fates: CallFate[] = [];
+  readonly callRecords: CallRecord[] = [];
   readonly counts: { ok: number; fail: number; info: number } = { ok: 0, fail: 0, info: 0 };
   readonly #stage: ClientStage;
   readonly #slots: Slot[];
@@ -203,13 +203,13 @@ export class Workload {
     return new Promise((onEnd) => this.#call(slot, { operation, process, onEnd }, () => false));
   }
 
-  #call(slot: Slot, given: Omit<Call, "fate" | "phase">, isInterrupted: () => boolean): void {
+  #call(slot: Slot, given: Omit<Call, "record" | "phase">, isInterrupted: () => boolean): void {
     const { operation, refusers } = given;
     slot.invokedUs = this.#stage.nowUs();
     const sent = slot.client!.argumentOf ? { ...operation, value: slot.client!.argumentOf(operation) } : operation;
-    const fate = { operation: sent, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
-    const call: Call = { ...given, fate, phase: slot.phase };
-    this.fates.push(fate);
+    const record = { operation: sent, isOfWorkload: !slot.mustSucceed, startUs: slot.invokedUs, endUs: slot.invokedUs };
+    const call: Call = { ...given, record, phase: slot.phase };
+    this.callRecords.push(record);
     if (!refusers) slot.next++;
     (refusers ? slot.detached : slot.outstanding).add(call);
     this.#record(slot, call, { type: "invoke" });
@@ -219,7 +219,7 @@ export class Workload {
       this.#offerShared();
     }
     const lost = (error: unknown): Outcome => {
-      Object.assign(fate, { isThrown: true, error: this.thrown.add(error) });
+      Object.assign(record, { isThrown: true, error: this.thrown.add(error) });
       call.thrown = String(error).split("\n", 1).join();
       return { type: "info", error: error instanceof Error ? error.name : String(error) };
     };
@@ -243,17 +243,17 @@ export class Workload {
    * uncaught error.
    */
   #take(slot: Slot, call: Call, outcome: Outcome, uncaught: (error: unknown) => void): void {
-    let sound: GivenOutcome;
+    let checked: GivenOutcome;
     try {
-      sound = requireOutcome(outcome, `client().invoke(${call.operation.f})`);
+      checked = requireOutcome(outcome, `client().invoke(${call.operation.f})`);
     } catch (error) {
       uncaught(error);
       return;
     }
-    this.#complete(slot, call, sound);
+    this.#complete(slot, call, checked);
   }
 
-  #expectLate(slot: Slot, call: Call, said: "fail" | "info", late: Promise<Outcome>): void {
+  #expectLate(slot: Slot, call: Call, reported: "fail" | "info", late: Promise<Outcome>): void {
     const invocation = this.#events.findLast(({ type, process }) => type === "invoke" && process === call.process)!;
     const timedOut = { host: slot.host, invocation, timeout: this.#events.at(-1)! };
     const isInterrupted = this.#stage.interruptionOf?.(slot.host);
@@ -261,11 +261,11 @@ export class Workload {
     this.late.expect(timedOut);
     const take = (answer: Outcome): void => {
       const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);
-      if (isInterrupted?.() || this.late.isClosed || outcome.type === "info" || outcome.type === said) return;
+      if (isInterrupted?.() || this.late.isClosed || outcome.type === "info" || outcome.type === reported) return;
       if (this.#stage.defers?.(slot.host, () => take(answer))) return;
       // After a `fail`, the client has reused its process number, so the late reply needs a new number.
-      const process = said === "fail" ? newProcess(slot) : call.process;
-      this.counts[said]--;
+      const process = reported === "fail" ? newProcess(slot) : call.process;
+      this.counts[reported]--;
       this.#recordOutcome(slot, { ...call, process }, outcome);
       this.late.settle(timedOut, process);
     };
@@ -298,9 +298,9 @@ export class Workload {
 
   #recordOutcome(slot: Slot, call: Call, outcome: GivenOutcome): void {
     this.counts[outcome.type]++;
-    settle(call.fate, outcome, this.#stage.nowUs());
+    settle(call.record, outcome, this.#stage.nowUs());
     // Killing a host can unwind its program's stack with an error, which the program itself has not thrown.
-    if (this.#stage.isDown?.(slot.host)) call.fate.isThrown = false;
+    if (this.#stage.isDown?.(slot.host)) call.record.isThrown = false;
     this.#record(slot, call, outcome);
   }
 
@@ -312,9 +312,9 @@ export class Workload {
     return this.#succeeded.has(isOwn && slot.client?.load?.peers.length ? f : `${f} ${key}`);
   }
 
-  #record(slot: Slot, call: Call, said: Said): void {
-    const event = entryOf(call, said, { index: this.#events.length, timeUs: this.#stage.nowUs() });
+  #record(slot: Slot, call: Call, reported: CallEvent): void {
+    const event = entryOf(call, reported, { index: this.#events.length, timeUs: this.#stage.nowUs() });
     this.#events.push(event);
-    this.#stage.record(slot.host, event, said.type === "ok" ? said.result : undefined);
+    this.#stage.record(slot.host, event, reported.type === "ok" ? reported.result : undefined);
   }
 }

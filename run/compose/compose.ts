@@ -24,7 +24,7 @@ import { composePrograms } from "./program.ts";
 import { composeSettings } from "./settings.ts";
 import { composeWatches } from "./watch.ts";
 import type { ReleasedFields } from "../service.ts";
-import { OUTSIDERS } from "../outsiders.ts";
+import { MINORITY_DOWN } from "../minority.ts";
 import { HALF_OPEN } from "../verdict/connections.ts";
 
 /** The scenario fields of which a run can have only one value, so that the parts must share it. */
@@ -145,7 +145,7 @@ function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenar
     const inWhole = { ...part.scenario, ...(plan && { plan }), faults: { ...part.scenario.faults, ...faults } };
     const { leftOut = lacksOf(inWhole as Scenario), settings = {}, nodesAreClients } = part.scenario;
     const own = leftOut.map((gap) => {
-      const shared = [HALF_OPEN, OUTSIDERS, CALLS_SUCCEED, ACTION_ROW];
+      const shared = [HALF_OPEN, MINORITY_DOWN, CALLS_SUCCEED, ACTION_ROW];
       if (gap.unless === undefined || shared.includes(gap.unless) || gap.unless in COMMON_SETTINGS) return gap;
       const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
       return { ...gap, what: `${gap.what} in ${part.name}`, unless };

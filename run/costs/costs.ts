@@ -72,7 +72,7 @@ function withTotal(parts: Parts): Parts {
  */
 function latenciesOf({ workload }: Run, windows: readonly FaultWindow[], isDisturbed: boolean): Map<string, Histogram> {
   const latencies = new Map<string, Histogram>();
-  for (const { isOk, isOfWorkload, called, operation, startUs, endUs } of workload.fates) {
+  for (const { isOk, isOfWorkload, called, operation, startUs, endUs } of workload.callRecords) {
     const meetsFault = windows.some((fault) => fault.startUs <= endUs && startUs < fault.endUs);
     if (!isOk || !isOfWorkload || meetsFault !== isDisturbed) continue;
     const name = called ?? operation.f;

@@ -145,7 +145,7 @@ export function requireScenario(definition: unknown): void {
   const complain = (path: string, what: string, next: string): never => {
     throw new TypeError(`${of}: ${path === "" ? "" : `${path}: `}${what}\n${next}`);
   };
-  if (result.success) requireSense(result.data, complain);
+  if (result.success) requireConsistency(result.data, complain);
   else {
     const { issues } = result.error;
     // Report an unknown field first. It may be a misspelling of a missing field, and a suggestion helps more than "is
@@ -230,7 +230,7 @@ function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly s
 }
 
 /** Validates what the schema cannot: names, consistency between fields, and that the scenario checks something. */
-function requireSense(scenario: Shape, complain: Complain): void {
+function requireConsistency(scenario: Shape, complain: Complain): void {
   if (!NAME.test(scenario.name))
     complain(
       "name",

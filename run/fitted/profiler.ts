@@ -44,13 +44,13 @@ const DISK_POINTS = /^(sync|write|append|truncate|rename|unlink)(-done)?$/;
 /** Disk reads before this time are assumed to load the program, and do not show that the host stores data. */
 const LOADING_US = 100_000;
 
-type Sighting = { readonly on: When["on"]; readonly name: string; readonly timesUs: number[] };
+type PointHits = { readonly on: When["on"]; readonly name: string; readonly timesUs: number[] };
 
 /** Maps a timer delay in microseconds to how often such a timer was set, and when it was first set. */
 type Timers = Map<number, { readonly times: number; readonly firstUs: number }>;
 
 type HostLog = {
-  readonly sightings: Map<string, Sighting>;
+  readonly pointHits: Map<string, PointHits>;
   readonly timers: Timers;
   /**
    * The timers of a guest program. They are recorded separately, because the guest runs them all from one host timer.
@@ -141,10 +141,10 @@ export class Profiler {
     name: string,
     { startUs, spanUs, endUs, keepsRare }: { startUs: number; spanUs: number; endUs: number; keepsRare: boolean },
   ): HostProfile {
-    const { sightings, timers, guestTimers, commands, peers, hasConnections, hasDatagrams, hasDisk } =
+    const { pointHits, timers, guestTimers, commands, peers, hasConnections, hasDatagrams, hasDisk } =
       this.#logOf(name);
     const sharers = name === CLIENTS ? this.#context.clients.length : 1;
-    const reached = [...sightings.values()].flatMap(({ on, name, timesUs }): ProfiledPoint[] => {
+    const reached = [...pointHits.values()].flatMap(({ on, name, timesUs }): ProfiledPoint[] => {
       const times = timesUs.filter((us) => us >= startUs).length;
       return times === 0 ? [] : [{ on, name, gapUs: Math.ceil((spanUs * sharers) / times) }];
     });
@@ -174,7 +174,7 @@ export class Profiler {
     };
   }
 
-  #see(host: string, { on, name, timeUs }: Omit<Sighting, "timesUs"> & { timeUs: number }, sender?: string): void {
+  #see(host: string, { on, name, timeUs }: Omit<PointHits, "timesUs"> & { timeUs: number }, sender?: string): void {
     const log = this.#logOf(host);
     if (on === "command" && log.commands.size < POINTS_MAX) log.commands.add(name);
     if (on === "command" || (on === "message" && sender === host)) return;
@@ -187,9 +187,9 @@ export class Profiler {
       }
     }
     if (name === "" || (on === "disk" && !DISK_POINTS.test(name))) return;
-    const sighting = log.sightings.get(`${on} ${name}`) ?? { on, name, timesUs: [] };
-    log.sightings.set(`${on} ${name}`, sighting);
-    sighting.timesUs.push(timeUs);
+    const hits = log.pointHits.get(`${on} ${name}`) ?? { on, name, timesUs: [] };
+    log.pointHits.set(`${on} ${name}`, hits);
+    hits.timesUs.push(timeUs);
   }
 
   #roleOf(host: string): string {
@@ -199,7 +199,7 @@ export class Profiler {
   #logOf(host: string): HostLog {
     const role = this.#roleOf(host);
     const log = this.#logs.get(role) ?? {
-      sightings: new Map(),
+      pointHits: new Map(),
       timers: new Map(),
       guestTimers: new Map(),
       commands: new Set(),

@@ -12,7 +12,7 @@ import { NodeProcess } from "./node-process.ts";
 import { CannotRun } from "./programs.ts";
 
 const HEALTHY_US_MAX = 30_000_000;
-const QUESTION_US_MAX = 5_000_000;
+const QUERY_US_MAX = 5_000_000;
 const ROLES_EVERY_MS = 500;
 
 export type ClusterOptions = {
@@ -85,7 +85,7 @@ export class Cluster {
         await node.settled;
         let reason: string | null = null;
         const isDecided = async (): Promise<boolean> => {
-          reason = await failureOf(QUESTION_US_MAX, () => input.target.isHealthy(node.node, input.context));
+          reason = await failureOf(QUERY_US_MAX, () => input.target.isHealthy(node.node, input.context));
           return reason === null || exited() !== undefined;
         };
         await until(isDecided, { withinUs: this.#healthyUsMax, everyMs: 100, signal });
@@ -113,7 +113,7 @@ export class Cluster {
     const { target, context } = input;
     while (!this.#isStopped) {
       // During a fault the query can fail, and then the role matches no node.
-      const answer = await within(QUESTION_US_MAX, () => target.roles![role]!(context)).catch(() => []);
+      const answer = await within(QUERY_US_MAX, () => target.roles![role]!(context)).catch(() => []);
       const now = answer === TIMED_OUT ? [] : requireHosts(answer, `roles.${role}()`, new Set(context.nodes));
       const before = this.#roles.get(role) ?? [];
       for (const node of context.nodes)

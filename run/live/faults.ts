@@ -47,7 +47,7 @@ export class LiveFaults {
         return (bound) => random.below(bound);
       },
       strike: (fault, where, active) => {
-        const heal = this.#strike(fault, where, active);
+        const heal = this.#inject(fault, where, active);
         return () => {
           heal();
           this.#queue(() => {
@@ -73,7 +73,7 @@ export class LiveFaults {
     return this.#work;
   }
 
-  #strike(fault: Fault, where: Where, active: ActiveFault): () => void {
+  #inject(fault: Fault, where: Where, active: ActiveFault): () => void {
     const { context } = this.#options;
     if (fault.kind === "partition") return this.#drop(cutLinks(fault, where, context), 1_000_000, active);
     if (fault.kind === "loss") {

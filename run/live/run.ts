@@ -12,7 +12,7 @@ import { Properties } from "../../sim/properties.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
-import { judge } from "../verdict/judge.ts";
+import { decideVerdict } from "../verdict/decide.ts";
 import type { RunOutcome, RunResult } from "../result.ts";
 import type { PlannedOperation } from "../scenario.ts";
 import { ScenarioError } from "../definition/scenario-error.ts";
@@ -204,7 +204,7 @@ export class LiveRun {
       scenario.limits?.checkerStepsMax ?? CHECKER_STEPS.base + CHECKER_STEPS.perEvent * history.length;
     const thrown = this.#workload.thrown.list();
     const hasRead = this.#recovery.some(({ checker, kind }) => checker === "final-reads" && kind === "valid");
-    const judged = judge({
+    const decision = decideVerdict({
       scenario,
       context,
       history,
@@ -234,11 +234,11 @@ export class LiveRun {
     const result: RunResult = {
       scenario: scenario.name,
       seed,
-      verdict: judged.verdict,
+      verdict: decision.verdict,
       digest: null,
       events: trace.length,
       virtualUs: endUs,
-      properties: judged.properties,
+      properties: decision.properties,
       operations: { ok: count("ok"), fail: count("fail"), info: count("info") },
       faults: nemesis.stats(),
       planned: plan.faults.length,
@@ -247,7 +247,7 @@ export class LiveRun {
       ...(exits.length === 0 ? {} : { restarts: Object.fromEntries(exits) }),
       marks: {},
       sometimes: {},
-      counts: judged.counts,
+      counts: decision.counts,
       input: { seed, settings: Object.fromEntries(settings), plan: nemesis.resolved(), choices: [], reseeds: [] },
     };
     return {
@@ -255,7 +255,7 @@ export class LiveRun {
       history,
       prints: [],
       trace: trace.map((record) => withEffects(record, effects)),
-      verdicts: judged.verdicts,
+      verdicts: decision.verdicts,
       faultWindows: windows,
       effects,
       idleUs: this.#idleUs,

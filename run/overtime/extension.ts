@@ -25,7 +25,7 @@ export function overtime({ limits }: Scenario): Extension | null {
       if (run.options.soughtProperty !== undefined || run.untilUs !== Number.POSITIVE_INFINITY) return false;
       // Skip overtime if a crash loop or an endless loop already explains the missed deadline. Both are slow to
       // simulate.
-      if (begun === null && run.stuck.judge(true).some(({ verdict }) => verdict?.kind === "invalid")) return false;
+      if (begun === null && run.stuck.check(true).some(({ verdict }) => verdict?.kind === "invalid")) return false;
       const eventsMax = limits?.eventsMax ?? LIMITS.eventsMax;
       const sinceUs = run.control.nowUs;
       const runUntil = async (timeUs: number): Promise<boolean> => {
@@ -42,8 +42,8 @@ export function overtime({ limits }: Scenario): Extension | null {
   };
 }
 
-function causeOfEnd({ error, goesOn, isOverdue, isOutOfEvents, control, scenario }: Run): string | null {
-  if (error === null && (goesOn || isOverdue)) return null;
+function causeOfEnd({ error, shouldContinue, isOverdue, isOutOfEvents, control, scenario }: Run): string | null {
+  if (error === null && (shouldContinue || isOverdue)) return null;
   const { eventsMax, properties } = control.world;
   const isOwn = eventsMax === (scenario.limits?.eventsMax ?? LIMITS.eventsMax);
   if (isOutOfEvents) return isOwn ? `limits.eventsMax (${eventsMax})` : "the limit on events after a missed deadline";

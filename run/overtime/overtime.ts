@@ -61,11 +61,13 @@ export class Overtime {
     let last = wait.reason;
     this.#firstReason ??= last;
     this.#unmet = { tookUs: tookUs(), reason: last, kinds: undefined };
-    for (let goesOn = true; goesOn && world.nowUs < endUs; ) {
+    for (let shouldContinue = true; shouldContinue && world.nowUs < endUs; ) {
       // Report progress, so that a run that has already failed does not become unknown by exceeding its real-time
       // limit.
       noteProgress();
-      goesOn = await runUntil(Math.min(endUs, world.nowUs + Math.max(STEP_US_MIN, Math.ceil(tookUs() / STEPS))));
+      shouldContinue = await runUntil(
+        Math.min(endUs, world.nowUs + Math.max(STEP_US_MIN, Math.ceil(tookUs() / STEPS))),
+      );
       const pending = wait.pending();
       if (pending === null) {
         if (tookUs() > (this.#longest?.tookUs ?? 0)) this.#longest = { tookUs: tookUs(), wait };

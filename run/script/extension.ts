@@ -37,9 +37,9 @@ export function script({ script }: Scenario): Extension | null {
         steps = new Steps(run);
         const t: Script = Object.assign(callsOf(run, steps, boots), faultsOf(run, steps));
         await play(run, steps, async () => script.play(t as never));
-        if (!run.goesOn) return;
+        if (!run.shouldContinue) return;
         const { input, control, workload } = run;
-        scripted = workload.fates.map(({ operation }) => operation);
+        scripted = workload.callRecords.map(({ operation }) => operation);
         run.input = { ...input, settings: { ...input.settings, scriptUs: control.nowUs - WORKLOAD_START_US } };
         // Start the chaos phase only if the script has the option `search`, or the input has operations or faults for
         // that phase.

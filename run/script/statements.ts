@@ -46,7 +46,8 @@ export function statementAt({ file, line, column }: Frame): string {
 /** Returns the statements from the start of the enclosing top-level statement up to the one that contains `offset`. */
 function statementsUpTo(source: string, offset: number): Statement[] {
   const outer: Statement[] = [];
-  let [all, found]: [Statement[], Statement[] | undefined] = [[], undefined];
+  let all: Statement[] = [];
+  let found: Statement[] | undefined;
   let end = 0;
   let isNewLine = false;
   let current: Statement | undefined;

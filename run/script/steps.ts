@@ -71,7 +71,8 @@ export class Steps {
   wait<R>(text: string, work: () => Promise<R>, { withinUs, why, isCall, isSleep = false }: Waiting): Promise<R> {
     const { control, scenario } = this.#run;
     const limitUs = withinUs ?? scenario.script!.withinUs;
-    const [waits, startUs]: [Error[], number] = [[], control.nowUs];
+    const waits: Error[] = [];
+    const startUs = control.nowUs;
     const step: Step = Object.assign(this.note(text), { waits, isPending: true, isSleep });
     const expire = (): void => {
       if (this.activeUs > startUs && this.isInRace(step)) step.isPending = false;

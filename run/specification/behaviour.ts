@@ -10,7 +10,7 @@ import { specificationModel, variantOf } from "./validate.ts";
  * Returns a copy of the scenario that collects its unlabelled observations for the specification in `observations`.
  * They are collected only in a run that is validated.
  */
-export function listened(
+export function withRecordedObservations(
   scenario: Scenario,
   specification: Specification,
 ): { readonly scenario: Scenario; readonly observations: readonly Observation[] } {

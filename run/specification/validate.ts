@@ -143,7 +143,7 @@ export function validateRun(
     };
     // Start the unlabelled behaviour now, so that its actions are listed as never matched even if nothing is observed.
     start(undefined);
-    const judge = (observation: Observation, label: string | undefined): void => {
+    const validateStep = (observation: Observation, label: string | undefined): void => {
       if (stop !== null) return;
       const behaviour = byLabel.get(label) ?? start(label);
       try {
@@ -158,9 +158,9 @@ export function validateRun(
       world.trace("property.violated", host, { property: SPECIFICATION_PROPERTY, details: part.module });
       onMismatch();
     };
-    const batch: Parameters<typeof judge>[] = [];
+    const batch: Parameters<typeof validateStep>[] = [];
     const flush = (): void => {
-      for (const [observation, label] of batch.splice(0)) judge(observation, label);
+      for (const [observation, label] of batch.splice(0)) validateStep(observation, label);
     };
     flushes.push(flush);
     part.observe(control, context, (observation, label) => {

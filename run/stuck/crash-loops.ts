@@ -49,7 +49,7 @@ export async function awaitCrashLoops(
  * Returns the verdict and notes for the programs that are in a crash loop. `isOverdue` is true if the run has missed a
  * deadline, so that clients were affected.
  */
-export function judgeCrashLoops(control: Control, { nodes, deadlineUs }: CrashLoopRules, isOverdue: boolean): Stuck {
+export function checkCrashLoops(control: Control, { nodes, deadlineUs }: CrashLoopRules, isOverdue: boolean): Stuck {
   const machines = looping(control, nodes);
   // A program may be right not to start while a host that it needs is down or damaged.
   const isExcused = control.hosts.some(({ isHeldDown, disk }) => isHeldDown || disk.lastingHarm.length > 0);

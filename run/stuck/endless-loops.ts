@@ -29,7 +29,7 @@ const IDLE_PAUSE_US = 100_000;
 
 export class EndlessLoops {
   /** The goroutine loops that were still running when the verdict was last computed. */
-  judged: readonly Loop[] = [];
+  runningAtLastCheck: readonly Loop[] = [];
   readonly #control: Control;
   readonly #usualPlaces: readonly string[];
 
@@ -63,9 +63,9 @@ export class EndlessLoops {
    * Returns the verdict and notes on loops that never wait. A running loop that began by `dueSinceUs` has outlasted the
    * deadline; null means that no deadline has passed.
    */
-  judge(dueSinceUs: number | null): Stuck {
+  check(dueSinceUs: number | null): Stuck {
     const { loops } = this.#control.world;
-    this.judged = this.#running();
+    this.runningAtLastCheck = this.#running();
     const due = this.#suspects().filter(({ sinceUs }) => dueSinceUs !== null && sinceUs <= dueSinceUs);
     const failing = loops.find(({ isBlocking }) => isBlocking) ?? due[0];
     const others = new Map(loops.filter(({ place }) => place !== failing?.place).map((loop) => [loop.place, loop]));

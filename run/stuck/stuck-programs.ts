@@ -2,7 +2,7 @@
 import { behavioursOn } from "../../sim/behaviours.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Run } from "../run.ts";
-import { awaitCrashLoops, type CrashLoopRules, judgeCrashLoops } from "./crash-loops.ts";
+import { awaitCrashLoops, type CrashLoopRules, checkCrashLoops } from "./crash-loops.ts";
 import { EndlessLoops } from "./endless-loops.ts";
 import type { Stuck } from "./stuck.ts";
 import type { LoopOptions } from "./usual-loops.ts";
@@ -68,16 +68,16 @@ export class StuckPrograms {
   async wait(): Promise<void> {
     const run = this.#run;
     await awaitCrashLoops(run.control, this.#crashLoopRules(), run.runUntil);
-    if (run.goesOn) await this.loops.await(run.faultsEndUs ?? 0, run.limits.livenessUsMax, run.runUntil);
-    this.#hasWaited = run.goesOn;
+    if (run.shouldContinue) await this.loops.await(run.faultsEndUs ?? 0, run.limits.livenessUsMax, run.runUntil);
+    this.#hasWaited = run.shouldContinue;
   }
 
   /** Returns the findings on endless loops and crash loops. `isOverdue` is true if the run has missed a deadline. */
-  judge(isOverdue: boolean): Stuck[] {
+  check(isOverdue: boolean): Stuck[] {
     const { control, limits, isStopped } = this.#run;
     const waitedSinceUs = this.#hasWaited ? control.nowUs - limits.livenessUsMax : null;
-    const loops = this.loops.judge(isOverdue ? control.nowUs : waitedSinceUs);
-    return isStopped ? [loops] : [loops, judgeCrashLoops(control, this.#crashLoopRules(), isOverdue)];
+    const loops = this.loops.check(isOverdue ? control.nowUs : waitedSinceUs);
+    return isStopped ? [loops] : [loops, checkCrashLoops(control, this.#crashLoopRules(), isOverdue)];
   }
 
   #crashLoopRules(): CrashLoopRules {

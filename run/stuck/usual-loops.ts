@@ -19,7 +19,7 @@ export function usualLoops(): Extension {
 
 const confirm: Confirm = async (simulate, scenario, input, options) => {
   const first = await simulate(scenario, input, options);
-  const loops = first.run?.stuck.loops.judged ?? [];
+  const loops = first.run?.stuck.loops.runningAtLastCheck ?? [];
   const { properties, input: resolved } = first.outcome.result;
   const hasFailed = properties.some(({ name, verdict }) => name === ENDLESS_LOOP_PROPERTY && verdict === "invalid");
   if (!hasFailed || loops.length === 0) return first;
@@ -29,7 +29,7 @@ const confirm: Confirm = async (simulate, scenario, input, options) => {
     { keepsHealing: true, keepsChoices: true, keepsScript: true },
   );
   const { run } = await simulate({ ...scenario, checks: [] }, calm, UNCHECKED);
-  const places = run?.stuck.loops.judged.map(({ place }) => place) ?? [];
+  const places = run?.stuck.loops.runningAtLastCheck.map(({ place }) => place) ?? [];
   if (!loops.some(({ place }) => places.includes(place))) return first;
   return simulate<LoopOptions>(scenario, input, { ...options, usualLoops: places });
 };

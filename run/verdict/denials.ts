@@ -7,7 +7,7 @@ import type { Undecided } from "../../runtime/engine/undecided.ts";
 import type { Exit } from "../../sim/control.ts";
 import type { Refusal } from "../../sim/engine.ts";
 import type { Denial, Properties } from "../../sim/properties.ts";
-import type { CallFate } from "../clients/call-fates.ts";
+import type { CallRecord } from "../clients/call-records.ts";
 import { CRASH_LOOP_PROPERTY } from "../stuck/crash-loops.ts";
 import { WORKLOAD_START_US } from "../timeline.ts";
 
@@ -25,7 +25,7 @@ const SHOWN_MAX = 3;
  * Returns notes for the user: one for each of the first few add-ons or APIs that were refused, and one for all host
  * names that did not resolve.
  */
-export function denialNotes({ denials }: Properties, calls: readonly CallFate[] = []): string[] {
+export function denialNotes({ denials }: Properties, calls: readonly CallRecord[] = []): string[] {
   // Omit refused add-ons that a working program did not need: many packages try one while they load, and then do
   // without it.
   const isWorking = calls.some(({ isOk }) => isOk);
@@ -70,8 +70,8 @@ export function endedByRefusal({ denials, uncaught, violations }: Properties): U
 }
 
 /** The calls and exits of a simulated run, from which to decide whether a refused add-on or API caused a failure. */
-export type Course = {
-  readonly calls: readonly CallFate[];
+export type RunActivity = {
+  readonly calls: readonly CallRecord[];
   readonly exits: readonly Exit[];
   /** The names of the liveness conditions that had to become true before a deadline. */
   readonly conditions: readonly string[];
@@ -88,7 +88,7 @@ export type Course = {
  */
 export function stalledByRefusal(
   { denials }: Properties,
-  { calls, exits, conditions, refusalsInBlamed }: Course,
+  { calls, exits, conditions, refusalsInBlamed }: RunActivity,
   failed: readonly string[],
 ): Undecided | undefined {
   const refused = [...denials.values()]
@@ -113,12 +113,12 @@ export function stalledByRefusal(
   return unsupported(first.refusal, `the program on ${first.host} ${consequence}.`);
 }
 
-function callsOpenAt(calls: readonly CallFate[], atUs: number): CallFate[] {
+function callsOpenAt(calls: readonly CallRecord[], atUs: number): CallRecord[] {
   return calls.filter(({ startUs, endUs, isOk }) => startUs <= atUs && (isOk === undefined || atUs <= endUs));
 }
 
 /** True if the program has shown that it can work without the add-on or API that was refused. */
-function isDispensable({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
+function isDispensable({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: readonly CallRecord[]): boolean {
   // Ignore a refusal that occurs only during start-up. A package repeats such a probe at each restart, whichever calls
   // are open then.
   const startLengthUs = Math.max(WORKLOAD_START_US, calls[0]?.startUs ?? 0);
@@ -130,7 +130,7 @@ function isDispensable({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: r
 /**
  * True if an add-on or API was refused during a call that did not succeed, and some client has made no progress since.
  */
-function blocksCalls({ firstUs = 0, lastUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
+function blocksCalls({ firstUs = 0, lastUs = 0 }: Denial, calls: readonly CallRecord[]): boolean {
   const affected = callsOpenAt(calls, lastUs).flatMap(({ isOk, operation }) => (isOk ? [] : operation.f));
   if (affected.length === 0) return false;
   const lastCalls = new Map(calls.map((call) => [call.operation.process, call]));

@@ -2,8 +2,8 @@
  * Classifies the errors of a run's operations for its `tested` statistics: those that a fault may have caused,
  * and the others.
  */
-import { actionFates } from "../actions/actions.ts";
-import type { CallFate } from "../clients/call-fates.ts";
+import { actionRecords } from "../actions/actions.ts";
+import type { CallRecord } from "../clients/call-records.ts";
 import type { Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import { ERROR_LENGTH_MAX, errorKind, isOutage } from "./text-kinds.ts";
@@ -15,9 +15,9 @@ export const ERRORS_MAX = 10;
 
 type ThrownErrors = {
   /** The operations that threw although the run had no fault. */
-  readonly calm: readonly CallFate[];
+  readonly calm: readonly CallRecord[];
   /** The operations that threw in a run with faults, apart from timeouts and connection errors. */
-  readonly provoked: readonly CallFate[];
+  readonly provoked: readonly CallRecord[];
 };
 
 /**
@@ -28,13 +28,13 @@ export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
   const { context, workload, nemesis, input } = run;
   const hasFaults = isDisturbed || nemesis.windows().length + input.choices.length > 0;
   // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
-  const isCalm = ({ endUs }: CallFate): boolean =>
+  const isFaultFree = ({ endUs }: CallRecord): boolean =>
     !hasFaults &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
-  const thrown = [...workload.fates, ...actionFates(run)].filter(({ isThrown }) => isThrown);
+  const thrown = [...workload.callRecords, ...actionRecords(run)].filter(({ isThrown }) => isThrown);
   return {
-    calm: thrown.filter(isCalm),
-    provoked: thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? "")),
+    calm: thrown.filter(isFaultFree),
+    provoked: thrown.filter((call) => !isFaultFree(call) && !isOutage(call.error ?? "")),
   };
 }
 
@@ -58,7 +58,7 @@ export function errorKey({ f, error }: Tested["errors"][number]): string {
 }
 
 /** Counts the errors of these operations by kind, the most frequent first. */
-export function countErrors(calls: readonly CallFate[]): Tested["errors"] {
+export function countErrors(calls: readonly CallRecord[]): Tested["errors"] {
   const found = new Map<string, { f: string; error: string; times: number }>();
   for (const { operation, error } of calls) {
     if (error === undefined) continue;

@@ -31,17 +31,17 @@ export function firstWrong(
 ): FirstWrong | null {
   const removeGuards = installGuards();
   try {
-    const sound = guarded(underGuards(scenario, result.seed));
+    const checked = guarded(underGuards(scenario, result.seed));
     const failed = result.properties.find(({ verdict }) => verdict === "invalid");
-    const check = sound.checks.find(({ name }) => name === failed?.name);
+    const check = checked.checks.find(({ name }) => name === failed?.name);
     if (check === undefined) return null;
     const context = contextOf(result.input.settings as Settings, scenario);
-    const known = check.needsInsight && { insight: insightOf(sound, context) };
-    const judge = (length: number): Verdict =>
+    const known = check.needsInsight && { insight: insightOf(checked, context) };
+    const checkPrefix = (length: number): Verdict =>
       check.check({ ...context, ...known, history: history.slice(0, length), stepsMax: STEPS_MAX });
-    const whole = judge(history.length);
+    const whole = checkPrefix(history.length);
     if (whole.kind !== "invalid") return null;
-    const found = bisect(history, whole.evidence, judge);
+    const found = bisect(history, whole.evidence, checkPrefix);
     const isEarly = history.some(
       ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),
     );
@@ -71,13 +71,17 @@ function endsAnyOf({ proof }: Evidence, { type, process, timeUs }: HistoryEvent)
   return type !== "invoke" && proof.some((each) => each.process === process && each.returnUs === timeUs);
 }
 
-function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (length: number) => Verdict): FirstWrong {
+function bisect(
+  history: readonly HistoryEvent[],
+  whole: Evidence,
+  checkPrefix: (length: number) => Verdict,
+): FirstWrong {
   let right = 0;
   let wrong = history.length;
   let evidence = whole;
   while (wrong - right > 1) {
     const middle = (right + wrong) >> 1;
-    const found = judge(middle);
+    const found = checkPrefix(middle);
     if (found.kind === "invalid" && isSameViolation(found.evidence, whole))
       [wrong, evidence] = [middle, found.evidence];
     else right = middle;

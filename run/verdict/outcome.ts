@@ -1,6 +1,6 @@
 /**
- * Builds the outcome of a simulated run. This file gathers the evidence from the parts of the run, lets judge.ts decide
- * the verdict, and adds the digest, the statistics and the input that repeats the run.
+ * Builds the outcome of a simulated run. This file gathers the evidence from the parts of the run, gets the verdict from
+ * decide.ts, and adds the digest, the statistics and the input that repeats the run.
  */
 import type { Undecided } from "../../runtime/engine/undecided.ts";
 import { missingActions } from "../actions/actions.ts";
@@ -19,9 +19,9 @@ import { distinctWarnings } from "../warnings.ts";
 import type { Checkable } from "./check-history.ts";
 import { halfOpenNotes, unansweredNotes } from "./connections.ts";
 import { withErrors } from "./errors.ts";
-import { type Judgement, judge } from "./judge.ts";
+import { type Decision, decideVerdict } from "./decide.ts";
 import type { RunError } from "./run-error.ts";
-import { accountOf } from "./tested.ts";
+import { testedPartsOf } from "./tested.ts";
 
 /** A snapshot of a run at its end. It is taken once, because reading the history may copy it. */
 type Ending = {
@@ -40,17 +40,17 @@ export function takeOutcome(run: Run): RunOutcome {
 
 function outcomeOf(run: Run): RunOutcome {
   const { control, workload, nemesis, untilUs } = run;
-  const stuck = run.stuck.judge(run.isOverdue);
+  const stuck = run.stuck.check(run.isOverdue);
   const ending = { stuck, findings: findingsOf(run), history: workload.history, windows: nemesis.windows() };
-  const judged = judgeRun(run, ending);
-  const hasFailed = judged.verdict === "failed";
+  const decision = decideRun(run, ending);
+  const hasFailed = decision.verdict === "failed";
   const keptDown = run.keptDown && hasFailed ? [{ ...run.keptDown, endUs: control.nowUs }] : [];
   return {
-    result: resultOf(run, judged, ending),
+    result: resultOf(run, decision, ending),
     history: ending.history,
     prints: control.world.prints,
     trace: workload.late.amendedTrace(control.world.traceRecords),
-    verdicts: judged.verdicts,
+    verdicts: decision.verdicts,
     faultWindows: [...nemesis.windows({ hasActions: true, marksIdle: hasFailed }), ...run.unplanned, ...keptDown],
     fates: control.world.fates.complete(),
     inputHash: inputHashOf(run.drawn),
@@ -78,11 +78,11 @@ export function checkableOf(run: Run, history: Ending["history"]): Checkable {
   };
 }
 
-function judgeRun(run: Run, { stuck, history, windows, findings }: Ending): Judgement {
+function decideRun(run: Run, { stuck, history, windows, findings }: Ending): Decision {
   const { options, limits, control, workload } = run;
   const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
-  return judge({
+  return decideVerdict({
     ...checkableOf(run, history),
     checked: run.checked,
     properties: control.world.properties,
@@ -103,8 +103,8 @@ function judgeRun(run: Run, { stuck, history, windows, findings }: Ending): Judg
       ...halfOpenNotes(control),
     ],
     stuck,
-    course: {
-      calls: workload.fates,
+    activity: {
+      calls: workload.callRecords,
       exits: control.exits,
       conditions: [...run.eventually.keys()].filter((name) => name !== LEAK_PROPERTY),
       refusalsInBlamed: findings.refusalsInBlamed,
@@ -113,17 +113,17 @@ function judgeRun(run: Run, { stuck, history, windows, findings }: Ending): Judg
   });
 }
 
-function resultOf(run: Run, judged: Judgement, { stuck, history, windows, findings }: Ending): RunResult {
+function resultOf(run: Run, decision: Decision, { stuck, history, windows, findings }: Ending): RunResult {
   const { scenario, input, control, workload, nemesis, states, aiming, validation } = run;
   const { world } = control;
-  const { verdict } = judged;
+  const { verdict } = decision;
   const plan = nemesis.resolved();
   const faults = withUnplanned(nemesis.stats(), run.unplanned);
   const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
   const missing = verdict === "failed" ? [] : missingActions(run);
-  const doubts = judged.verdicts.flatMap((each) => (each.verdict.kind === "valid" && each.verdict.warnings) || []);
+  const doubts = decision.verdicts.flatMap((each) => (each.verdict.kind === "valid" && each.verdict.warnings) || []);
   const warnings = distinctWarnings([...run.warnings, ...doubts]);
-  const failed = judged.properties.flatMap((each) => (each.verdict === "invalid" ? each.name : []));
+  const failed = decision.properties.flatMap((each) => (each.verdict === "invalid" ? each.name : []));
   const remarks = run.extensions.flatMap((extension) => extension.remarks?.(run, failed) ?? []);
   return {
     scenario: scenario.name,
@@ -132,7 +132,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows, findin
     digest: run.error?.isOfSeed === false ? null : world.digest.hex(),
     events: world.eventCount,
     virtualUs: world.nowUs,
-    properties: judged.properties,
+    properties: decision.properties,
     operations: { ...workload.counts },
     faults,
     planned: plan.faults.length,
@@ -143,13 +143,13 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows, findin
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(remarks.length === 0 ? {} : { remarks }),
     ...(missing.length === 0 ? {} : { missingActions: missing }),
-    ...accountOf(run, { ...judged, history, windows, faults, findings }),
+    ...testedPartsOf(run, { ...decision, history, windows, faults, findings }),
     marks: Object.fromEntries(world.properties.marks),
-    sometimes: judged.sometimes,
+    sometimes: decision.sometimes,
     ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),
     ...(states === null ? {} : { states }),
     ...(aiming === null ? {} : { aimed: aiming.coverage() }),
-    counts: { ...judged.counts, messages: control.network.datagramsSent },
+    counts: { ...decision.counts, messages: control.network.datagramsSent },
     costs: costsOf(run, history, windows),
     ...(validation === null ? {} : { specification: validation.result() }),
     ...(world.programs.size === 0 ? {} : { programs: Object.fromEntries(world.programs) }),

@@ -5,12 +5,12 @@
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import type { CallFate } from "../clients/call-fates.ts";
+import type { CallRecord } from "../clients/call-records.ts";
 import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import type { Findings } from "../extension.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
-import { OUTSIDERS } from "../outsiders.ts";
+import { MINORITY_DOWN } from "../minority.ts";
 import { coveredSettings } from "../settings.ts";
 import type { Run } from "../run.ts";
 import { readData } from "./read-data.ts";
@@ -24,17 +24,17 @@ import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
-import { actionFates } from "../actions/actions.ts";
+import { actionRecords } from "../actions/actions.ts";
 import { ASSERTIONS } from "./claims.ts";
-import type { Judgement } from "./judge.ts";
+import type { Decision } from "./decide.ts";
 
-type Facts = Judgement & {
+type Facts = Decision & {
   readonly windows: readonly FaultWindow[];
   readonly findings: Required<Findings>;
   readonly history: readonly HistoryEvent[];
   readonly faults: FaultCounts;
 };
-type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts" | "failedWrites">;
+type TestedParts = Pick<RunResult, "tested" | "untested" | "happened" | "restarts" | "failedWrites">;
 
 /**
  * The exit reason of a program that ends after a setup step. Such an exit counts neither as a restart nor towards a
@@ -62,7 +62,7 @@ const AFTERMATH_US = 2_000_000;
 const NAMES_MAX = 100;
 const OTHER_NAMES = "(other operations)";
 
-export function accountOf(run: Run, facts: Facts): RunAccount {
+export function testedPartsOf(run: Run, facts: Facts): TestedParts {
   const { floors, script } = run.scenario;
   const exits = run.control.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
   const isHeld = facts.verdict === "held" && (run.options.soleProperty ?? null) === null;
@@ -81,7 +81,7 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
 function countsIn(run: Run, facts: Facts): Tested {
   const { verdicts, counts, history, windows, findings } = facts;
   const { scenario, context, control, workload, watch } = run;
-  const own = workload.fates.filter(({ isOfWorkload }) => isOfWorkload);
+  const own = workload.callRecords.filter(({ isOfWorkload }) => isOfWorkload);
   const isWrite = writeTest(
     own.map(({ operation }) => operation),
     scenario.floors?.writes,
@@ -106,9 +106,10 @@ function countsIn(run: Run, facts: Facts): Tested {
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
   const { calm, provoked } = thrownErrors(run);
   return {
-    operations: operationRows(run, [...own, ...actionFates(run)], windows, writes > 0),
+    operations: operationRows(run, [...own, ...actionRecords(run)], windows, writes > 0),
     writes,
-    reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
+    reads: workload.callRecords.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation)))
+      .length,
     ...readData(history, { isWrite, isRead: readTest(scenario) }, work.endUs),
     nodes: Object.fromEntries(countsOf(run.testedNodes)),
     ...(values.length > 0 && { values: Object.fromEntries(countsOf(values)) }),
@@ -137,7 +138,7 @@ export function alwaysThrows({ invoked, succeeded, threw }: OperationRow): boole
 
 function operationRows(
   run: Run,
-  own: readonly CallFate[],
+  own: readonly CallRecord[],
   windows: readonly FaultWindow[],
   hasWritten: boolean,
 ): Tested["operations"] {
@@ -167,7 +168,7 @@ function kindsOn(role: readonly string[], windows: readonly FaultWindow[]): Coun
   return Object.fromEntries(countsOf(windows.filter(reaches).map(({ kind }) => kind)));
 }
 
-function overlap(fault: FaultWindow, { startUs, endUs }: Pick<CallFate, "startUs" | "endUs">): boolean {
+function overlap(fault: FaultWindow, { startUs, endUs }: Pick<CallRecord, "startUs" | "endUs">): boolean {
   return fault.startUs <= endUs && startUs < fault.endUs;
 }
 
@@ -203,7 +204,7 @@ function crashLoops({ control, watch }: Run, { windows }: Facts, exits: readonly
   return loops;
 }
 
-function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyMap<string, string>): RunAccount {
+function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyMap<string, string>): TestedParts {
   const { history, faults, windows, verdicts, counts } = facts;
   const { floors, checks, script } = scenario;
   const wantsFaults = allKindsOf(scenario.faults).length > 0 && context.settings.hasFaults && script?.search !== false;
@@ -237,7 +238,7 @@ function leftOutParts(run: Run, { verdicts, counts, findings }: Facts): Happened
       : context.settings[unless] === true ||
         (counts[unless] ?? 0) > 0 ||
         (unless === ASSERTIONS && (properties.hasAssertions || properties.agreement.compared > 0)) ||
-        (unless === OUTSIDERS && keptDown !== null) ||
+        (unless === MINORITY_DOWN && keptDown !== null) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
   const untested = leftOut.filter(({ unless = "" }) => !findings.covered.includes(unless) && !isTested(unless));

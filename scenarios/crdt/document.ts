@@ -4,7 +4,7 @@
  */
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
-import { running } from "../../run/outsiders.ts";
+import { running } from "../../run/minority.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";

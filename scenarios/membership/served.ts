@@ -4,7 +4,7 @@
  */
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { listenTo } from "../../run/monitors.ts";
-import { running } from "../../run/outsiders.ts";
+import { running } from "../../run/minority.ts";
 import { type Client, type Scenario, type ScenarioContext, scenario, type Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";

@@ -5,7 +5,7 @@
  */
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
-import { running } from "../../run/outsiders.ts";
+import { running } from "../../run/minority.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";

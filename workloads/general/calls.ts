@@ -13,7 +13,7 @@ import { outcomeOf, type Participant } from "../participant.ts";
 import type { Step } from "../stress.ts";
 import { drawValue, type Earlier, type Planned, recentOf } from "./arguments.ts";
 import type { Generators, WorkloadDefinition } from "./definition.ts";
-import { WAITS } from "../../run/clients/call-fates.ts";
+import { WAITS } from "../../run/clients/call-records.ts";
 import { TIMEOUT } from "../logged-calls.ts";
 
 /** For each function that reads. */

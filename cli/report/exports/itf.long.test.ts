@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { listened, toItf } from "../../../run/specification/behaviour.ts";
+import { withRecordedObservations, toItf } from "../../../run/specification/behaviour.ts";
 import { execute } from "../../../run/execute.ts";
 import { kv } from "../../../scenarios/kv/kv.ts";
 
@@ -39,7 +39,7 @@ function read(value: unknown): unknown {
 }
 
 test("a run is written as the behaviour of its specification, which a strict reader of ITF takes", async () => {
-  const { scenario, observations } = listened(kv, kv.specification!);
+  const { scenario, observations } = withRecordedObservations(kv, kv.specification!);
   const input = { seed: "7", settings: { nodes: 3, clients: 1, chaosUs: 500_000 }, plan: { format: 1, faults: [] } };
   const outcome = await execute(scenario, input, { isValidating: true, isTracing: true });
   const text = toItf(kv.specification!, outcome, observations)!;

@@ -18,7 +18,7 @@ import { resolveSettings } from "./settings.ts";
 import { namedKindsOf } from "./definition/fault-policy.ts";
 
 type Given = Partial<RunInput>;
-type Obstacle = { readonly kind: FaultKind; readonly role: "nodes" | "clients"; readonly reason: string };
+type UntestableKind = { readonly kind: FaultKind; readonly role: "nodes" | "clients"; readonly reason: string };
 
 /**
  * The number of seeds to sample. Hosts, kinds and budgets depend on the settings, so a fault kind is reported as
@@ -29,7 +29,7 @@ const SEEDS = 40;
 /** Returns warnings about the fault kinds that cannot be tested, with one line for each reason. */
 export function kindWarnings(scenario: Scenario, given: Given): string[] {
   const kinds = new Map<string, FaultKind[]>();
-  for (const { kind, role, reason } of obstaclesOf(scenario, given)) {
+  for (const { kind, role, reason } of untestableKindsOf(scenario, given)) {
     const text = `cannot be tested on the ${role}: ${reason}`;
     kinds.set(text, [...(kinds.get(text) ?? []), kind]);
   }
@@ -50,7 +50,7 @@ export function learnedWarnings(scenario: Scenario, input: RunInput): readonly s
 }
 
 /** True if any of `warnings`, which come from `kindWarnings`, names this fault kind for this role. */
-export function isWarnedOf(warnings: readonly string[], kind: FaultKind, role: Obstacle["role"]): boolean {
+export function isWarnedOf(warnings: readonly string[], kind: FaultKind, role: UntestableKind["role"]): boolean {
   return warnings.some((line) => line.split(` cannot be tested on the ${role}`).at(-2)?.split(", ").includes(kind));
 }
 
@@ -58,7 +58,7 @@ export function isWarnedOf(warnings: readonly string[], kind: FaultKind, role: O
  * Returns the requested fault kinds that cannot be tested, each with the reason. It runs no program, so more may be
  * found once the scenario has learned its profile.
  */
-export function obstaclesOf(scenario: Scenario, given: Given = {}): Obstacle[] {
+export function untestableKindsOf(scenario: Scenario, given: Given = {}): UntestableKind[] {
   // Skip service scenarios, whose fault kinds Seedbed chooses itself.
   if (whyNoneDrawn(scenario, given) !== null || scenario.service !== undefined) return [];
   const unlisted = scenario.faults.kindsOfParts ? "a composition has only the kinds on which all parts agree" : null;

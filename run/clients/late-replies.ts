@@ -16,7 +16,7 @@ const STEP_US = 100_000;
  */
 const EVENTS_MIN = 5_000;
 
-export class LateAnswers {
+export class LateReplies {
   /** Once true, late replies are ignored, and their operations keep the timeout as their outcome. */
   isClosed = false;
   readonly #open: Set<TimedOut> = new Set();
@@ -77,7 +77,7 @@ export class LateAnswers {
     const eventsEnd = eventCount + Math.min(Math.max(EVENTS_MIN, eventCount / 2), (eventsMax - eventCount) / 2);
     const isAwaited = (): boolean =>
       [...this.#open].some(({ invocation }) => world.nowUs < invocation.timeUs + withinUs);
-    for (let goesOn = true; goesOn && world.eventCount < eventsEnd && isAwaited(); )
-      goesOn = await runUntil(world.nowUs + STEP_US);
+    for (let shouldContinue = true; shouldContinue && world.eventCount < eventsEnd && isAwaited(); )
+      shouldContinue = await runUntil(world.nowUs + STEP_US);
   }
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { Properties } from "../../sim/properties.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
-import { judge } from "./judge.ts";
+import { decideVerdict } from "./decide.ts";
 import { hottestConcurrency } from "./measure.ts";
 import type { Check, Scenario } from "../scenario.ts";
 
@@ -59,11 +59,11 @@ test("what a crash of its client left pending counts until the client's next inv
   expect(hottestConcurrency(crashes, 2)).toBe(2);
 });
 
-type Evidence = Parameters<typeof judge>[0];
+type Evidence = Parameters<typeof decideVerdict>[0];
 
 /** A run of two operations, one of which completed. */
-function judged(checks: readonly Check[], change: Partial<Evidence> = {}): ReturnType<typeof judge> {
-  return judge({
+function judged(checks: readonly Check[], change: Partial<Evidence> = {}): ReturnType<typeof decideVerdict> {
+  return decideVerdict({
     scenario: { name: "mine", checks, operations: () => [] } as unknown as Scenario,
     context: { settings: { nodes: 1, clients: 1 }, nodes: ["n1"], clients: ["c1"] } as unknown as Evidence["context"],
     history: history([

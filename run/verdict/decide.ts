@@ -10,7 +10,7 @@ import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { type Checkable, type Checked, checkHistory } from "./check-history.ts";
 import { claims, type NamedVerdict } from "./claims.ts";
-import { type Course, denialNotes, endedByRefusal, NOTE, stalledByRefusal } from "./denials.ts";
+import { type RunActivity, denialNotes, endedByRefusal, NOTE, stalledByRefusal } from "./denials.ts";
 import { withErrors } from "./errors.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
@@ -26,7 +26,7 @@ import { type RunValidation, SPECIFICATION_PROPERTY } from "../specification/val
 /** The name of the property that is unknown if no fault of a given plan was injected. */
 export const PLAN_PROPERTY = "plan-struck";
 
-export type Judgement = {
+export type Decision = {
   readonly verdict: RunVerdict;
   readonly properties: readonly PropertyResult[];
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
@@ -68,12 +68,12 @@ type Evidence = Checkable & {
   /** The findings about programs that cannot restart, and about loops that never wait. */
   readonly stuck?: readonly Stuck[];
   /** The calls and exits of the run, for deciding whether a refused API caused a failure. Absent in a live run. */
-  readonly course?: Course;
+  readonly activity?: RunActivity;
   /** The reason why the run can get no verdict, if any. The run is then unknown, and no other property is reported. */
   readonly undecided?: Undecided | undefined;
 };
 
-export function judge(evidence: Evidence): Judgement {
+export function decideVerdict(evidence: Evidence): Decision {
   const { history, watch, context } = evidence;
 
   // Collect the verdict of each property, and the statistics. A function of the scenario that throws fails the run.
@@ -117,7 +117,7 @@ export function judge(evidence: Evidence): Judgement {
   }
   const stuckNotes = (evidence.stuck ?? []).flatMap((each) => [...each.notes, ...(each.refusals ?? [])]);
   const notes = [
-    ...denialNotes(evidence.properties, hasFailed ? evidence.course?.calls : []),
+    ...denialNotes(evidence.properties, hasFailed ? evidence.activity?.calls : []),
     ...stuckNotes,
     ...(evidence.notes ?? []),
   ];
@@ -130,8 +130,8 @@ function departureUs({ verdict }: NamedVerdict): number {
 }
 
 /** Returns why the run is unknown, if its failures come from an API or an add-on that cannot be simulated. */
-function refusalBehind({ properties, course }: Evidence, failed: readonly string[]): Undecided | undefined {
-  return endedByRefusal(properties) ?? (course && stalledByRefusal(properties, course, failed));
+function refusalBehind({ properties, activity }: Evidence, failed: readonly string[]): Undecided | undefined {
+  return endedByRefusal(properties) ?? (activity && stalledByRefusal(properties, activity, failed));
 }
 
 function stuckVerdicts({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
@@ -142,7 +142,7 @@ function stuckVerdicts({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVe
  * Adds the notes to the reason of the first property that decides the verdict. Its evidence is not changed, because a
  * campaign groups failures by their evidence.
  */
-function withNotes<T extends Pick<Judgement, "verdict" | "properties">>(judged: T, notes: readonly string[]): T {
+function withNotes<T extends Pick<Decision, "verdict" | "properties">>(judged: T, notes: readonly string[]): T {
   const deciding = judged.properties.find(
     ({ verdict }) => verdict === (judged.verdict === "failed" ? "invalid" : "unknown"),
   );
@@ -156,7 +156,7 @@ function endOf({ history, windows }: Evidence): RunEnd {
   return { history: [...history], faultWindows: windows };
 }
 
-function combineVerdicts(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "sometimes"> {
+function combineVerdicts(named: readonly NamedVerdict[]): Omit<Decision, "counts" | "sometimes"> {
   assertInvariant(named.length > 0, "no run is judged without a property");
   return {
     verdict: worst(named),

@@ -4,7 +4,7 @@
  */
 import type { GivenOutcome, PlannedOperation } from "../scenario.ts";
 
-export type CallFate = {
+export type CallRecord = {
   readonly operation: PlannedOperation;
   /** True for an operation of the planned workload; false for one that tests liveness or reads the final state. */
   readonly isOfWorkload: boolean;
@@ -38,16 +38,16 @@ export function noteFunction(operation: PlannedOperation, name: string): void {
 }
 
 /** Stores an operation's outcome and end time in its record. It is called again if a reply arrives after a timeout. */
-export function settle(fate: CallFate, outcome: GivenOutcome, nowUs: number): void {
-  fate.called ??= functions.get(fate.operation);
-  functions.delete(fate.operation);
-  fate.endUs = nowUs;
-  fate.isOk = outcome.type === "ok";
+export function settle(record: CallRecord, outcome: GivenOutcome, nowUs: number): void {
+  record.called ??= functions.get(record.operation);
+  functions.delete(record.operation);
+  record.endUs = nowUs;
+  record.isOk = outcome.type === "ok";
   if (outcome.type === "ok") {
-    const { value = fate.operation.value, result } = outcome;
-    fate.hasResult = result !== undefined || value !== fate.operation.value;
-  } else if (!fate.isThrown) {
-    fate.error = outcome.error ?? outcome.type;
-    fate.isThrown = ("isThrown" in outcome && outcome.isThrown) || CAUGHT.test(fate.error);
+    const { value = record.operation.value, result } = outcome;
+    record.hasResult = result !== undefined || value !== record.operation.value;
+  } else if (!record.isThrown) {
+    record.error = outcome.error ?? outcome.type;
+    record.isThrown = ("isThrown" in outcome && outcome.isThrown) || CAUGHT.test(record.error);
   }
 }

@@ -8,7 +8,7 @@ import type { CallLog } from "./call-log.ts";
 /** The fault kinds that only delay work. They break no connection, but can make a program abandon one. */
 const STALLING_KINDS: readonly string[] = ["partition", "pause", "hold"];
 
-export function strandingNotes(calls: CallLog): string[] {
+export function hangCauseNotes(calls: CallLog): string[] {
   const { context, eventually, nemesis } = calls.run;
   const [oldest] = eventually.get(CALLS_RETURN)?.kind === "invalid" ? calls.open() : [];
   if (oldest === undefined) return [];

@@ -2,7 +2,7 @@
  * Completes a run's `tested` statistics with the rows for errors and open calls, which the call log knows better
  * than the history does.
  */
-import type { CallFate } from "../clients/call-fates.ts";
+import type { CallRecord } from "../clients/call-records.ts";
 import type { RunOutcome, Tested } from "../result.ts";
 import { countErrors, ERRORS_MAX, errorRows, thrownErrors } from "../verdict/error-rows.ts";
 import { isOutage } from "../verdict/text-kinds.ts";
@@ -16,23 +16,23 @@ import type { UnexcusedError } from "./excuses.ts";
  */
 export function withCallRows(calls: CallLog, outcome: RunOutcome, unexcused: readonly UnexcusedError[]): Tested {
   const { errorsWithFaults: _, ...tested } = outcome.result.tested!; // every simulated run has `tested`
-  const { calm, provoked } = thrownErrors(calls.run, !calls.isCalm && calls.requires("excusesNeedFacts"));
+  const { calm, provoked } = thrownErrors(calls.run, !calls.isFaultFree && calls.requires("excusesNeedFacts"));
   // Match only the end of the text, because an operation may prefix an error with the name of its step.
-  const countUnexpected = (fates: readonly CallFate[]): Tested["errors"] =>
-    countErrors(fates).filter(({ error }) => ![...calls.expected].some((it) => error.endsWith(it)));
-  const isOfCall = ({ error = "" }: CallFate): boolean => calls.wasThrownByCall(error);
-  const hasKnownCause = ({ error = "" }: CallFate): boolean =>
+  const countUnexpected = (records: readonly CallRecord[]): Tested["errors"] =>
+    countErrors(records).filter(({ error }) => ![...calls.expected].some((it) => error.endsWith(it)));
+  const isOfCall = ({ error = "" }: CallRecord): boolean => calls.wasThrownByCall(error);
+  const hasKnownCause = ({ error = "" }: CallRecord): boolean =>
     isOutage(error) || [...calls.conflicts].some((it) => error.endsWith(it));
 
   // If `calls-succeed` has failed, its evidence already names the errors.
   const isNamed = outcome.verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
-  const outsideCalls = countUnexpected(calm.filter((fate) => !isOfCall(fate)));
+  const outsideCalls = countUnexpected(calm.filter((record) => !isOfCall(record)));
   // Unlike the history, the call log also has errors of calls that belong to no operation. It also reports errors from
   // before the first fault in a run that has faults.
   const logged = unexcused.map(({ call: { f }, text, times }) => ({ f, error: text, times }));
   const unprovoked = outsideCalls.length > 0 ? outsideCalls : logged;
   const excused = isNamed ? [] : calm.filter(isOfCall);
-  const doubtful = countUnexpected(excused.filter((fate) => !hasKnownCause(fate)));
+  const doubtful = countUnexpected(excused.filter((record) => !hasKnownCause(record)));
   const { errors, ...withFaults } = errorRows(isNamed ? [] : unprovoked, countUnexpected(provoked));
   return {
     ...tested,

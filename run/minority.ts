@@ -18,7 +18,7 @@ import type { PlannedOperation } from "./scenario.ts";
  * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run in which some nodes stayed down
  * after healing.
  */
-export const OUTSIDERS = "a minority stays down";
+export const MINORITY_DOWN = "a minority stays down";
 const REFUSAL_POLL_US = 50_000;
 const CRASHES: readonly string[] = ["kill", "power-loss"];
 
@@ -35,8 +35,8 @@ export function allowRefusalsAfterDamage({ scenario, context, control }: Run): v
 }
 
 /** Ends all faults. With `healing: core`, a minority of the nodes is kept down. */
-export function healAllButOutsiders(run: Run): void {
-  const hosts = chooseOutsiders(run);
+export function healAllButMinority(run: Run): void {
+  const hosts = chooseMinority(run);
   if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
   run.nemesis.healAll({ keepDown: hosts });
   const { replacesDownClients } = behavioursOf(run.context.settings);
@@ -48,7 +48,7 @@ export function healAllButOutsiders(run: Run): void {
  * Chooses the minority of nodes that stays down after healing, or none. It picks only nodes that the scenario allows to
  * crash.
  */
-function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
+function chooseMinority({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
   const { settings } = context;
   const nodes = watch.replicas ?? context.nodes;
   const { plan, upgrade, faults } = scenario;
@@ -62,8 +62,8 @@ function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch
   const consumer = world.consumer("healing");
   const hostsOf = (layer: string): string[] =>
     nemesis.resolved().faults.flatMap((it) => (it.layer === layer ? (it.struck?.hosts ?? []) : []));
-  const ifRecoverable = (outsiders: string[]): string[] =>
-    watch.canRecover?.(context.nodes.filter((node) => !outsiders.includes(node))) === false ? [] : outsiders;
+  const ifRecoverable = (minority: string[]): string[] =>
+    watch.canRecover?.(context.nodes.filter((node) => !minority.includes(node))) === false ? [] : minority;
   const lost = hostsOf(LOST_LEADER_LAYER);
   if (lost.length > 0) return ifRecoverable(lost);
   const abandoned = hostsOf(ABANDONED_LAYER);
@@ -91,7 +91,10 @@ function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch
  * Reassigns the operations of clients on nodes that stay down to the first client that runs. It matters only if nodes
  * are also clients.
  */
-export function withoutOutsiders(run: Run, operations: readonly PlannedOperation[]): readonly PlannedOperation[] {
+export function reassignFromDownClients(
+  run: Run,
+  operations: readonly PlannedOperation[],
+): readonly PlannedOperation[] {
   const { replacesDownClients } = behavioursOf(run.context.settings);
   const isDown = run.context.clients.map((host) => replacesDownClients && run.keptDown?.hosts?.includes(host));
   return operations.map((each) => (isDown[each.process] ? { ...each, process: isDown.indexOf(false) } : each));
