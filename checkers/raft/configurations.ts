@@ -10,12 +10,12 @@ import type { RaftConfigurationRecord } from "./record.ts";
 export type PlacedConfiguration = { readonly index: number; readonly configuration: RaftConfigurationRecord };
 
 /** Returns the sets of voters that each need their own majority: two for a joint configuration, and otherwise one. */
-function halvesOf({ voters, outgoing }: RaftConfigurationRecord): readonly (readonly number[])[] {
+function voterSetsOf({ voters, outgoing }: RaftConfigurationRecord): readonly (readonly number[])[] {
   return outgoing.length === 0 ? [voters] : [voters, outgoing];
 }
 
 export function isQuorumOf(configuration: RaftConfigurationRecord, isIn: (id: number) => boolean): boolean {
-  return halvesOf(configuration).every((half) => half.filter(isIn).length * 2 > half.length);
+  return voterSetsOf(configuration).every((voterSet) => voterSet.filter(isIn).length * 2 > voterSet.length);
 }
 
 export function isVoterOf({ voters, outgoing }: RaftConfigurationRecord, id: number): boolean {
@@ -29,8 +29,8 @@ export function membersIn({ voters, outgoing, learners }: RaftConfigurationRecor
 
 /** Describes the quorum for an error message, such as "2 of 1 2 3". */
 export function describeQuorum(configuration: RaftConfigurationRecord): string {
-  const of = (half: readonly number[]): string => `${Math.floor(half.length / 2) + 1} of ${half.join(" ")}`;
-  return halvesOf(configuration).map(of).join(" and ");
+  const of = (voterSet: readonly number[]): string => `${Math.floor(voterSet.length / 2) + 1} of ${voterSet.join(" ")}`;
+  return voterSetsOf(configuration).map(of).join(" and ");
 }
 
 export function isSameConfiguration(a: RaftConfigurationRecord, b: RaftConfigurationRecord): boolean {
@@ -47,9 +47,9 @@ export function isStepFrom(previous: RaftConfigurationRecord, next: RaftConfigur
   const isEqual = (a: readonly number[], b: readonly number[]): boolean => a.join(" ") === b.join(" ");
   if (previous.outgoing.length > 0) return next.outgoing.length === 0 && isEqual(previous.voters, next.voters);
   if (next.outgoing.length > 0) return isEqual(previous.voters, next.outgoing);
-  const gone = previous.voters.filter((id) => !next.voters.includes(id));
-  const come = next.voters.filter((id) => !previous.voters.includes(id));
-  return gone.length + come.length <= 1;
+  const removed = previous.voters.filter((id) => !next.voters.includes(id));
+  const added = next.voters.filter((id) => !previous.voters.includes(id));
+  return removed.length + added.length <= 1;
 }
 
 /** Returns the last configuration in `known` whose log index is at most `index`, or undefined if there is none. */

@@ -145,10 +145,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   readonly listens: Listeners<RaftRecords>;
   readonly violations: RaftViolation[] = [];
   /** The initial configuration, followed by each committed configuration in log order. */
-  readonly #settled: PlacedConfiguration[];
+  readonly #committedConfigurations: PlacedConfiguration[];
   readonly #mirrors: Map<number, Mirror> = new Map();
   /** The hosts with damaged disks. Such a disk no longer shows what the host had written to it. */
-  readonly #harmed: Set<string> = new Set();
+  readonly #damaged: Set<string> = new Set();
   /** The hosts with damaged disks that may restart without state that they had reported as durable. */
   readonly #forgiven: Set<string> = new Set();
   readonly #isForgiven: (host: string) => boolean;
@@ -166,7 +166,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   constructor({ voters, readDisk, isForgiven = () => true }: RaftMonitorOptions) {
     this.#isForgiven = isForgiven;
     const first = typeof voters === "number" ? Array.from({ length: voters }, (_, i) => i + 1) : voters;
-    this.#settled = [{ index: 0, configuration: { voters: first, outgoing: [], learners: [] } }];
+    this.#committedConfigurations = [{ index: 0, configuration: { voters: first, outgoing: [], learners: [] } }];
     this.listens = {
       "raft.state": (record) => this.observe(record),
       ...(readDisk === undefined
@@ -184,13 +184,19 @@ export class RaftMonitor implements Monitor<RaftRecords> {
    * reported.
    */
   forgive(host: string): void {
-    this.#harmed.add(host);
+    this.#damaged.add(host);
     if (this.#isForgiven(host)) this.#forgiven.add(host);
   }
 
   observe(record: RaftStateRecord): void {
     const known = this.#mirrors.get(record.node);
-    const mirror = known ?? { record, baseIndex: 0, baseTerm: 0, entries: [], configurations: [this.#settled[0]!] };
+    const mirror = known ?? {
+      record,
+      baseIndex: 0,
+      baseTerm: 0,
+      entries: [],
+      configurations: [this.#committedConfigurations[0]!],
+    };
     const previous = known === undefined ? null : mirror.record;
     if (known === undefined) this.#mirrors.set(record.node, mirror);
     // A change of kind "boot" also counts as a restart, because a replica can be stopped and started again while its
@@ -238,7 +244,9 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       mirror.baseIndex = change.baseIndex;
       mirror.baseTerm = change.baseTerm;
       mirror.entries = [];
-      mirror.configurations = [placedAt(this.#settled, change.baseIndex) ?? this.#settled[0]!];
+      mirror.configurations = [
+        placedAt(this.#committedConfigurations, change.baseIndex) ?? this.#committedConfigurations[0]!,
+      ];
       this.#append(mirror, record, change.baseIndex + 1, change.entries);
       return;
     }
@@ -290,10 +298,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     let prevTerm = mirror.entries.length === 0 ? mirror.baseTerm : mirror.entries[mirror.entries.length - 1]!.term;
     let index = from;
     for (const entry of entries) {
-      mirror.entries.push(this.#know(record, index, entry, prevTerm));
+      mirror.entries.push(this.#internEntry(record, index, entry, prevTerm));
       if (entry.configuration !== undefined) {
         mirror.configurations.push({ index, configuration: entry.configuration });
-        this.#checkTurn(mirror, record);
+        this.#checkMembershipChange(mirror, record);
       }
       prevTerm = entry.term;
       index += 1;
@@ -305,7 +313,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
    * index and term have the same command and the same preceding term, two logs that share an entry also share all
    * earlier entries.
    */
-  #know(record: RaftStateRecord, index: number, entry: RaftEntryRecord, prevTerm: number): KnownEntry {
+  #internEntry(record: RaftStateRecord, index: number, entry: RaftEntryRecord, prevTerm: number): KnownEntry {
     if (!this.#known.has(index)) this.#known.set(index, []);
     const candidates = this.#known.get(index)!;
     const old = candidates.find((known) => known.term === entry.term);
@@ -398,7 +406,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   acknowledged(ack: RaftAckRecord, disk: RaftDurableLog): void {
     const { host, node, to, term, index } = ack;
     const mirror = this.#mirrors.get(node);
-    if (mirror === undefined || this.#harmed.has(host) || index <= disk.snapshotIndex) return;
+    if (mirror === undefined || this.#damaged.has(host) || index <= disk.snapshotIndex) return;
     const leader = this.#mirrors.get(to);
     const isLeading = leader !== undefined && leader.record.role === "leader" && leader.record.term === term;
     // Compare with the leader's log only if it still leads, since a deposed leader may have truncated the entry. The
@@ -542,7 +550,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     if (old === entry) return;
     if (old === undefined) {
       this.#committed.set(index, entry);
-      if (entry.configuration !== null) this.#settled.push({ index, configuration: entry.configuration });
+      if (entry.configuration !== null)
+        this.#committedConfigurations.push({ index, configuration: entry.configuration });
       return;
     }
     const message = `${record.host} committed a different entry at index ${index} (term ${entry.term}) than ${old.host} did (term ${old.term}).`;
@@ -617,7 +626,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
    * must be committed. The change must affect at most one voter, or use a joint configuration (Raft thesis, section
    * 4.1, and its correction).
    */
-  #checkTurn({ configurations, entries, baseIndex }: Mirror, record: RaftStateRecord): void {
+  #checkMembershipChange({ configurations, entries, baseIndex }: Mirror, record: RaftStateRecord): void {
     const { host, role, term, commit } = record;
     const next = lastOf(configurations);
     const previous = configurations[configurations.length - 2]!;

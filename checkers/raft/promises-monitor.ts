@@ -10,7 +10,7 @@ import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords, RaftStepRecord } from "./record.ts";
 
 /** The protocol steps in which a member grants a vote or starts an election. */
-const HELPING: readonly string[] = ["grant-vote", "timeout", "polled-timeout"];
+const VOTING_STEPS: readonly string[] = ["grant-vote", "timeout", "polled-timeout"];
 
 export class RaftPromisesMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.keeps-promises";
@@ -64,7 +64,7 @@ export class RaftPromisesMonitor implements Monitor<RaftRecords> {
     if (name === "receive-heartbeat") this.#heardUs.set(node, timeUs);
     const heardUs = this.#heardUs.get(node);
     if (name === "answer-round" && heardUs !== undefined) this.#promises.set(node, { term, fromUs: heardUs });
-    const promise = HELPING.includes(name) ? this.#promises.get(node) : undefined;
+    const promise = VOTING_STEPS.includes(name) ? this.#promises.get(node) : undefined;
     if (promise === undefined || term <= promise.term || this.#handedOver.has(term - 1)) return;
     this.#judged += 1;
     const keptUs = timeUs - promise.fromUs;

@@ -42,10 +42,10 @@ export const CLIENT_PORT = 7001;
  * Divisor of the session TTL in runs with short-lived sessions. The shortest TTL is then about a client's timeout for
  * its first attempt, plus a few retries.
  */
-const SHORT_LIVED = 12;
+const SHORT_LIVED_DIVISOR = 12;
 
 /** Number of loyal clients, which keep waiting for an unresponsive server instead of trying another. */
-const LOYAL = 2;
+const LOYAL_CLIENTS = 2;
 /**
  * Minimum time for which a fault chain cuts the leader off from its peers, and the time for which loyal clients keep
  * trying one server. It exceeds a lease, a quorum check, a read timeout and most short-lived sessions.
@@ -136,7 +136,9 @@ export function kvScenario(variant: KvVariant): Scenario {
     client: (host, context) => {
       if (has(context.settings, "isReplica")) return replicaClient(host, context);
       const isLoyal =
-        context.settings.hasLoyalClients && variant.plan === undefined && context.clients.indexOf(host.name) < LOYAL;
+        context.settings.hasLoyalClients &&
+        variant.plan === undefined &&
+        context.clients.indexOf(host.name) < LOYAL_CLIENTS;
       const client = createKvClient(host, clientOptions(context, variant, isLoyal ? DEPOSED_US : 0));
       if (context.settings.hasStrays && host.name === context.clients.at(-1)) sendStrays(host, straysOf(host, context));
       operate(host, context, (random) => createKvClient(host, { ...clientOptions(context, variant), random }));
@@ -203,7 +205,7 @@ export function kvScenario(variant: KvVariant): Scenario {
         const { module, config, mapping } = specificationFor(context);
         return { module, config, mapping };
       },
-      observe: (control, context, tell) => specificationFor(context).observe(control, context, tell),
+      observe: (control, context, report) => specificationFor(context).observe(control, context, report),
     },
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(variant.operationsMin ?? 40),
@@ -276,7 +278,7 @@ function serverSettings(
 ): KvServerSettings {
   return {
     ...KV_SERVER_DEFAULTS,
-    sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED : 1)),
+    sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED_DIVISOR : 1)),
     sessionsMax: settings.sessions === "few" ? Math.max(1, settings.clients - 1) : KV_SERVER_DEFAULTS.sessionsMax,
     hasFollowerReads: settings.hasFollowerReads,
     raft: {

@@ -104,22 +104,22 @@ function drawCut(random: Random, { nodes }: KvContext): unknown {
 
 function watchLeader(control: Control, context: KvContext, options: WatchOptions): Watch {
   const watch = watchRaft(control, context, options);
-  const usurpers: string[] = [];
+  const newLeaders: string[] = [];
   let leader: string | null = null;
   if (options.hasMonitors) {
     listenTo<RaftRecords>(control, {
       "raft.state": ({ role, term }, { host, timeUs }) => {
         if (role !== "leader" || leader === `${host} in term ${term}`) return;
         if (leader !== null && timeUs > CUT_US)
-          usurpers.push(`${host} in term ${term} at ${(timeUs / 1000).toFixed(3)} ms`);
+          newLeaders.push(`${host} in term ${term} at ${(timeUs / 1000).toFixed(3)} ms`);
         else leader = `${host} in term ${term}`;
       },
     });
   }
   const verdict = (): Verdict => {
-    if (usurpers.length === 0) return validVerdict("keeps-the-leader", leader === null ? 0 : 1);
+    if (newLeaders.length === 0) return validVerdict("keeps-the-leader", leader === null ? 0 : 1);
     return invalidVerdict("keeps-the-leader", 0, [
-      `${leader} led when the cut came at ${CUT_US / 1000} ms, heard a quorum all the while, and was deposed by ${usurpers[0]}.`,
+      `${leader} led when the cut came at ${CUT_US / 1000} ms, heard a quorum all the while, and was deposed by ${newLeaders[0]}.`,
     ]);
   };
   const targets = { ...watch.targets, "a-follower": () => watch.targets?.["follower"]?.().slice(0, 1) ?? [] };
@@ -134,14 +134,14 @@ function writesComplete(history: readonly HistoryEvent[]): Verdict {
   const name = "writes-complete";
   const open = new Map<number, HistoryEvent>();
   let completed = 0;
-  const isJudged = ({ timeUs }: HistoryEvent): boolean => timeUs >= CUT_US && timeUs < HEAL_US - WRITE_US_MAX;
+  const isChecked = ({ timeUs }: HistoryEvent): boolean => timeUs >= CUT_US && timeUs < HEAL_US - WRITE_US_MAX;
   for (const event of history) {
     if (event.f === "get") continue;
     if (event.type === "invoke") open.set(event.process, event);
     const invoked = open.get(event.process);
     if (event.type === "invoke" || invoked === undefined) continue;
     open.delete(event.process);
-    if (!isJudged(invoked)) continue;
+    if (!isChecked(invoked)) continue;
     const tookUs = event.timeUs - invoked.timeUs;
     if (event.type !== "ok" || tookUs > WRITE_US_MAX) {
       const what = `${event.f} ${event.key} of process ${event.process} was ${event.type} after ${tookUs / 1000} ms`;
@@ -149,7 +149,7 @@ function writesComplete(history: readonly HistoryEvent[]): Verdict {
     }
     completed += 1;
   }
-  const stuck = [...open.values()].find(isJudged);
+  const stuck = [...open.values()].find(isChecked);
   if (stuck !== undefined) return invalidVerdict(name, history.length, [`${stuck.f} ${stuck.key} never completed.`]);
   if (completed === 0) return unknownVerdict(name, history.length, "no write was invoked during the partition");
   return validVerdict(name, completed);

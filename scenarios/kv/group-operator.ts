@@ -67,16 +67,16 @@ export function operateGroup(
   });
 }
 
-type Manner = { readonly random: Random; readonly isEager: boolean };
+type OperatorOptions = { readonly random: Random; readonly isEager: boolean };
 
 async function takeTurn(
   host: Host,
   admin: KvAdmin,
   servers: readonly Address[],
-  { random, isEager }: Manner,
+  { random, isEager }: OperatorOptions,
 ): Promise<void> {
   const views = await askAll(admin, servers);
-  const leader = views.reduce<Answer | null>(
+  const leader = views.reduce<ServerView | null>(
     (best, answer) => (answer.view.isLeader && answer.view.term > (best?.view.term ?? -1) ? answer : best),
     null,
   );
@@ -103,10 +103,10 @@ function withMistake(change: MembershipChange, { configuration }: GroupView, ran
   ]);
 }
 
-type Answer = { readonly server: Address; readonly view: GroupView };
+type ServerView = { readonly server: Address; readonly view: GroupView };
 
-async function askAll(admin: KvAdmin, servers: readonly Address[]): Promise<readonly Answer[]> {
-  const answers: Answer[] = [];
+async function askAll(admin: KvAdmin, servers: readonly Address[]): Promise<readonly ServerView[]> {
+  const answers: ServerView[] = [];
   for (const server of servers) {
     const view = await admin.group(server);
     if (view !== null) answers.push({ server, view });
@@ -114,7 +114,7 @@ async function askAll(admin: KvAdmin, servers: readonly Address[]): Promise<read
   return answers;
 }
 
-type Situation = Manner & {
+type Situation = OperatorOptions & {
   readonly leader: GroupView;
   /** The ids of the servers that replied, whether or not they are in the configuration. */
   readonly up: readonly NodeId[];
@@ -133,8 +133,8 @@ function chooseChange({ leader, up, hosts, random, isEager }: Situation): Member
   const lostVoter = lost.find((id) => voters.includes(id));
   const [learner] = ready;
   if (lostVoter !== undefined) {
-    const heir = ready.find((id) => !voters.some((voter) => voter !== lostVoter && isOneHost(voter, id)));
-    if (heir !== undefined) return { promote: [heir], remove: [lostVoter] };
+    const successor = ready.find((id) => !voters.some((voter) => voter !== lostVoter && isOneHost(voter, id)));
+    if (successor !== undefined) return { promote: [successor], remove: [lostVoter] };
     return outsiders.length === 0 ? null : { add: [random.pick(outsiders)] };
   }
   if (lost.length > 0) return { remove: lost };

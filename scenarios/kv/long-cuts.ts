@@ -10,7 +10,7 @@ import type {
   RaftStateRecord,
   RaftTurnRecord,
 } from "../../checkers/raft/record.ts";
-import { PATIENCE_TIMEOUTS } from "../../checkers/raft/turns/turn.ts";
+import { ELECTION_TIMEOUTS_MAX } from "../../checkers/raft/turns/turn.ts";
 import type { KvRecords } from "../../checkers/kv/record.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -32,7 +32,7 @@ export function kvLastingChains(settings: KvContext["settings"], isChanging: boo
   const chains = lastingChains(settings, [settings.transport === "datagrams" ? "snapshot-chunk" : "stream"], {
     // Add two election timeouts to the limit, because a leader may notice the loss of its quorum only at its second
     // check.
-    boundUs: (PATIENCE_TIMEOUTS + 2) * raftOptions(settings).electionTimeoutUsMax,
+    boundUs: (ELECTION_TIMEOUTS_MAX + 2) * raftOptions(settings).electionTimeoutUsMax,
     side: ALMOST_QUORUM,
     states,
     ...(isChanging && { perMillion: 500_000 }),
@@ -98,7 +98,7 @@ type Leadership = {
  * returned object is updated during the run.
  */
 function followBounds(control: Control, settings: KvContext["settings"]): { readonly [name: string]: boolean } {
-  const boundUs = PATIENCE_TIMEOUTS * raftOptions(settings).electionTimeoutUsMax;
+  const boundUs = ELECTION_TIMEOUTS_MAX * raftOptions(settings).electionTimeoutUsMax;
   const all: Settings = settings;
   const features = OPTIONAL.filter((name) => all[name]).map((name) => `resignation with ${name}`);
   const bounds: { [name: string]: boolean } = { retransmission: false };

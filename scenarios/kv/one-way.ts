@@ -77,8 +77,8 @@ export function replacesTheLeader(history: readonly HistoryEvent[]): Verdict {
     const invoked = pending.get(event.process);
     // Every operation except a read is committed through the log, even a compare-and-set whose comparison fails.
     if (event.f === "get" || invoked === undefined) continue;
-    const isJudged = invoked.timeUs > CUT_US + RECOVERY_US_MAX && invoked.timeUs < healUs;
-    if (!isJudged) continue;
+    const isChecked = invoked.timeUs > CUT_US + RECOVERY_US_MAX && invoked.timeUs < healUs;
+    if (!isChecked) continue;
     if (event.type === "invoke") invokedCount += 1;
     if (event.type === "ok" && event.timeUs < healUs) return validVerdict(NAME, history.length);
   }

@@ -151,12 +151,14 @@ class Operator<State, Command, Result> {
     ledger.beginHandover(this.#host.name);
     const { replica } = this;
     const { term } = replica.status();
-    const hasHeir = ledger.voters.some((name) => ledger.statusOf(name)?.role === "follower" && ledger.isSound(name));
+    const hasSuccessor = ledger.voters.some(
+      (name) => ledger.statusOf(name)?.role === "follower" && ledger.isSound(name),
+    );
     await this.#restart(false);
     if (!ledger.endHandover()) return;
     const details = (): string =>
       `${this.#host.name} stopped in calm as the leader of term ${term}, without an election`;
-    this.#host.always(!hasHeir || replica.status().term > term, "replica-hands-over", details);
+    this.#host.always(!hasSuccessor || replica.status().term > term, "replica-hands-over", details);
   }
 
   #choose(): Request | null {

@@ -2,7 +2,7 @@
  * Number of consecutive polls (one second in all) that must each find a higher commit index before a log counts as
  * continuously growing.
  */
-const RESTLESS_LOOKS = 20;
+const GROWING_POLLS = 20;
 
 /**
  * Returns a function that is called with the commit index at each poll, and returns the index that all nodes must have
@@ -16,7 +16,7 @@ export function dueIndex(): (commit: number) => number {
   let rises = 0;
   return (commit) => {
     rises = commit > before ? rises + 1 : 0;
-    const due = rises > RESTLESS_LOOKS ? before : commit;
+    const due = rises > GROWING_POLLS ? before : commit;
     before = commit;
     return due;
   };

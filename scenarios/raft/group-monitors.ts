@@ -20,7 +20,7 @@ export type GroupRecords = { readonly [Kind in keyof RaftRecords as `nested/${Ki
 };
 
 type Listener = (record: unknown, moment: Moment) => void;
-type Harm = Parameters<NonNullable<Monitor<RaftRecords>["forgive"]>>;
+type Damage = Parameters<NonNullable<Monitor<RaftRecords>["forgive"]>>;
 /**
  * Creates the monitor of the group `label`, given a record of that group. Returns null to skip the record and try again
  * at the next.
@@ -34,7 +34,7 @@ class EachGroup implements Monitor<GroupRecords> {
   readonly violations: Violation[] = [];
   readonly #create: Create;
   readonly #instances: Map<string, Instance> = new Map();
-  readonly #harms: Harm[] = [];
+  readonly #damages: Damage[] = [];
   #judged = 0;
 
   /** `sample` is an instance of the monitor that supplies only the name and the kinds of records to listen to. */
@@ -49,9 +49,9 @@ class EachGroup implements Monitor<GroupRecords> {
     this.listens = Object.fromEntries(listeners);
   }
 
-  forgive(...harm: Harm): void {
-    this.#harms.push(harm);
-    for (const { monitor } of this.#instances.values()) monitor.forgive?.(...harm);
+  forgive(...damage: Damage): void {
+    this.#damages.push(damage);
+    for (const { monitor } of this.#instances.values()) monitor.forgive?.(...damage);
   }
 
   judged(): number {
@@ -63,7 +63,7 @@ class EachGroup implements Monitor<GroupRecords> {
     if (instance === undefined) {
       const monitor = this.#create(label, data);
       if (monitor === null) return;
-      for (const harm of this.#harms) monitor.forgive?.(...harm);
+      for (const damage of this.#damages) monitor.forgive?.(...damage);
       instance = { label, monitor, reportedCount: 0 };
       this.#instances.set(label, instance);
     }

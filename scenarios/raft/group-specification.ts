@@ -18,7 +18,7 @@ export type GroupsSpecificationOptions = {
   readonly hasLeaseReads?: boolean;
 };
 
-type Tell = (observation: Observation) => void;
+type Report = (observation: Observation) => void;
 
 /**
  * Returns the TLA+ specification for runs with many Raft groups. Validation of a group stops once it has had more
@@ -37,7 +37,7 @@ export function groupsSpecification(options: GroupsSpecificationOptions = {}): S
     ...base,
     module: "RaftGroupTrace",
     mapping: { ...base.mapping, events },
-    observe: (control, _context, tell) => {
+    observe: (control, _context, report) => {
       const readers = new Map<string, (step: RaftStep) => void>();
       const silent = new Set<string>();
       listenTo<{ readonly "nested/raft.step": Nested<RaftStep> }>(control, {
@@ -49,7 +49,7 @@ export function groupsSpecification(options: GroupsSpecificationOptions = {}): S
           if (!readers.has(label) && step.configuration.voters.length > 0)
             readers.set(
               label,
-              groupReader(step, (observation) => tell(observation, label)),
+              groupReader(step, (observation) => report(observation, label)),
             );
           readers.get(label)?.(step);
         },
@@ -62,23 +62,23 @@ export function groupsSpecification(options: GroupsSpecificationOptions = {}): S
  * Returns a function that translates one group's protocol steps into events of the specification. `first` is the boot
  * step of the first founder to start.
  */
-function groupReader(first: RaftStep, tell: Tell): (step: RaftStep) => void {
+function groupReader(first: RaftStep, report: Report): (step: RaftStep) => void {
   const { voters } = first.configuration;
-  const { numberOf, read } = memberReader(voters, tell);
-  const unborn = new Set<NodeId>(voters);
+  const { numberOf, read } = memberReader(voters, report);
+  const unbooted = new Set<NodeId>(voters);
   const group = groupOf({ voters: voters.map(numberOf), outgoing: [], learners: [] });
-  tell({ event: "start" });
+  report({ event: "start" });
   return (step) => {
     // Report "found" only for a founder that first boots with the initial state. Other founders boot empty, and get
     // that state from the leader.
-    if (unborn.delete(step.node) && step.lastIndex > 0) {
+    if (unbooted.delete(step.node) && step.lastIndex > 0) {
       const path = [numberOf(step.node)];
       const changes = [
         { variable: "term", path, value: 1 },
         { variable: "commit", path, value: 1 },
         { variable: "log", path, value: [{ term: 1, group }] },
       ];
-      tell({ event: "found", args: [...path, group], changes });
+      report({ event: "found", args: [...path, group], changes });
     }
     read(step);
   };

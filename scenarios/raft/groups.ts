@@ -9,7 +9,7 @@ import type { Control } from "../../sim/control.ts";
 import { groupMonitors } from "./group-monitors.ts";
 import { GroupStates } from "./group-states.ts";
 import { RAFT_SETTINGS } from "./settings.ts";
-import { APPLIED_US_MAX, laggards, namesOf, strongest } from "./watch.ts";
+import { APPLIED_US_MAX, laggards, namesOf, newestLeaders } from "./watch.ts";
 
 /** The settings that enable the expensive Raft monitors in a share of the runs. */
 export const GROUP_SETTINGS: Pick<typeof RAFT_SETTINGS, "isWatchedClosely" | "hasInputChecks"> = {
@@ -52,10 +52,10 @@ export function watchRaftGroups(
   };
   const inRole = (...roles: readonly string[]) =>
     target((records) => namesOf(records.filter(({ role }) => roles.includes(role))));
-  const leaders = Object.entries(named).map(([name, label]) => [name, () => strongest(states.running(label))]);
+  const leaders = Object.entries(named).map(([name, label]) => [name, () => newestLeaders(states.running(label))]);
   return {
     targets: {
-      leader: target(strongest),
+      leader: target(newestLeaders),
       follower: inRole("follower"),
       candidate: inRole("candidate", "pre-candidate"),
       laggard: target(laggards),

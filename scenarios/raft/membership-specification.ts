@@ -25,7 +25,7 @@ const MEMBERS_MAX = 16;
 const MEMBER_ARGUMENTS: ReadonlySet<string> = new Set(["to", "from", "candidate", "vote"]);
 
 /** Steps after which a node's configuration is compared with the specification. */
-const ASKING_STEPS: ReadonlySet<string> = new Set(["boot", "install", "timeout", "polled-timeout", "become-leader"]);
+const COMPARED_STEPS: ReadonlySet<string> = new Set(["boot", "install", "timeout", "polled-timeout", "become-leader"]);
 
 /**
  * Returns the TLA+ specification for runs with membership changes. `founders` is the number of nodes in the initial
@@ -58,13 +58,17 @@ export function membershipSpecification(founders: number): Specification {
   };
 }
 
-function observeMembers(control: Control, { nodes }: ScenarioContext, tell: (observation: Observation) => void): void {
+function observeMembers(
+  control: Control,
+  { nodes }: ScenarioContext,
+  report: (observation: Observation) => void,
+): void {
   const { read } = memberReader(
     nodes.map((_, i) => i + 1),
-    tell,
+    report,
   );
   const silent = new Set<string>();
-  tell({ event: "start" });
+  report({ event: "start" });
   listenTo<{ readonly "raft.step": RaftStep }>(control, {
     "raft.step": (step, { host }) => {
       // Ignore a host that boots in quarantine after undetectable disk damage, because its messages are dropped. A
@@ -81,7 +85,7 @@ export type MemberReader = { readonly numberOf: (id: NodeId) => number; readonly
  * Returns a reader that translates one group's protocol steps into observations for the specification. The members in
  * `first` are numbered from 1, and others follow in order of appearance.
  */
-export function memberReader(first: readonly NodeId[], tell: (observation: Observation) => void): MemberReader {
+export function memberReader(first: readonly NodeId[], report: (observation: Observation) => void): MemberReader {
   const numbers = new Map<NodeId, number>([[0, 0], ...first.map((id, i) => [id, i + 1] as const)]);
   const numberOf = (id: NodeId): number => {
     if (!numbers.has(id)) numbers.set(id, numbers.size);
@@ -89,22 +93,22 @@ export function memberReader(first: readonly NodeId[], tell: (observation: Obser
   };
   const readStep = stepReader(MEMBERS_MAX);
   const seen = new Map<NodeId, RaftStep>();
-  const read = (told: RaftStep): void => {
-    const before = seen.get(told.node);
-    seen.set(told.node, told);
-    const step = renumbered(told, numberOf);
-    const group = isGroupAsked(told, before) ? renumberedGroup(told.configuration, numberOf) : undefined;
+  const read = (original: RaftStep): void => {
+    const before = seen.get(original.node);
+    seen.set(original.node, original);
+    const step = renumbered(original, numberOf);
+    const group = isGroupCompared(original, before) ? renumberedGroup(original.configuration, numberOf) : undefined;
     // The map also has an entry for the id 0, which means no member.
     if (numbers.size - 1 > MEMBERS_MAX) {
-      tell({ event: "too-many-members" });
+      report({ event: "too-many-members" });
       return;
     }
-    for (const { node: follower } of newFollowers(told, before)) {
+    for (const { node: follower } of newFollowers(original, before)) {
       const args = [step.node, numberOf(follower)];
-      tell({ event: "follow", args, changes: [{ variable: "match", path: args, value: 0 }] });
+      report({ event: "follow", args, changes: [{ variable: "match", path: args, value: 0 }] });
     }
-    tell(withGroup(step, readStep(step)));
-    if (group !== undefined) tell({ event: "know-group", args: [step.node, groupOf(group)] });
+    report(withGroup(step, readStep(step)));
+    if (group !== undefined) report({ event: "know-group", args: [step.node, groupOf(group)] });
   };
   return { numberOf, read };
 }
@@ -131,10 +135,10 @@ function withGroup(step: ObservedStep, observation: Observation): Observation {
  * Returns true if the node's configuration should be compared with the specification after this step: it may have
  * changed, or the step is one of those in which it matters most.
  */
-function isGroupAsked({ name, log, configuration }: RaftStep, before: RaftStep | undefined): boolean {
+function isGroupCompared({ name, log, configuration }: RaftStep, before: RaftStep | undefined): boolean {
   return (
     configuration !== before?.configuration ||
-    ASKING_STEPS.has(name) ||
+    COMPARED_STEPS.has(name) ||
     log?.entries.some((entry) => entry.configuration !== undefined) === true
   );
 }

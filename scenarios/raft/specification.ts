@@ -145,7 +145,7 @@ export function withRepairs(raft: Specification, abandoned?: string): Specificat
   return {
     ...raft,
     mapping: { ...raft.mapping, events },
-    observe: (control, context, tell) => {
+    observe: (control, context, report) => {
       const repaired = new Set<string>();
       let boot: RaftStep | null = null;
       // Register these listeners first, so that they see each step before `raft.observe` translates it.
@@ -159,25 +159,25 @@ export function withRepairs(raft: Specification, abandoned?: string): Specificat
         },
       });
       raft.observe(control, context, (observation) => {
-        if (boot === null || observation.event !== "boot") return tell(observation);
+        if (boot === null || observation.event !== "boot") return report(observation);
         const [baseIndex = 0] = boot.args;
-        tell({ ...observation, event: "repaired-boot", args: [...(observation.args ?? []), baseIndex, boot.term] });
+        report({ ...observation, event: "repaired-boot", args: [...(observation.args ?? []), baseIndex, boot.term] });
       });
     },
   };
 }
 
-function observeRaft(control: Control, context: ScenarioContext, tell: (observation: Observation) => void): void {
+function observeRaft(control: Control, context: ScenarioContext, report: (observation: Observation) => void): void {
   const read = stepReader(context.nodes.length);
   const first = firstPositionOf(context.settings);
   const silent = new Set<string>();
-  tell({ event: "start" });
+  report({ event: "start" });
   listenTo<{ readonly "raft.step": RaftStep }>(control, {
     "raft.step": (step, { host }) => {
       // Ignore a node from its first boot after undetectable disk damage. It is quarantined, so no peer receives its
       // messages.
-      if (step.name === "boot" && isBetrayed(control, host)) silent.add(host);
-      if (!silent.has(host)) tell(read(first === undefined ? step : countedFrom(first, step)));
+      if (step.name === "boot" && hasUndetectableDamage(control, host)) silent.add(host);
+      if (!silent.has(host)) report(read(first === undefined ? step : countedFrom(first, step)));
     },
   });
 }
@@ -198,7 +198,7 @@ function countedFrom(first: { index: number; term: number }, step: RaftStep): Ob
   return { ...step, args, log, match, term: term(step.term), commit: index(step.commit) };
 }
 
-function isBetrayed(control: Control, host: string): boolean {
+function hasUndetectableDamage(control: Control, host: string): boolean {
   return control
     .host(host)
     .disk.lastingHarm.some(({ kind }) => isFaultKind(kind) && harmOf({ kind }) === "undetectable");
@@ -212,16 +212,16 @@ type Mirror = { term: number; vote: number; role: string; commit: number; match:
  * nodes are numbered from 1 to `count`.
  */
 export function stepReader(count: number): (step: ObservedStep) => Observation {
-  const nobody: readonly number[] = Array.from({ length: count }, () => 0);
-  const mirrors: Mirror[] = nobody.map(() => ({ term: 0, vote: 0, role: "follower", commit: 0, match: nobody }));
+  const zeros: readonly number[] = Array.from({ length: count }, () => 0);
+  const mirrors: Mirror[] = zeros.map(() => ({ term: 0, vote: 0, role: "follower", commit: 0, match: zeros }));
   return (step) => ({
     event: step.name,
     args: STEPS[step.name].args(step),
-    changes: changesOf(step, mirrors[step.node - 1]!, nobody),
+    changes: changesOf(step, mirrors[step.node - 1]!, zeros),
   });
 }
 
-function changesOf(step: ObservedStep, mirror: Mirror, nobody: readonly number[]): ObservedChange[] {
+function changesOf(step: ObservedStep, mirror: Mirror, zeros: readonly number[]): ObservedChange[] {
   const { node, term, vote, commit, log } = step;
   const changes: ObservedChange[] = [];
   const path = [node];
@@ -231,7 +231,7 @@ function changesOf(step: ObservedStep, mirror: Mirror, nobody: readonly number[]
   if (vote !== mirror.vote) changes.push({ variable: "vote", path, value: (mirror.vote = vote) });
   if (role !== mirror.role) changes.push({ variable: "role", path, value: (mirror.role = role) });
   if (commit !== mirror.commit) changes.push({ variable: "commit", path, value: (mirror.commit = commit) });
-  const match = matchOf(step, mirror.match, nobody);
+  const match = matchOf(step, mirror.match, zeros);
   if (match !== mirror.match && match.some((index, i) => index !== mirror.match[i]))
     changes.push({ variable: "match", path, value: (mirror.match = match) });
   if (log !== null) {
@@ -257,8 +257,8 @@ export function groupOf({ voters, outgoing, learners }: RaftConfigurationRecord)
  * Returns a leader's match indexes as an array by node, or all zeros if the node does not lead. The leader's own entry
  * stays 0, and removed followers keep their last value.
  */
-function matchOf({ match }: ObservedStep, before: readonly number[], nobody: readonly number[]): readonly number[] {
-  if (match === null) return nobody;
+function matchOf({ match }: ObservedStep, before: readonly number[], zeros: readonly number[]): readonly number[] {
+  if (match === null) return zeros;
   if (match.every(({ node, index }) => before[node - 1] === index)) return before;
   const known = [...before];
   for (const { node, index } of match) known[node - 1] = index;

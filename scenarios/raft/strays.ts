@@ -12,7 +12,7 @@ import type { Envelope, Message } from "../../systems/raft/message.ts";
 import type { RaftOptions } from "../../systems/raft/options.ts";
 
 const TERM = 1_000_000;
-const NOBODY = 65_535;
+const UNKNOWN_ID = 65_535;
 const PAUSE_US_MAX = 300_000;
 const VERSION_OFFSET = 4;
 const KIND_OFFSET = 9;
@@ -41,7 +41,7 @@ export function sendStrays(host: Host, { addresses, options, random, untilUs }: 
       const address = addresses[to - 1]!;
       const misdirected = [
         { cluster: cluster + 1, message: appendFor(to) },
-        { cluster, message: appendFor(NOBODY) },
+        { cluster, message: appendFor(UNKNOWN_ID) },
       ];
       if (transport === "datagrams") socket.send(address, random.pick(misdirected));
       else await deliver(host, address, random.pick([...misdirected.map(raftCodec.encode), ...malformed(cluster, to)]));
@@ -52,7 +52,7 @@ export function sendStrays(host: Host, { addresses, options, random, untilUs }: 
 function appendFor(to: number, flaw: { readonly index?: number; readonly checksum?: number } = {}): Message {
   const data = Uint8Array.of(1);
   const entries = [{ index: 1, term: TERM, data, checksum: crc32(data), ...flaw }];
-  return { kind: "append", from: NOBODY - 1, to, term: TERM, prevIndex: 0, prevTerm: 0, commit: 0, entries };
+  return { kind: "append", from: UNKNOWN_ID - 1, to, term: TERM, prevIndex: 0, prevTerm: 0, commit: 0, entries };
 }
 
 function malformed(cluster: number, to: number): Uint8Array[] {

@@ -77,7 +77,7 @@ export function watchRaft(
   };
   return {
     targets: {
-      leader: () => strongest(live()),
+      leader: () => newestLeaders(live()),
       follower: () => namesOf(live().filter(({ role }) => role === "follower")),
       candidate: () => namesOf(live().filter(({ role }) => role === "candidate" || role === "pre-candidate")),
       laggard: () => laggards(live()),
@@ -176,7 +176,7 @@ export function namesOf(records: readonly RaftStateRecord[]): string[] {
  * Returns the host of the leader with the highest term, as a list that is empty if no node leads. A deposed leader that
  * has not noticed yet is not the fault target "leader".
  */
-export function strongest(records: readonly RaftStateRecord[]): string[] {
+export function newestLeaders(records: readonly RaftStateRecord[]): string[] {
   const leading = records.filter(({ role }) => role === "leader");
   const term = Math.max(-1, ...leading.map((record) => record.term));
   return namesOf(leading.filter((record) => record.term === term));

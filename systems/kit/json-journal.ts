@@ -1,7 +1,7 @@
 /** A `Journal` of JSON records for users' systems. A record changes the user's state only after it is durable. */
 import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import { type Host, JOURNAL_STEP } from "../../sim/host.ts";
-import { ApplyTurns } from "./apply-turns.ts";
+import { ApplyQueue } from "./apply-queue.ts";
 import { discardPromise, mismatch, withFolders } from "./demands.ts";
 import { Journal } from "./journal.ts";
 import { FORMAT, loadSealed, sealOf } from "./sealed-journal.ts";
@@ -87,7 +87,7 @@ export async function openJournal<Entry, Result>(
   const encoder = new TextEncoder();
   const decoder = new TextDecoder();
   let loaded: string[] = [];
-  const turns = awaitsJournalApply ? new ApplyTurns(host, folder) : undefined;
+  const applyQueue = awaitsJournalApply ? new ApplyQueue(host, folder) : undefined;
   const unapplied = new Set<Uint8Array>();
   const load = async (names: readonly string[]): Promise<void> => {
     loaded = await loadSealed(host, names, { folder, skipsDamage: options.skipsDamage === true });
@@ -108,16 +108,17 @@ export async function openJournal<Entry, Result>(
       },
       // The first call follows the loading, so it applies the stored records. Later calls only check that no `apply` is
       // pending.
-      beforeSnapshot: () => turns?.restore(loaded, (json) => apply(JSON.parse(json))) ?? true,
+      beforeSnapshot: () => applyQueue?.restore(loaded, (json) => apply(JSON.parse(json))) ?? true,
       snapshot: () => {
         const stored = loaded.splice(0);
-        if (turns === undefined) for (const json of stored) apply(JSON.parse(json));
+        if (applyQueue === undefined) for (const json of stored) apply(JSON.parse(json));
         // Snapshot records have no depth limit, because they may wrap appended records, or contain deeper records that
         // release 0.6.0 accepted.
         const textOf = (one: Entry): string => strictJson(one, `The records of snapshot() for ${folder}`);
         // The snapshot at boot cannot be postponed. If an `apply` is still pending then, write the stored records again
         // instead of calling `snapshot`.
-        const records = stored.length > 0 && turns?.isComplete() === false ? stored : Array.from(snapshot(), textOf);
+        const records =
+          stored.length > 0 && applyQueue?.isComplete() === false ? stored : Array.from(snapshot(), textOf);
         return [...[sealsJournals ? FORMAT : "", ...records].map((text) => encoder.encode(text)), ...unapplied];
       },
     }),
@@ -138,8 +139,8 @@ export async function openJournal<Entry, Result>(
           resolve(result);
           return result;
         };
-        if (turns === undefined) task();
-        else turns.add(task);
+        if (applyQueue === undefined) task();
+        else applyQueue.add(task);
       }),
     );
   };

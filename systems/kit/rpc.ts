@@ -111,7 +111,7 @@ export function rpc<M extends Methods<M>>(
       const missing = names.find((name) => typeof handlers[name] !== "function");
       if (missing !== undefined) throw new TypeError(`serve(): the handler "${missing}" is missing.`);
       warn(host);
-      answerCalls(host, { port, repliesMax }, async ({ type, args }) => {
+      serveCalls(host, { port, repliesMax }, async ({ type, args }) => {
         const name = names.find((each) => each === type);
         if (name === undefined) throw new Error(`${host.name} has no method "${type}".`);
         const result = await handlers[name](...(copy(args, `The arguments of ${name}()`) as never));
@@ -128,7 +128,7 @@ export function rpc<M extends Methods<M>>(
   };
 }
 
-function answerCalls(
+function serveCalls(
   host: Host,
   { port, repliesMax }: { readonly port: number; readonly repliesMax: number },
   handle: (request: Message) => Promise<unknown>,
@@ -138,7 +138,7 @@ function answerCalls(
    * runs.
    */
   const results = new Map<string, Result | null>();
-  const boot = nameBoot(host);
+  const boot = drawBootId(host);
   let calls = 0;
   const onMessage = async (request: Message, from: Address): Promise<void> => {
     const { type, id, ticket } = request;
@@ -172,7 +172,7 @@ function openCaller(host: Host, timeoutUs: number): Call {
     codec: jsonCodec<Message>(),
     onMessage: (reply) => waiting.get(reply.id)?.(reply),
   });
-  const boot = nameBoot(host);
+  const boot = drawBootId(host);
   const backsOff = libraryBehavioursOn(host).backsOffRpc;
   let calls = 0;
   return (to, name, input) =>
@@ -232,7 +232,7 @@ function openCaller(host: Host, timeoutUs: number): Call {
  * Returns an identifier for this boot of the host: 53 random bits, or the incarnation number in the legacy mode of
  * older repros.
  */
-function nameBoot(host: Host): number {
+function drawBootId(host: Host): number {
   if (!libraryBehavioursOn(host).separatesRpcClients) return host.boot.incarnation;
   return (host.random.uint32() >>> 11) * 0x1_0000_0000 + host.random.uint32();
 }

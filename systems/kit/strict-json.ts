@@ -31,7 +31,8 @@ export function strictJson(
   depthMax: number = Infinity,
 ): string {
   /** The path from the root to the current value: each enclosing object, and the key that is being written in it. */
-  const [holders, keys]: [object[], string[]] = [[], []];
+  const holders: object[] = [];
+  const keys: string[] = [];
   const refuse = (found: string): never => {
     const place = holders.length > 1 ? ` at ${JSON.stringify(keys.slice(1, holders.length).join("."))}` : "";
     throw new TypeError(`${what} must be JSON data, but one holds ${found}${place}.`);

@@ -86,7 +86,7 @@ class Client implements KvClient {
   /** The index of the server to try next, which is the presumed leader. */
   #target: number;
   /** The number of consecutive attempts to which the current server has not replied. */
-  #silences = 0;
+  #timeouts = 0;
   /** The id of the client's session, or 0 if it has none yet or the session has expired. */
   #session = 0;
   #sequence = 0;
@@ -121,7 +121,7 @@ class Client implements KvClient {
     const budget = this.#begin();
     let outcome: TransferOutcome = "no-answer";
     while (outcome === "no-answer" && this.#hasBudget(budget)) {
-      const reply = await this.#ask({ kind: "transfer", request: this.#nextRequest++, to }, budget);
+      const reply = await this.#sendAttempt({ kind: "transfer", request: this.#nextRequest++, to }, budget);
       if (reply?.status === "ok") outcome = "started";
       else if (reply?.status === "not-leader" && reply.leader === to) outcome = "leads-already";
       else await this.#prepareRetry(reply);
@@ -144,7 +144,11 @@ class Client implements KvClient {
     while (this.#hasBudget(budget)) {
       const target = isAnyServer ? this.#random.below(this.#options.servers.length) : this.#target;
       // Each attempt has a new request number, and the server obtains a new read index for it.
-      const reply = await this.#ask({ kind: "get", request: this.#nextRequest++, key, isStaleOk }, budget, target);
+      const reply = await this.#sendAttempt(
+        { kind: "get", request: this.#nextRequest++, key, isStaleOk },
+        budget,
+        target,
+      );
       if (reply?.status === "ok") return { type: "ok", value: reply.value };
       if (!isAnyServer) await this.#prepareRetry(reply);
       else if (reply !== null) await this.#pause();
@@ -163,7 +167,7 @@ class Client implements KvClient {
       const request = this.#nextRequest++;
       if (wasSent) this.#host.mark("kv.write-retried");
       wasSent = true;
-      const reply = await this.#ask({ kind: "write", request, session, sequence, write }, budget);
+      const reply = await this.#sendAttempt({ kind: "write", request, session, sequence, write }, budget);
       if (reply?.status === "ok") return okOfWrite(write, reply);
       if (reply?.status === "unknown-session") {
         this.#session = 0;
@@ -179,7 +183,7 @@ class Client implements KvClient {
   async #register(budget: Budget): Promise<boolean> {
     const registration = this.#nextRequest;
     while (this.#hasBudget(budget)) {
-      const reply = await this.#ask({ kind: "register", request: this.#nextRequest++, registration }, budget);
+      const reply = await this.#sendAttempt({ kind: "register", request: this.#nextRequest++, registration }, budget);
       if (reply?.status === "ok") {
         this.#session = reply.session;
         this.#sequence = 0;
@@ -195,13 +199,13 @@ class Client implements KvClient {
   }
 
   /** Sends one attempt, and resolves with the reply, or with null after a timeout. */
-  #ask(request: KvRequest, budget: Budget, target: number = this.#target): Promise<KvReply | null> {
+  #sendAttempt(request: KvRequest, budget: Budget, target: number = this.#target): Promise<KvReply | null> {
     budget.attemptsLeft -= 1;
     const leftUs = budget.deadlineUs - this.#host.clock.monotonicUs();
     const timeoutUs = Math.max(1, Math.min(this.#options.settings.attemptTimeoutUs, leftUs));
     const server = this.#options.servers[target]!; // `target` is always a valid index.
     return new Promise((answer) => {
-      const timer = this.#host.timers.after(timeoutUs, () => this.#answer(null));
+      const timer = this.#host.timers.after(timeoutUs, () => this.#endAttempt(null));
       this.#waiting = { request, answer, timer };
       this.#socket.send(server.address, request);
     });
@@ -210,7 +214,7 @@ class Client implements KvClient {
   #onMessage(message: KvMessage): void {
     if (message.kind !== "reply" || this.#waiting === null) return;
     const { request } = this.#waiting;
-    if (message.request === request.request && this.#isResultOf(request, message)) this.#answer(message);
+    if (message.request === request.request && this.#isResultOf(request, message)) this.#endAttempt(message);
   }
 
   /**
@@ -225,10 +229,10 @@ class Client implements KvClient {
     return answered === asked;
   }
 
-  #answer(reply: KvReply | null): void {
+  #endAttempt(reply: KvReply | null): void {
     const waiting = this.#waiting;
     this.#waiting = null;
-    if (reply !== null) this.#silences = 0;
+    if (reply !== null) this.#timeouts = 0;
     waiting?.timer.cancel();
     waiting?.answer(reply);
   }
@@ -239,8 +243,8 @@ class Client implements KvClient {
    */
   async #prepareRetry(reply: KvReply | null): Promise<void> {
     const { servers, settings } = this.#options;
-    if (reply === null && ++this.#silences * settings.attemptTimeoutUs < settings.patienceUs) return;
-    this.#silences = 0;
+    if (reply === null && ++this.#timeouts * settings.attemptTimeoutUs < settings.patienceUs) return;
+    this.#timeouts = 0;
     const named = reply === null ? -1 : servers.findIndex(({ id }) => id === reply.leader);
     if (named !== -1 && named !== this.#target) {
       this.#target = named;

@@ -137,15 +137,15 @@ async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachi
  * Additional storage options: `own` for opening the node's existing files, and `again` for formatting new files when it
  * rejoins as a new member.
  */
-type Beginnings = { readonly own: Partial<StorageInit>; readonly again?: Partial<StorageInit> };
+type StorageOverrides = { readonly own: Partial<StorageInit>; readonly again?: Partial<StorageInit> };
 
-async function openFiles(host: Host, init: RaftNodeInit, beginnings: Beginnings): Promise<OpenedStorage> {
+async function openFiles(host: Host, init: RaftNodeInit, overrides: StorageOverrides): Promise<OpenedStorage> {
   const { id, directory, options, admission, members } = init;
   const isClusterFirst = init.isNew ?? host.boot.isClusterFirst;
   const onDamage = (reason: string): void => host.observe("raft.distrusted", () => ({ reason }));
   const { segmentBytes } = options;
   const common = { host: init.storageHost ?? host, directory, segmentBytes, onDamage, ...repairOf(host, init) };
-  const own = { ...common, nodeId: id, ...beginnings.own };
+  const own = { ...common, nodeId: id, ...overrides.own };
   if (admission === undefined) return openStorage({ ...own, isClusterFirst });
   const { newId } = admission;
   const isFounder = members.some((member) => member.id === id);
@@ -159,7 +159,7 @@ async function openFiles(host: Host, init: RaftNodeInit, beginnings: Beginnings)
     host.mark("raft.began-again");
     host.log(`Begins again as node ${nodeId}: ${error.message}`);
     await discardStorage(host, directory);
-    return openStorage({ ...common, ...beginnings.again, nodeId, isNamedByDisk: true, isClusterFirst: true });
+    return openStorage({ ...common, ...overrides.again, nodeId, isNamedByDisk: true, isClusterFirst: true });
   }
 }
 

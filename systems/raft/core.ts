@@ -122,7 +122,7 @@ export class RaftCore {
    * With lease reads, grant no vote before this time, except in a leadership transfer. The leader's read lease relies
    * on it.
    */
-  #boundUntilUs = 0;
+  #noVoteUntilUs = 0;
   /** The nodes that have granted their vote or pre-vote in the current election. */
   readonly #grants: Set<NodeId> = new Set();
 
@@ -194,7 +194,7 @@ export class RaftCore {
     };
     // A restarted node may have promised a leader not to vote just before it crashed. That promise is not stored, so
     // renew it.
-    if (this.#term > 0) this.#bind();
+    if (this.#term > 0) this.#promiseNotToVote();
     this.#drawElectionTimeout();
     if (init.options.firstElectionUs !== undefined)
       this.#electionDeadlineUs = this.#nowUs + init.options.firstElectionUs;
@@ -363,8 +363,8 @@ export class RaftCore {
     // Check only the receiver, and accept messages from any sender. A sender outside this node's configuration may know
     // of a newer one (Raft thesis, section 4.1).
     if (message.to !== this.id) return;
-    if (message.term > this.#term && !this.#isHypothetical(message)) {
-      const isPromised = this.#hasLiveLeader() || this.#nowUs < this.#boundUntilUs;
+    if (message.term > this.#term && !this.#hasProposedTerm(message)) {
+      const isPromised = this.#hasLiveLeader() || this.#nowUs < this.#noVoteUntilUs;
       if (message.kind === "vote" && !message.isTransfer && isPromised) {
         this.#marks.push("raft.vote-ignored-in-lease");
         return;
@@ -388,7 +388,7 @@ export class RaftCore {
    * Returns true for a pre-vote request or grant. Their term is only proposed, so it must not raise the receiver's
    * term.
    */
-  #isHypothetical(message: Message): boolean {
+  #hasProposedTerm(message: Message): boolean {
     return message.kind === "pre-vote" || (message.kind === "pre-vote-reply" && message.isGranted);
   }
 
@@ -694,8 +694,8 @@ export class RaftCore {
     if (!this.#hasLiveLeader() && !this.#log.isCoveredBy(lastTerm, lastIndex)) this.#hasRefusedLog = true;
   }
 
-  #bind(): void {
-    if (this.#options.hasLeaseReads) this.#boundUntilUs = this.#nowUs + this.#options.electionTimeoutUsMin;
+  #promiseNotToVote(): void {
+    if (this.#options.hasLeaseReads) this.#noVoteUntilUs = this.#nowUs + this.#options.electionTimeoutUsMin;
   }
 
   #onVote(message: VoteMessage): void {
@@ -709,8 +709,8 @@ export class RaftCore {
     const isUpToDate = this.#log.isCoveredBy(message.lastTerm, message.lastIndex);
     // The promise not to vote during the leader's read lease holds across terms, because any other message may already
     // have moved this node to the candidate's term.
-    const isBound = !message.isTransfer && this.#nowUs < this.#boundUntilUs;
-    const isGranted = isVoteFree && isUpToDate && !isBound;
+    const isUnderPromise = !message.isTransfer && this.#nowUs < this.#noVoteUntilUs;
+    const isGranted = isVoteFree && isUpToDate && !isUnderPromise;
     if (isGranted) {
       if (this.#role === "pre-candidate") this.#becomeFollower(this.#term, 0);
       if (this.#vote !== message.from) this.#outbox.changed();
@@ -789,7 +789,7 @@ export class RaftCore {
     if (this.#role !== "follower" || this.#leader !== message.from) this.#becomeFollower(message.term, message.from);
     this.#hasRefusedLog = false;
     this.#leaderHeardUs = this.#nowUs;
-    this.#bind();
+    this.#promiseNotToVote();
     this.#electionDeadlineUs = this.#nowUs + this.#electionTimeoutUs;
     return true;
   }

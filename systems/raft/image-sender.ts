@@ -76,7 +76,7 @@ export class ImageSender {
     else this.#sendChunk(transfer, image.isSent ? 0 : image.offset);
   }
 
-  donate({ from, index, offset }: RepairRequest): void {
+  sendRepair({ from, index, offset }: RepairRequest): void {
     const transfer = this.#transferTo(from, REPAIR, ({ image }) => image !== null && image.index >= index);
     if (transfer !== null) this.#sendChunk(transfer, offset);
   }

@@ -85,9 +85,9 @@ export class Leadership {
   #transferDeadlineUs = 0;
   #wasTransferSent = false;
   #isRemoved = false;
-  readonly #holds = (id: NodeId): number =>
+  readonly #matchOf = (id: NodeId): number =>
     id === this.#context.id ? this.#ownDurable : (this.#followerOf(id)?.match ?? 0);
-  readonly #answered = (id: NodeId): number =>
+  readonly #ackedRoundOf = (id: NodeId): number =>
     id === this.#context.id ? this.#round : (this.#followerOf(id)?.ackedRound ?? 0);
 
   constructor(context: LeaderContext, ownDurable: number, nowUs: number) {
@@ -194,7 +194,7 @@ export class Leadership {
     this.#heartbeatDueUs = nowUs + options.heartbeatUs;
     const commit = this.#context.commit();
     for (const follower of this.#followers) {
-      follower.toldCommit = Math.min(follower.match, commit);
+      follower.sentCommit = Math.min(follower.match, commit);
       this.#context.send({
         kind: "heartbeat",
         from: id,
@@ -215,8 +215,8 @@ export class Leadership {
     if (options.hasCommitNotices !== true) return;
     for (const follower of this.#followers) {
       const commit = Math.min(follower.match, this.#context.commit());
-      if (commit <= follower.toldCommit) continue;
-      follower.toldCommit = commit;
+      if (commit <= follower.sentCommit) continue;
+      follower.sentCommit = commit;
       this.#context.send({ kind: "heartbeat", from, to: follower.id, term, commit, round: this.#round });
     }
   }
@@ -250,7 +250,7 @@ export class Leadership {
     const commit = this.#context.commit();
     this.#context.send({ kind: "append", from: id, to: follower.id, term, prevIndex, prevTerm, commit, entries });
     follower.sent(prevIndex + entries.length, nowUs);
-    if (follower.state === "replicate") follower.toldCommit = Math.min(commit, prevIndex + entries.length);
+    if (follower.state === "replicate") follower.sentCommit = Math.min(commit, prevIndex + entries.length);
   }
 
   /**
@@ -285,9 +285,9 @@ export class Leadership {
     if (follower === undefined) return;
     follower.heard(nowUs);
     if (reply.isSuccess) {
-      const isNews = follower.acknowledge(reply.index, nowUs);
+      const hasAdvanced = follower.acknowledge(reply.index, nowUs);
       this.#context.step("receive-ack", reply.from, reply.index);
-      if (isNews) this.#advanceCommit(nowUs);
+      if (hasAdvanced) this.#advanceCommit(nowUs);
       this.#sendAppends(follower, nowUs);
       this.#continueTransfer();
       if (follower.isCatchingUp) follower.isCatchingUp = follower.match < (this.#context.snapshot()?.index ?? 0);
@@ -351,7 +351,7 @@ export class Leadership {
   #advanceCommit(nowUs: number): void {
     const { log, term, configurations } = this.#context;
     if (this.#context.commit() === log.lastIndex) return;
-    const index = reachedByQuorum(configurations.current, this.#holds);
+    const index = reachedByQuorum(configurations.current, this.#matchOf);
     if (index <= this.#context.commit()) return;
     // Commit by counting replicas only if the entry is from the leader's own term. Earlier entries are committed with
     // it (Raft paper, section 5.4.2 and figure 8).
@@ -410,10 +410,10 @@ export class Leadership {
     this.#isRemoved = true;
     this.#context.mark(current.learners.includes(self) ? "raft.learner-resigned" : "raft.leader-removed");
     // Ask a voter that has the whole log to campaign at once, so that the group need not wait for an election timeout.
-    const heir = this.#followers.find(({ id, match }) => isVoter(current, id) && match === log.lastIndex);
-    if (heir === undefined) return;
+    const successor = this.#followers.find(({ id, match }) => isVoter(current, id) && match === log.lastIndex);
+    if (successor === undefined) return;
     this.#lease.end();
-    this.#context.send({ kind: "timeout-now", from: self, to: heir.id, term: this.#context.term });
+    this.#context.send({ kind: "timeout-now", from: self, to: successor.id, term: this.#context.term });
   }
 
   // Reads
@@ -439,7 +439,7 @@ export class Leadership {
     }
     if (this.#lease.isHeld(nowUs)) {
       this.#context.mark("raft.lease-read");
-      this.#answerRead("lease-read", read, this.#context.commit());
+      this.#replyToRead("lease-read", read, this.#context.commit());
       return;
     }
     // The read needs a heartbeat round that starts after the request. Followers may have replied to the current round
@@ -469,21 +469,21 @@ export class Leadership {
 
   #confirmReads(nowUs: number): void {
     if (this.#confirmedRound === this.#round) return;
-    const confirmed = reachedByQuorum(this.#context.configurations.current, this.#answered);
+    const confirmed = reachedByQuorum(this.#context.configurations.current, this.#ackedRoundOf);
     if (confirmed <= this.#confirmedRound) return;
     this.#confirmedRound = confirmed;
     this.#lease.roundConfirmed(confirmed);
     if (this.#pendingReads.length === 0) return;
     const waiting: PendingRead[] = [];
     for (const read of this.#pendingReads) {
-      if (read.round <= confirmed) this.#answerRead("confirm-read", read, read.index);
+      if (read.round <= confirmed) this.#replyToRead("confirm-read", read, read.index);
       else waiting.push(read);
     }
     this.#pendingReads = waiting;
     if (waiting.length > 0 && confirmed === this.#round) this.#broadcastHeartbeat(nowUs);
   }
 
-  #answerRead(step: "confirm-read" | "lease-read", { from: to, context }: DeferredRead, index: number): void {
+  #replyToRead(step: "confirm-read" | "lease-read", { from: to, context }: DeferredRead, index: number): void {
     const { id, term } = this.#context;
     this.#context.step(step, to, context, index);
     if (to === id) {

@@ -36,7 +36,7 @@ import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./obser
 import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
-import { Donor } from "./repair.ts";
+import { RepairSource } from "./repair.ts";
 import { UnstorableStateError } from "./state-machine.ts";
 import { type RaftStep, type StepListener, stepOfMessage, stepRecord } from "./step.ts";
 import type { OpenedStorage, Storage } from "./storage.ts";
@@ -97,7 +97,7 @@ export class RaftNode {
   readonly #transport: Transport;
   // Invariant: the applied index is at most the core's commit index.
   readonly #applier: Applier;
-  readonly #donor = new Donor();
+  readonly #repairSource = new RepairSource();
   readonly #durable: Durable | null;
   /**
    * Returns true while applying entries must pause. A DurableMachine pauses while a snapshot is due, which bounds its
@@ -112,11 +112,11 @@ export class RaftNode {
   readonly #steps: Channel<RaftStep>;
   readonly #turns: Channel<RaftTurnRecord>;
   readonly #step: StepListener = (name, a, b, c, d, e) => {
-    if (this.#steps.hasSubscribers) this.#tellStep(name, a, b, c, d, e);
+    if (this.#steps.hasSubscribers) this.#publishStep(name, a, b, c, d, e);
   };
-  readonly #tellStep: StepListener = (name, a = 0, b = 0, c = 0, d = 0, e = 0) =>
+  readonly #publishStep: StepListener = (name, a = 0, b = 0, c = 0, d = 0, e = 0) =>
     this.#steps.publish(stepRecord(this.#core, this.#host.name, name, [a, b, c, d, e]));
-  readonly #resume = (): void => this.#guard(() => ({ kind: "wake" }));
+  readonly #resume = (): void => this.#runInput(() => ({ kind: "wake" }));
   /**
    * The number of unsent messages that a "raft.turn" record has already reported. It avoids reporting them twice if the
    * state machine calls the node before they are sent.
@@ -143,7 +143,7 @@ export class RaftNode {
   #timer: Timer | null = null;
   #timerDueUs = 0;
   /** The values in the last "raft.state" record, so that a new record is published only after a change. */
-  readonly #told = {
+  readonly #published = {
     term: -1,
     vote: -1,
     role: "" as Role | "",
@@ -192,7 +192,7 @@ export class RaftNode {
     this.#isPaused = isDurable(machine) ? () => this.#isSnapshotNeeded() : undefined;
     this.#step("boot", this.#core.log.baseIndex, this.#core.log.baseTerm);
     this.#transport = openTransport(host, init, (message) => this.#receive(message));
-    this.#guard(() => ({ kind: "boot", options }), wholeChange(this.#core, "boot"));
+    this.#runInput(() => ({ kind: "boot", options }), wholeChange(this.#core, "boot"));
   }
 
   #durableOf(machine: DurableMachine, directory: string): Durable {
@@ -202,7 +202,7 @@ export class RaftNode {
       this.#transport.send(message);
     };
     const deliver = (chunk: Message): boolean => {
-      this.#guard(() => {
+      this.#runInput(() => {
         this.#core.step(chunk, this.#host.clock.monotonicUs());
         return chunk;
       });
@@ -277,7 +277,7 @@ export class RaftNode {
    * `apply`.
    */
   requestSnapshot(): void {
-    this.#guard(() => {
+    this.#runInput(() => {
       this.#requestedIndex = this.#applier.index;
       return { kind: "snapshot-request", index: this.#requestedIndex };
     });
@@ -290,7 +290,7 @@ export class RaftNode {
   propose(command: Uint8Array): number {
     if (command.length > commandBytesMax(this.#options)) return 0;
     let index = 0;
-    this.#guard(() => {
+    this.#runInput(() => {
       index = this.#core.propose(command, this.#host.clock.monotonicUs());
       return { kind: "propose", bytes: command.length, index };
     });
@@ -302,7 +302,7 @@ export class RaftNode {
    */
   forward(command: Uint8Array, context: number): void {
     if (command.length > commandBytesMax(this.#options)) return;
-    this.#guard(() => {
+    this.#runInput(() => {
       this.#core.forward(command, context);
       return { kind: "submit", context };
     });
@@ -338,7 +338,7 @@ export class RaftNode {
       done(false);
       return;
     }
-    this.#guard(() => {
+    this.#runInput(() => {
       this.#step("ask-read", context);
       this.#core.readIndex(context, nowUs);
       return { kind: "read", context };
@@ -351,7 +351,7 @@ export class RaftNode {
    */
   transferLeadership(to: NodeId): boolean {
     let isStarted = false;
-    this.#guard(() => {
+    this.#runInput(() => {
       isStarted = this.#core.transferLeadership(to, this.#host.clock.monotonicUs());
       return { kind: "transfer", target: to, isStarted };
     });
@@ -369,7 +369,7 @@ export class RaftNode {
    */
   changeMembers(change: MembershipChange): ChangeRefusal | null {
     let refusal: ChangeRefusal | null = "not-leader";
-    this.#guard(() => {
+    this.#runInput(() => {
       refusal = this.#core.changeMembers(change, this.#host.clock.monotonicUs());
       return { kind: "change", change, refusal };
     });
@@ -377,18 +377,18 @@ export class RaftNode {
   }
 
   /**
-   * Passes a received message to the core, and processes the outputs. It repeats the logic of `#guard` to avoid
+   * Passes a received message to the core, and processes the outputs. It repeats the logic of `#runInput` to avoid
    * allocating a closure for every message.
    */
   #receive(message: Message): void {
     if (this.#isStopped || (this.#durable !== null && isForTransfer(this.#durable, message))) return;
     try {
       if (message.kind === "repair-request") {
-        const chunk = this.#donor.answer(message, this.#core, this.#options.chunkBytes);
-        if (chunk !== null && this.#durable !== null) this.#durable.sender.donate(message);
+        const chunk = this.#repairSource.chunkFor(message, this.#core, this.#options.chunkBytes);
+        if (chunk !== null && this.#durable !== null) this.#durable.sender.sendRepair(message);
         else if (chunk !== null) this.#transport.send(chunk);
       } else this.#core.step(message, this.#host.clock.monotonicUs());
-      this.#settle(message, null);
+      this.#processOutputs(message, null);
     } catch (error) {
       this.#onInputFailed(error);
     }
@@ -398,10 +398,10 @@ export class RaftNode {
    * Runs one input of the core, and processes its outputs. `input` calls the core, and returns a description of that
    * input for monitors. A violated Raft invariant exits the process.
    */
-  #guard(input: () => RaftInput, change: RaftLogChange | null = null): void {
+  #runInput(input: () => RaftInput, change: RaftLogChange | null = null): void {
     if (this.#isStopped) return;
     try {
-      this.#settle(input(), change);
+      this.#processOutputs(input(), change);
     } catch (error) {
       this.#onInputFailed(error);
     }
@@ -414,20 +414,20 @@ export class RaftNode {
     this.#host.exit(`The protocol is broken: ${error.message}`);
   }
 
-  #settle(input: RaftInput, change: RaftLogChange | null): void {
+  #processOutputs(input: RaftInput, change: RaftLogChange | null): void {
     const core = this.#core;
-    if (this.#turns.hasSubscribers) this.#tellTurn(input);
+    if (this.#turns.hasSubscribers) this.#publishTurn(input);
     for (const mark of core.takeMarks()) this.#host.mark(mark);
     this.#install ??= core.takeInstall();
     this.#followConfiguration();
     this.#applier.advance(core, this.#resume, this.#isPaused);
-    this.#tell(change);
+    this.#publishState(change);
     this.#reportedCount = 0;
     for (const message of core.takeMessages()) this.#send(message);
     for (const { context, index } of core.takeReadStates()) this.#reads.confirm(context, index);
     for (const context of core.takeReadFailures()) this.#reads.fail(context);
     if (!this.#reads.isEmpty) this.#reads.serve(this.#applier.index, this.#host.clock.monotonicUs());
-    this.#arm();
+    this.#armTimer();
     // Starting the write loop keeps this handler synchronous, because the loop first awaits an operation that completes
     // in a later event.
     if (!this.#isFlushing && this.#hasWork()) this.#flushed = this.#flush().then(undefined, this.#onFlushFailed);
@@ -458,41 +458,41 @@ export class RaftNode {
     this.#host.observe("raft.handed-over", () => ({ term }));
   }
 
-  #tellTurn(input: RaftInput): void {
+  #publishTurn(input: RaftInput): void {
     const core = this.#core;
     const sent = core.messages.slice(this.#reportedCount);
     this.#reportedCount += sent.length;
     this.#turns.publish({ node: core.id, nowUs: this.#host.clock.monotonicUs(), input, sent, after: viewOf(core) });
   }
 
-  #tell(change: RaftLogChange | null): void {
+  #publishState(change: RaftLogChange | null): void {
     const core = this.#core;
-    const told = this.#told;
+    const published = this.#published;
     const from = core.takeChangedFrom();
-    const isNews =
+    const hasChanged =
       change !== null ||
       from !== 0 ||
-      told.commit !== core.commit ||
-      told.durable !== core.durableIndex ||
-      told.role !== core.role ||
-      told.term !== core.term ||
-      told.vote !== core.vote ||
-      told.applied !== this.#applier.index ||
-      told.base !== core.log.baseIndex ||
-      told.snapshot !== this.#snapshotIndex ||
-      told.durableTerm !== core.durableTerm ||
-      told.durableVote !== core.durableVote;
-    if (!isNews) return;
-    told.commit = core.commit;
-    told.durable = core.durableIndex;
-    told.role = core.role;
-    told.term = core.term;
-    told.vote = core.vote;
-    told.applied = this.#applier.index;
-    told.base = core.log.baseIndex;
-    told.snapshot = this.#snapshotIndex;
-    told.durableTerm = core.durableTerm;
-    told.durableVote = core.durableVote;
+      published.commit !== core.commit ||
+      published.durable !== core.durableIndex ||
+      published.role !== core.role ||
+      published.term !== core.term ||
+      published.vote !== core.vote ||
+      published.applied !== this.#applier.index ||
+      published.base !== core.log.baseIndex ||
+      published.snapshot !== this.#snapshotIndex ||
+      published.durableTerm !== core.durableTerm ||
+      published.durableVote !== core.durableVote;
+    if (!hasChanged) return;
+    published.commit = core.commit;
+    published.durable = core.durableIndex;
+    published.role = core.role;
+    published.term = core.term;
+    published.vote = core.vote;
+    published.applied = this.#applier.index;
+    published.base = core.log.baseIndex;
+    published.snapshot = this.#snapshotIndex;
+    published.durableTerm = core.durableTerm;
+    published.durableVote = core.durableVote;
     if (!this.#states.hasSubscribers) return;
     const context = {
       host: this.#host.name,
@@ -510,7 +510,7 @@ export class RaftNode {
    * Sets the node's single timer to the core's next deadline. If the deadline has moved later, the old timer is kept,
    * and is set again when it fires.
    */
-  #arm(): void {
+  #armTimer(): void {
     const dueUs = this.#core.nextDeadlineUs();
     if (this.#timer !== null && this.#timerDueUs <= dueUs) return;
     this.#timer?.cancel();
@@ -522,7 +522,7 @@ export class RaftNode {
   #onTimer(): void {
     this.#timer = null;
     const nowUs = this.#host.clock.monotonicUs();
-    this.#guard(() => {
+    this.#runInput(() => {
       if (nowUs < this.#core.nextDeadlineUs()) return { kind: "wake" };
       this.#core.tick(nowUs);
       return { kind: "tick" };
@@ -544,7 +544,7 @@ export class RaftNode {
   }
 
   #isSnapshotNeeded(): boolean {
-    const { wantedIndex } = this.#donor;
+    const { wantedIndex } = this.#repairSource;
     const isWanted = this.#takenIndex < wantedIndex && wantedIndex <= this.#applier.index;
     const isDue = isWanted || this.#takenIndex < this.#requestedIndex || this.#isLogLarge();
     return (
@@ -601,7 +601,7 @@ export class RaftNode {
   }
 
   #saved(unsaved: UnsavedState): void {
-    this.#guard(() => {
+    this.#runInput(() => {
       this.#core.saved(unsaved, this.#host.clock.monotonicUs());
       return { kind: "saved" };
     });
@@ -646,7 +646,7 @@ export class RaftNode {
     this.#snapshotIndex = index;
     this.#step("snapshot-taken", index);
     if (durable !== null) durable.sender.isStoring = false;
-    this.#guard(() => {
+    this.#runInput(() => {
       this.#core.snapshotTaken(snapshot, compactTo);
       return { kind: "snapshot-taken" };
     });
@@ -730,7 +730,7 @@ export class RaftNode {
     this.#snapshotIndex = snapshot.index;
     this.#snapshotBytes = this.#applier.bytes;
     this.#core.snapshotInstalled(snapshot, configuration, this.#host.clock.monotonicUs());
-    this.#guard(() => ({ kind: "snapshot-installed" }), wholeChange(this.#core, "install"));
+    this.#runInput(() => ({ kind: "snapshot-installed" }), wholeChange(this.#core, "install"));
   }
 }
 

@@ -23,7 +23,7 @@ export class Progress {
   /** The highest heartbeat round that this follower has replied to. */
   ackedRound = 0;
   /** The last commit index that was sent to the follower, capped at the entries that it has or was sent. */
-  toldCommit = 0;
+  sentCommit = 0;
   /**
    * The snapshot that is being sent to the follower, or null. `snapshotOffset` is the byte offset of the current chunk.
    */
@@ -81,8 +81,8 @@ export class Progress {
 
   /** Records that the follower has acknowledged the log up to `index`. Returns true if that advances `match`. */
   acknowledge(index: number, nowUs: number): boolean {
-    const isNews = index > this.match;
-    if (isNews) this.match = index;
+    const hasAdvanced = index > this.match;
+    if (hasAdvanced) this.match = index;
     if (this.next <= index) this.next = index + 1;
     while (this.#inflight.length > 0 && this.#inflight[0]! <= index) this.#inflight.shift();
     this.#progressUs = nowUs;
@@ -91,7 +91,7 @@ export class Progress {
       this.#enter("replicate");
       this.next = this.match + 1;
     }
-    return isNews;
+    return hasAdvanced;
   }
 
   /** Enters the probe state, and continues from the index `next`, but never from an acknowledged index. */
@@ -116,12 +116,12 @@ export class Progress {
   }
 
   /**
-   * Returns true if messages are outstanding and there was no progress for `patienceUs`. The messages or their replies
+   * Returns true if messages are outstanding and there was no progress for `timeoutUs`. The messages or their replies
    * are then presumed lost.
    */
-  isStalled(nowUs: number, patienceUs: number): boolean {
+  isStalled(nowUs: number, timeoutUs: number): boolean {
     const hasSent = this.state === "replicate" ? this.#inflight.length > 0 : this.#isProbeOut;
-    return hasSent && nowUs - this.#progressUs >= patienceUs;
+    return hasSent && nowUs - this.#progressUs >= timeoutUs;
   }
 
   /** Treats the outstanding messages as lost, so that they are sent again. */

@@ -10,7 +10,7 @@ import type { Host } from "../../sim/host.ts";
 import type { RaftCore } from "./core.ts";
 import type { Message, NodeId, RepairChunk, RepairRequest, Snapshot } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
-import type { Donation } from "./salvage.ts";
+import type { RepairSnapshot } from "./salvage.ts";
 import { partOf, SnapshotAssembly } from "./snapshot-assembly.ts";
 import type { Transport } from "./transport.ts";
 
@@ -24,16 +24,16 @@ export type RepairInit = {
 };
 
 /** Number of consecutive requests without a reply after which the next peer is tried. */
-const SILENCES_MAX = 4;
+const TIMEOUTS_MAX = 4;
 
 /**
  * Requests a snapshot with an index of at least `indexMin` from the peers, and retries until one has sent it
  * completely.
  */
-export async function fetchSnapshot(host: Host, init: RepairInit): Promise<Donation> {
+export async function fetchSnapshot(host: Host, init: RepairInit): Promise<RepairSnapshot> {
   const { owner, indexMin, peers, options } = init;
   const assembly = new SnapshotAssembly();
-  const progress = { peer: 0, offset: 0, silences: 0, donation: null as Donation | null };
+  const progress = { peer: 0, offset: 0, timeouts: 0, fetched: null as RepairSnapshot | null };
   const ask = (): void => {
     const to = peers[progress.peer % peers.length]!; // The index is in range.
     transport.send({ kind: "repair-request", from: owner, to, term: 0, index: indexMin, offset: progress.offset });
@@ -43,25 +43,25 @@ export async function fetchSnapshot(host: Host, init: RepairInit): Promise<Donat
     if (message.offset !== progress.offset) return;
     const { nextOffset, complete } = assembly.add(message);
     progress.offset = nextOffset;
-    progress.silences = 0;
+    progress.timeouts = 0;
     if (complete === null) ask();
-    else progress.donation = { snapshot: complete, term: message.term };
+    else progress.fetched = { snapshot: complete, term: message.term };
   });
   host.mark("raft.repair-begun");
-  while (progress.donation === null) {
-    if (progress.silences++ === SILENCES_MAX)
-      Object.assign(progress, { peer: progress.peer + 1, offset: 0, silences: 0 });
+  while (progress.fetched === null) {
+    if (progress.timeouts++ === TIMEOUTS_MAX)
+      Object.assign(progress, { peer: progress.peer + 1, offset: 0, timeouts: 0 });
     ask();
     await host.timers.sleep(options.heartbeatUs);
   }
   transport.close();
   host.mark("raft.repaired");
   host.observe("raft.repaired", () => ({ host: host.name }));
-  return progress.donation;
+  return progress.fetched;
 }
 
 /** Serves snapshots to peers that are repairing a damaged disk. */
-export class Donor {
+export class RepairSource {
   /**
    * The index of a snapshot that a peer has requested and that did not exist yet. The node takes such a snapshot as
    * soon as it can.
@@ -74,7 +74,7 @@ export class Donor {
   readonly #sending: Map<NodeId, Snapshot> = new Map();
 
   /** Returns the requested chunk of a snapshot, or null if this node has no recent enough snapshot yet. */
-  answer({ from: to, index, offset }: RepairRequest, core: RaftCore, chunkBytes: number): RepairChunk | null {
+  chunkFor({ from: to, index, offset }: RepairRequest, core: RaftCore, chunkBytes: number): RepairChunk | null {
     const snapshot = this.#sending.get(to) ?? core.snapshot;
     this.#sending.delete(to);
     if (snapshot === null || snapshot.index < index) {

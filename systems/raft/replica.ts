@@ -96,7 +96,7 @@ export async function startReplica<State, Command, Result>(
     },
     readLocal: (query) => {
       demand(typeof query === "function", "query", "a function", query);
-      if (member.obstacle !== null) throw new ReplicaError("unavailable", member.obstacle);
+      if (member.problem !== null) throw new ReplicaError("unavailable", member.problem);
       return copyOfResult(query(machine.state), true);
     },
     status: () => member.status(),

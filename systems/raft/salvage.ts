@@ -22,7 +22,7 @@ export type Salvage = {
 };
 
 /** A snapshot that another member has sent for a repair, and that member's term at the time. */
-export type Donation = { readonly snapshot: Snapshot; readonly term: number };
+export type RepairSnapshot = { readonly snapshot: Snapshot; readonly term: number };
 
 /**
  * Reads the intact end of a damaged log. Returns null if the end itself may be lost, so that no repair is safe. Rejects
@@ -62,7 +62,7 @@ function lastBatches(segment: number, bytes: Uint8Array): readonly Batch[] {
  * Returns the repaired state: the salvaged batches on top of the peer's snapshot. It adopts the peer's term if that is
  * higher.
  */
-export function complete({ batches, segment }: Salvage, { snapshot, term }: Donation): RecoveredState {
+export function complete({ batches, segment }: Salvage, { snapshot, term }: RepairSnapshot): RecoveredState {
   const state = replay([{ batches }], snapshot, segment);
   return term > state.hardState.term ? { ...state, hardState: { ...state.hardState, term, vote: 0 } } : state;
 }

@@ -37,7 +37,7 @@ import {
   segmentOf,
   UntrustedDiskError,
 } from "./recovery.ts";
-import { complete, type Donation, salvage } from "./salvage.ts";
+import { complete, type RepairSnapshot, salvage } from "./salvage.ts";
 import { encodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
 import {
   type Batch,
@@ -81,7 +81,7 @@ export type StorageInit = {
    * Fetches a snapshot with an index of at least `indexMin` from another member, to repair damaged files. If absent, a
    * damaged disk is refused.
    */
-  readonly repair?: (wanted: { readonly owner: NodeId; readonly indexMin: number }) => Promise<Donation>;
+  readonly repair?: (wanted: { readonly owner: NodeId; readonly indexMin: number }) => Promise<RepairSnapshot>;
 };
 
 export type OpenedStorage = {

@@ -4,9 +4,9 @@
  */
 import { isQuorumOf, isVoterOf } from "../configurations.ts";
 import type { RaftMessageRecord } from "../record.ts";
-import { describe, isFromLeader, patienceUsMax, Streak, type Turn } from "./turn.ts";
+import { describe, isFromLeader, timeLimitUs, Streak, type Turn } from "./turn.ts";
 
-export class VoterDuties {
+export class VoterObligations {
   #leaderHeardUs: number;
   /**
    * The last time at which the node had a reason not to campaign, other than a message from a leader: it voted, led,
@@ -29,32 +29,32 @@ export class VoterDuties {
     this.#leaderHeardUs = after.term > 0 ? nowUs : Number.NEGATIVE_INFINITY;
   }
 
-  judge(turn: Turn): void {
-    const { node, input, message, before, after, nowUs, breach } = turn;
+  check(turn: Turn): void {
+    const { node, input, message, before, after, nowUs, violate } = turn;
     if (message !== null && isFromLeader(message) && message.term === after.term) this.#leaderHeardUs = nowUs;
     if (hasVoted(turn) || after.role === "leader" || turn.isResuming || !isVoterOf(after.configuration, node))
       this.#deferredUs = nowUs;
     if (input.kind === "tick" || before.role !== after.role) this.#timedOutUs = nowUs;
     const waitedUs = nowUs - Math.max(this.#deferredUs, this.#timedOutUs, this.#leaderHeardUs);
-    if (waitedUs > patienceUsMax(turn))
-      breach("raft.elections", `has had no leader for ${waitedUs} us, but starts no election`);
-    if (message !== null && isVoterOf(before.configuration, message.from)) this.#judgeResponse(turn, message);
-    this.#judgeTimeout(turn);
-    this.#judgeCampaign(turn);
-    this.#judgeRefusal(turn);
+    if (waitedUs > timeLimitUs(turn))
+      violate("raft.elections", `has had no leader for ${waitedUs} us, but starts no election`);
+    if (message !== null && isVoterOf(before.configuration, message.from)) this.#checkResponse(turn, message);
+    this.#checkTimeout(turn);
+    this.#checkCampaign(turn);
+    this.#checkRefusal(turn);
   }
 
-  #judgeResponse(turn: Turn, message: RaftMessageRecord): void {
-    const { before, after, sent, nowUs, options, breach } = turn;
+  #checkResponse(turn: Turn, message: RaftMessageRecord): void {
+    const { before, after, sent, nowUs, options, violate } = turn;
     if (message.kind === "vote" && message.isTransfer && after.term < message.term)
-      breach("raft.elections", `ignored ${describe(message)}, so a leader cannot hand over`);
+      violate("raft.elections", `ignored ${describe(message)}, so a leader cannot hand over`);
     const isLeased = options.hasLeaseReads && nowUs - this.#leaderHeardUs < options.electionTimeoutUsMin;
     const isNewVote = hasVoted(turn) && (before.term !== after.term || before.vote === 0);
     if (isLeased && isNewVote && message.kind === "vote" && !message.isTransfer)
-      breach("raft.responses", `voted for node ${message.from} while its last leader may still read under a lease`);
+      violate("raft.responses", `voted for node ${message.from} while its last leader may still read under a lease`);
     if (message.kind !== "pre-vote" || message.isTransfer) return;
     if (before.leader === 0 && message.term <= before.term && !sent.some(({ to }) => to === message.from))
-      breach(
+      violate(
         "raft.responses",
         `has no leader, but hides its term from node ${message.from}, which then cannot be elected`,
       );
@@ -63,41 +63,41 @@ export class VoterDuties {
       before.leader !== message.from &&
       2 * (nowUs - this.#leaderHeardUs) < options.electionTimeoutUsMin;
     if (options.hasCheckQuorum && hasLeader && sent.some(isPreVoteGrant))
-      breach("raft.responses", `granted node ${message.from} a pre-vote, which lets it depose a working leader`);
+      violate("raft.responses", `granted node ${message.from} a pre-vote, which lets it depose a working leader`);
   }
 
   /**
    * Checks that a follower waits `electionTimeoutUsMin` after its leader's last message before it campaigns. The leader
    * relies on that wait when it spaces its heartbeats.
    */
-  #judgeTimeout({ input, before, after, nowUs, options, breach }: Turn): void {
+  #checkTimeout({ input, before, after, nowUs, options, violate }: Turn): void {
     const campaigns = input.kind === "tick" && before.role === "follower" && after.role !== "follower";
     const quietUs = nowUs - this.#leaderHeardUs;
     if (campaigns && before.leader !== 0 && quietUs < options.electionTimeoutUsMin)
-      breach("raft.elections", `campaigns only ${quietUs} us after it heard its leader, within electionTimeoutUsMin`);
+      violate("raft.elections", `campaigns only ${quietUs} us after it heard its leader, within electionTimeoutUsMin`);
   }
 
   /**
    * Checks that a node without a leader actually requests votes, and that it becomes leader once a quorum has voted for
    * it.
    */
-  #judgeCampaign(turn: Turn): void {
-    const { node, input, message, before, after, sent, nowUs, breach } = turn;
+  #checkCampaign(turn: Turn): void {
+    const { node, input, message, before, after, sent, nowUs, violate } = turn;
     if (sent.some(({ kind }) => kind === "vote" || kind === "pre-vote")) this.#campaignedUs = nowUs;
     const waitedUs = nowUs - Math.max(this.#deferredUs, this.#campaignedUs, this.#leaderHeardUs, turn.waitedForDiskUs);
-    if (waitedUs > patienceUsMax(turn))
-      breach("raft.elections", `has had no leader for ${waitedUs} us, but asks no node for its vote`);
+    if (waitedUs > timeLimitUs(turn))
+      violate("raft.elections", `has had no leader for ${waitedUs} us, but asks no node for its vote`);
     const givesUp = input.kind === "tick" && before.role === "candidate" && after.role !== "leader";
     const hasOwnVote = before.durableTerm === before.term;
     if (givesUp && hasOwnVote && isQuorumOf(before.configuration, (id) => id === node || this.#voters.has(id)))
-      breach("raft.elections", `has the votes of a quorum in term ${before.term}, but does not lead`);
+      violate("raft.elections", `has the votes of a quorum in term ${before.term}, but does not lead`);
     if (after.term !== before.term) this.#voters.clear();
     else if (message?.kind === "vote-reply" && message.isGranted && message.term === after.term)
       this.#voters.add(message.from);
   }
 
-  #judgeRefusal(turn: Turn): void {
-    const { message, before, after, sent, breach } = turn;
+  #checkRefusal(turn: Turn): void {
+    const { message, before, after, sent, violate } = turn;
     if (hasVoted(turn) || after.role === "leader" || sent.some(isPreVoteGrant)) {
       this.#refusals.end();
       return;
@@ -108,7 +108,7 @@ export class VoterDuties {
     // 4.1).
     const deservesVote = lead > 0 || (lead === 0 && isVoterOf(before.configuration, message.from));
     if (deservesVote && this.#refusals.extend(turn, Math.max(this.#leaderHeardUs, turn.resumedUs)))
-      breach("raft.elections", `has no leader, but keeps refusing node ${message.from}, whose log is up to date`);
+      violate("raft.elections", `has no leader, but keeps refusing node ${message.from}, whose log is up to date`);
   }
 }
 

@@ -5,14 +5,14 @@
  */
 import { describe, isFromLeader, Streak, type Turn } from "./turn.ts";
 
-export class FollowerDuties {
+export class FollowerObligations {
   readonly #unansweredHeartbeats = new Streak();
   readonly #unansweredData = new Streak();
   readonly #unusedEntries = new Streak();
 
-  judge(turn: Turn): void {
+  check(turn: Turn): void {
     const { before, after, sent } = turn;
-    this.#judgeMessage(turn);
+    this.#checkMessage(turn);
     if (after.lastIndex !== before.lastIndex) this.#unusedEntries.end();
     for (const { kind } of sent) {
       const answersData = kind === "append-reply" || kind === "snapshot-reply";
@@ -21,8 +21,8 @@ export class FollowerDuties {
     }
   }
 
-  #judgeMessage(turn: Turn): void {
-    const { message, before, after, sent, options, waitedForDiskUs, breach } = turn;
+  #checkMessage(turn: Turn): void {
+    const { message, before, after, sent, options, waitedForDiskUs, violate } = turn;
     if (message === null || !isFromLeader(message)) return;
     const isStale = message.term < after.term;
     // A message of an old term needs a response only from a node without a leader, and only with CheckQuorum. The peers
@@ -31,11 +31,11 @@ export class FollowerDuties {
     const hasData = message.kind === "snapshot-chunk" || (message.kind === "append" && message.entries.length > 0);
     const unanswered = hasData ? this.#unansweredData : this.#unansweredHeartbeats;
     if (sent.length === 0 && unanswered.extend(turn, waitedForDiskUs))
-      breach("raft.responses", `keeps ignoring node ${message.from}, which has now sent ${describe(message)}`);
+      violate("raft.responses", `keeps ignoring node ${message.from}, which has now sent ${describe(message)}`);
     if (isStale || message.kind !== "append") return;
     const { prevIndex, prevTerm, entries } = message;
     const fits = prevIndex <= before.commit || (prevIndex === before.lastIndex && prevTerm === before.lastTerm);
     if (fits && prevIndex + entries.length > after.lastIndex && this.#unusedEntries.extend(turn, waitedForDiskUs))
-      breach("raft.responses", `keeps refusing the entries after ${prevIndex}, though they fit its log`);
+      violate("raft.responses", `keeps refusing the entries after ${prevIndex}, though they fit its log`);
   }
 }

@@ -5,9 +5,9 @@
 import { isQuorumOf, isVoterOf, membersIn } from "../configurations.ts";
 import type { RaftConfigurationRecord } from "../record.ts";
 import { Follower } from "./replication.ts";
-import { patienceUsMax, type Turn } from "./turn.ts";
+import { timeLimitUs, type Turn } from "./turn.ts";
 
-export class LeaderDuties {
+export class LeaderObligations {
   readonly followers: Map<number, Follower> = new Map();
   /** The index of the first log entry that the leader appends in this term. */
   readonly firstIndex: number;
@@ -32,7 +32,7 @@ export class LeaderDuties {
     this.firstIndex = election.before.lastIndex + 1;
     this.#steadyUs = election.nowUs;
     this.#settledUs = election.nowUs;
-    this.#admit(election);
+    this.#trackFollowers(election);
   }
 
   /** Returns the highest index that the follower `id` has acknowledged in this term. */
@@ -40,7 +40,7 @@ export class LeaderDuties {
     return this.followers.get(id)?.match ?? 0;
   }
 
-  judge(turn: Turn): void {
+  check(turn: Turn): void {
     const { before, after } = turn;
     // Forget removed members one turn after the change, because the leader still sends them the entry that removes
     // them.
@@ -48,55 +48,55 @@ export class LeaderDuties {
       for (const id of this.followers.keys())
         if (!membersIn(before.configuration).includes(id)) this.followers.delete(id);
     this.#wasChanged = after.configuration !== before.configuration;
-    this.#hear(turn);
+    this.#recordReply(turn);
     if (turn.isResuming || this.#wasChanged) this.#steadyUs = turn.nowUs;
     this.#hasHandedOver ||= turn.sent.some(({ kind }) => kind === "timeout-now");
     if (after.role !== "leader") {
-      this.#judgeResignation(turn);
+      this.#checkResignation(turn);
       return;
     }
-    this.#judgeSilence(turn);
-    if (this.#wasChanged) this.#admit(turn);
-    for (const follower of this.followers.values()) follower.judge(turn);
-    this.#judgeCommit(turn);
-    this.#judgeChange(turn);
+    this.#checkQuorum(turn);
+    if (this.#wasChanged) this.#trackFollowers(turn);
+    for (const follower of this.followers.values()) follower.check(turn);
+    this.#checkCommit(turn);
+    this.#checkChange(turn);
   }
 
-  #admit({ node, after, nowUs }: Turn): void {
+  #trackFollowers({ node, after, nowUs }: Turn): void {
     for (const id of membersIn(after.configuration))
       if (id !== node && !this.followers.has(id)) this.followers.set(id, new Follower(id, nowUs));
   }
 
-  #hear(turn: Turn): void {
+  #recordReply(turn: Turn): void {
     const { message, before } = turn;
     if (message === null || message.term !== before.term) return;
     const { kind, from } = message;
     if (kind === "append-reply" || kind === "heartbeat-reply" || kind === "snapshot-reply")
-      this.followers.get(from)?.hear(turn, message);
+      this.followers.get(from)?.onReply(turn, message);
   }
 
   /**
    * With CheckQuorum, checks that a leader steps down if no quorum responds. The bound is generous, because an
    * implementation may choose when it checks its quorum.
    */
-  #judgeSilence(turn: Turn): void {
-    const { input, nowUs, options, breach } = turn;
-    const limitUs = patienceUsMax(turn);
+  #checkQuorum(turn: Turn): void {
+    const { input, nowUs, options, violate } = turn;
+    const limitUs = timeLimitUs(turn);
     if (!options.hasCheckQuorum || input.kind !== "tick" || nowUs - this.#steadyUs <= limitUs) return;
     if (!this.#hasHeardQuorum(turn, limitUs))
-      breach("raft.leadership", `still leads, though no quorum has responded for ${limitUs} us`);
+      violate("raft.leadership", `still leads, though no quorum has responded for ${limitUs} us`);
   }
 
   /**
    * Checks that a leader does not step down while a quorum responds. It may step down for a local reason, such as a
    * pause or a slow disk.
    */
-  #judgeResignation(turn: Turn): void {
-    const { node, input, before, nowUs, options, breach } = turn;
+  #checkResignation(turn: Turn): void {
+    const { node, input, before, nowUs, options, violate } = turn;
     const isSteady = nowUs - this.#steadyUs > options.electionTimeoutUsMax && turn.waitedForDiskUs < nowUs;
     const isFit = isSteady && !this.#hasHandedOver && isVoterOf(before.configuration, node);
     if (input.kind === "tick" && isFit && this.#hasHeardQuorum(turn, options.electionTimeoutUsMin / 2))
-      breach("raft.leadership", "resigned, though a quorum has just responded");
+      violate("raft.leadership", "resigned, though a quorum has just responded");
   }
 
   #hasHeardQuorum({ node, before, nowUs }: Turn, withinUs: number): boolean {
@@ -104,8 +104,8 @@ export class LeaderDuties {
     return isQuorumOf(before.configuration, (id) => id === node || isHeard(id));
   }
 
-  #judgeCommit(turn: Turn): void {
-    const { node, input, after, nowUs, breach } = turn;
+  #checkCommit(turn: Turn): void {
+    const { node, input, after, nowUs, violate } = turn;
     if (this.#wasChanged || after.commit >= (this.#due?.index ?? 0)) this.#due = null;
     if (this.#due === null && input.kind === "tick" && after.commit < after.lastIndex) {
       const index = reachedByQuorum(after.configuration, (id) => (id === node ? after.durableIndex : this.matchOf(id)));
@@ -118,23 +118,23 @@ export class LeaderDuties {
     // appended after that index excuse no delay.
     if (turn.isResuming || turn.before.durableIndex < due.lastIndex) due.sinceUs = nowUs;
     const waitedUs = nowUs - due.sinceUs;
-    if (waitedUs > patienceUsMax(turn))
-      breach("raft.leadership", `has not committed entry ${due.index}, which a quorum has held for ${waitedUs} us`);
+    if (waitedUs > timeLimitUs(turn))
+      violate("raft.leadership", `has not committed entry ${due.index}, which a quorum has held for ${waitedUs} us`);
   }
 
   /**
    * Checks that the leader completes a committed membership change in time: it must leave a joint configuration, and
    * step down if it is no longer a voter (Raft paper, section 6).
    */
-  #judgeChange(turn: Turn): void {
-    const { node, after, nowUs, breach } = turn;
+  #checkChange(turn: Turn): void {
+    const { node, after, nowUs, violate } = turn;
     const isJoint = after.configuration.outgoing.length > 0;
     const isCommitted = after.isConfigurationCommitted && after.commit >= this.firstIndex;
     if (!isCommitted || (!isJoint && isVoterOf(after.configuration, node))) this.#settledUs = nowUs;
     const waitedUs = nowUs - Math.max(this.#settledUs, this.#steadyUs);
-    if (waitedUs <= patienceUsMax(turn)) return;
+    if (waitedUs <= timeLimitUs(turn)) return;
     const what = isJoint ? "has not left its joint configuration" : "still leads without a vote";
-    breach("raft.leadership", `${what}, ${waitedUs} us after that configuration was committed`);
+    violate("raft.leadership", `${what}, ${waitedUs} us after that configuration was committed`);
   }
 }
 

@@ -10,11 +10,11 @@
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord, RaftView } from "../record.ts";
-import { VoterDuties } from "./elections.ts";
-import { FollowerDuties } from "./following.ts";
-import { LeaderDuties } from "./leadership.ts";
-import { ConfirmationDuties, ReaderDuties } from "./reads.ts";
-import { RequestDuties } from "./requests.ts";
+import { VoterObligations } from "./elections.ts";
+import { FollowerObligations } from "./following.ts";
+import { LeaderObligations } from "./leadership.ts";
+import { ConfirmationObligations, ReaderObligations } from "./reads.ts";
+import { RequestObligations } from "./requests.ts";
 import type { Turn, TurnProperty } from "./turn.ts";
 
 /** Maximum delay of a timer in a running process. It allows for rounding and for the order of simultaneous events. */
@@ -51,7 +51,7 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
     "host.resumed": (host, { timeUs }) => void this.#resumedUs.set(host, timeUs),
   };
   readonly violations: Violation[] = [];
-  readonly #nodes: Map<string, NodeDuties> = new Map();
+  readonly #nodes: Map<string, NodeObligations> = new Map();
   readonly #resumedUs: Map<string, number> = new Map();
   #judged = 0;
 
@@ -72,28 +72,28 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
       this.#nodes.get(host)?.onTurn(record, timeUs <= resumedUs + TIMER_SLACK_US);
       return;
     }
-    const breach: Turn["breach"] = (property, what) => {
+    const violate: Turn["violate"] = (property, what) => {
       if (this.violations.length > 0) return;
       const about = [...STATE_OF[property], ...objectsOf(this.#nodes.get(host)?.last ?? record)];
       this.violations.push({ property, host, message: `${host} ${what}.`, about });
     };
     const times = { isResuming: false, resumedUs: nowUs, waitedForDiskUs: nowUs };
-    const rest = { before: after, options: input.options, message: null, steps: [], breach };
-    this.#nodes.set(host, new NodeDuties({ ...record, ...times, ...rest }));
+    const rest = { before: after, options: input.options, message: null, steps: [], violate };
+    this.#nodes.set(host, new NodeObligations({ ...record, ...times, ...rest }));
   }
 }
 
 type Leading = {
-  readonly leader: LeaderDuties;
-  readonly requests: RequestDuties;
-  readonly confirmations: ConfirmationDuties;
+  readonly leader: LeaderObligations;
+  readonly requests: RequestObligations;
+  readonly confirmations: ConfirmationObligations;
 };
 
 /** Checks all obligations of one node, from a boot until the next. */
-class NodeDuties {
-  readonly #follower = new FollowerDuties();
-  readonly #reader = new ReaderDuties();
-  readonly #voter: VoterDuties;
+class NodeObligations {
+  readonly #follower = new FollowerObligations();
+  readonly #reader = new ReaderObligations();
+  readonly #voter: VoterObligations;
   #leading: Leading | null = null;
   #steps: RaftStepRecord[] = [];
   #last: Turn;
@@ -106,7 +106,7 @@ class NodeDuties {
 
   constructor(boot: Turn) {
     this.#last = boot;
-    this.#voter = new VoterDuties(boot);
+    this.#voter = new VoterObligations(boot);
   }
 
   get last(): Turn {
@@ -123,7 +123,7 @@ class NodeDuties {
 
   onStep(step: RaftStepRecord): void {
     if (step.name === "serve-read" || step.name === "drop-read")
-      this.#reader.judgeOutcome(this.#last, step, this.#applied);
+      this.#reader.checkOutcome(this.#last, step, this.#applied);
     else this.#steps.push(step);
   }
 
@@ -131,16 +131,16 @@ class NodeDuties {
     // A message arrives only after the previous input is fully processed, so run the final checks of that input now. A
     // call from the application, in contrast, may interrupt the processing.
     if ("from" in record.input) {
-      this.#reader.judgeOpenReads(this.#last, this.#applied);
-      this.#judgeReport(this.#last);
+      this.#reader.checkOpenReads(this.#last, this.#applied);
+      this.#checkReport(this.#last);
     }
     const turn = this.#turnOf(record, isResuming);
     this.#last = turn;
     this.#steps = [];
-    this.#voter.judge(turn);
-    this.#follower.judge(turn);
-    this.#reader.judge(turn);
-    this.#judgeLeader(turn);
+    this.#voter.check(turn);
+    this.#follower.check(turn);
+    this.#reader.check(turn);
+    this.#checkLeader(turn);
   }
 
   #turnOf({ node, nowUs, input, sent, after }: RaftTurnRecord, isResuming: boolean): Turn {
@@ -163,7 +163,7 @@ class NodeDuties {
       isResuming,
       resumedUs: isResuming ? nowUs : last.resumedUs,
       waitedForDiskUs: isResuming || waitsForDisk ? nowUs : last.waitedForDiskUs,
-      breach: last.breach,
+      violate: last.violate,
     };
   }
 
@@ -171,26 +171,26 @@ class NodeDuties {
    * Checks that the node's last "raft.state" record matches its actual state. The safety monitors see only those
    * records, so no change may be missing from them.
    */
-  #judgeReport({ after, breach }: Turn): void {
+  #checkReport({ after, violate }: Turn): void {
     const state = this.#state;
     const field =
       state?.base?.index === after.baseIndex ? REPORTED.find((each) => state[each] !== after[each]) : "baseIndex";
-    if (field !== undefined) breach("raft.reports", `has not reported its ${field}, ${after[field]}`);
+    if (field !== undefined) violate("raft.reports", `has not reported its ${field}, ${after[field]}`);
   }
 
-  #judgeLeader(turn: Turn): void {
+  #checkLeader(turn: Turn): void {
     const { before, after } = turn;
     if (this.#leading === null && after.role === "leader") {
-      const leader = new LeaderDuties(turn);
-      const confirmations = new ConfirmationDuties(leader, this.#reader);
-      this.#leading = { leader, confirmations, requests: new RequestDuties(leader) };
+      const leader = new LeaderObligations(turn);
+      const confirmations = new ConfirmationObligations(leader, this.#reader);
+      this.#leading = { leader, confirmations, requests: new RequestObligations(leader) };
     }
     const leading = this.#leading;
     if (leading !== null && after.term === before.term) {
-      leading.leader.judge(turn);
-      leading.confirmations.judgeIndexesAndLease(turn);
-      leading.requests.judge(turn);
-      leading.confirmations.judgeRounds(turn);
+      leading.leader.check(turn);
+      leading.confirmations.checkIndexesAndLease(turn);
+      leading.requests.check(turn);
+      leading.confirmations.checkRounds(turn);
     }
     if (after.role !== "leader") this.#leading = null;
   }

@@ -4,8 +4,8 @@
  * serves the read only after it has applied the confirmed index. Neither node may delay a read without a reason.
  */
 import type { RaftStepRecord } from "../record.ts";
-import { type LeaderDuties, reachedByQuorum } from "./leadership.ts";
-import { patienceUsMax, STREAK_MIN, type Turn } from "./turn.ts";
+import { type LeaderObligations, reachedByQuorum } from "./leadership.ts";
+import { timeLimitUs, STREAK_MIN, type Turn } from "./turn.ts";
 
 const MILLION = 1_000_000;
 
@@ -18,7 +18,7 @@ type OwnRead = {
 };
 
 /** Checks that a node serves or drops each read that its application requests, neither too early nor too late. */
-export class ReaderDuties {
+export class ReaderObligations {
   readonly #open: Map<number, OwnRead> = new Map();
   #confirmations = 0;
 
@@ -28,11 +28,11 @@ export class ReaderDuties {
     this.#confirmations += 1;
   }
 
-  judge({ input, message, nowUs, options, breach }: Turn): void {
+  check({ input, message, nowUs, options, violate }: Turn): void {
     if (message?.kind === "read-index-reply" && message.isConfirmed) this.confirm(message.context, message.index);
     if (input.kind !== "read") return;
     if (this.#open.size >= (options.readsMax ?? Number.POSITIVE_INFINITY))
-      breach("raft.reads", `exceeded readsMax with read ${input.context}`);
+      violate("raft.reads", `exceeded readsMax with read ${input.context}`);
     this.#open.set(input.context, { sinceUs: nowUs, index: null, confirmationsBefore: this.#confirmations });
   }
 
@@ -40,16 +40,16 @@ export class ReaderDuties {
    * Checks that no pending read has waited too long without a reason, because leaked reads would use up `readsMax`.
    * Call this only after `turn` is fully processed.
    */
-  judgeOpenReads(turn: Turn, applied: number): void {
-    const { after, nowUs, breach } = turn;
+  checkOpenReads(turn: Turn, applied: number): void {
+    const { after, nowUs, violate } = turn;
     for (const [context, read] of this.#open) {
       // An unconfirmed read may wait on a leader, for its quorum, and a confirmed read may wait for the state machine.
       // A follower must time out an unconfirmed read, because its request may have been lost.
       const hasReason = read.index === null ? after.role === "leader" : read.index > applied;
       if (hasReason) read.sinceUs = nowUs;
       const waitedUs = nowUs - Math.max(read.sinceUs, turn.resumedUs);
-      if (waitedUs > patienceUsMax(turn))
-        breach("raft.reads", `has neither served nor given up read ${context} for ${waitedUs} us`);
+      if (waitedUs > timeLimitUs(turn))
+        violate("raft.reads", `has neither served nor given up read ${context} for ${waitedUs} us`);
     }
   }
 
@@ -57,7 +57,7 @@ export class ReaderDuties {
    * Checks that a read is served only after its confirmed index is applied. Called for each "serve-read" or "drop-read"
    * step, which is reported after the `turn` that caused it.
    */
-  judgeOutcome(turn: Turn, { name, args: [context = 0, index = 0] }: RaftStepRecord, applied: number): void {
+  checkOutcome(turn: Turn, { name, args: [context = 0, index = 0] }: RaftStepRecord, applied: number): void {
     const read = this.#open.get(context);
     this.#open.delete(context);
     if (read === undefined || name === "drop-read") return;
@@ -65,7 +65,7 @@ export class ReaderDuties {
     // requested.
     const isEarly = read.index === null ? read.confirmationsBefore === this.#confirmations : applied < read.index;
     if (applied < index || isEarly)
-      turn.breach(
+      turn.violate(
         "raft.reads",
         `served read ${context} at ${index}, having applied ${applied}; it was confirmed at ${read.index}`,
       );
@@ -79,9 +79,9 @@ export class ReaderDuties {
 type Waiting = { readonly from: number; readonly context: number; readonly round: number };
 
 /** Checks how a leader confirms reads during one term, by heartbeat rounds or under its lease. */
-export class ConfirmationDuties {
-  readonly #leader: LeaderDuties;
-  readonly #reader: ReaderDuties;
+export class ConfirmationObligations {
+  readonly #leader: LeaderObligations;
+  readonly #reader: ReaderObligations;
   readonly #waiting: Waiting[] = [];
   /** The start time of each heartbeat round. Round 1 is at position 0. */
   readonly #roundsUs: number[] = [];
@@ -104,36 +104,36 @@ export class ConfirmationDuties {
    */
   #confirmableUs: number | null = null;
 
-  constructor(leader: LeaderDuties, reader: ReaderDuties) {
+  constructor(leader: LeaderObligations, reader: ReaderObligations) {
     this.#leader = leader;
     this.#reader = reader;
   }
 
-  judgeIndexesAndLease(turn: Turn): void {
-    const { steps, sent, breach } = turn;
+  checkIndexesAndLease(turn: Turn): void {
+    const { steps, sent, violate } = turn;
     const committed = this.#leader.firstIndex - 1;
     for (const { name, args } of steps)
       if ((name === "confirm-read" || name === "lease-read") && args[2]! < committed)
-        breach("raft.reads", `allowed a read at ${args[2]}, though earlier leaders may have committed ${committed}`);
+        violate("raft.reads", `allowed a read at ${args[2]}, though earlier leaders may have committed ${committed}`);
     const usesLease = steps.some(({ name }) => name === "lease-read");
     // A lease is unsafe after a leadership transfer has begun. The timeout-now message may arrive at any later time,
     // and voters ignore their promises in the election that it starts.
     if (this.#hasHandedOver && usesLease)
-      breach("raft.reads", "read under its lease, though the node that it asked to take over may lead by now");
+      violate("raft.reads", "read under its lease, though the node that it asked to take over may lead by now");
     this.#hasHandedOver ||= sent.some(({ kind }) => kind === "timeout-now");
-    this.#judgeLease(turn, usesLease);
+    this.#checkLease(turn, usesLease);
   }
 
   /**
    * Checks that a read under the lease happens before a quorum's promises not to vote expire. The bound allows for fast
    * clocks on the followers and a slow clock on the leader.
    */
-  #judgeLease({ node, message, before, nowUs, options, breach }: Turn, usesLease: boolean): void {
+  #checkLease({ node, message, before, nowUs, options, violate }: Turn, usesLease: boolean): void {
     const sentUs =
       message?.kind === "heartbeat-reply"
         ? this.#roundsUs[message.round - 1]
         : message?.kind === "append-reply"
-          ? this.#leader.followers.get(message.from)?.answerableUs
+          ? this.#leader.followers.get(message.from)?.repliedRequestUs
           : undefined;
     const isPromise = options.hasLeaseReads && message?.term === before.term && sentUs !== undefined;
     if (isPromise) this.#promisedUs.set(message.from, Math.max(sentUs, this.#promisedUs.get(message.from) ?? 0));
@@ -143,18 +143,18 @@ export class ConfirmationDuties {
     const { electionTimeoutUsMin, clockDriftPpmMax: drift } = options;
     const leaseUs = Math.ceil((electionTimeoutUsMin * (MILLION - drift)) / (MILLION + drift));
     if (usesLease && (!options.hasLeaseReads || nowUs > this.#leaseStartUs + leaseUs))
-      breach("raft.reads", "read under its lease, though a quorum may have elected another leader by now");
+      violate("raft.reads", "read under its lease, though a quorum may have elected another leader by now");
   }
 
-  judgeRounds(turn: Turn): void {
+  checkRounds(turn: Turn): void {
     const { node, message, steps, nowUs } = turn;
-    this.#judgeDelay(turn);
+    this.#checkDelay(turn);
     for (const { name, args } of steps) {
       const [from = 0, context = 0, index = 0] = args;
       if (name === "start-round") this.#roundsUs.push(nowUs);
       else if (name === "begin-read") this.#waiting.push({ from, context, round: this.#roundsUs.length });
       else if (name === "confirm-read" || name === "lease-read") {
-        if (name === "confirm-read") this.#judgeConfirmation(turn, from, context);
+        if (name === "confirm-read") this.#checkConfirmation(turn, from, context);
         if (from === node) this.#reader.confirm(context, index);
         this.#unconfirmedRounds = [];
         this.#confirmableUs = null;
@@ -173,27 +173,30 @@ export class ConfirmationDuties {
     return this.#answeredRound;
   }
 
-  #judgeConfirmation(turn: Turn, from: number, context: number): void {
+  #checkConfirmation(turn: Turn, from: number, context: number): void {
     const at = this.#waiting.findIndex((each) => each.from === from && each.context === context);
     const [read] = at === -1 ? [] : this.#waiting.splice(at, 1);
     const isEarly = read === undefined || read.round >= this.#countAnswers(turn);
     if (isEarly)
-      turn.breach("raft.reads", `confirmed read ${context} of node ${from} before a quorum had answered a later round`);
+      turn.violate(
+        "raft.reads",
+        `confirmed read ${context} of node ${from} before a quorum had answered a later round`,
+      );
   }
 
   /**
    * Checks that the leader confirms reads in time. It may refuse or drop single reads, but not all reads while a quorum
    * responds.
    */
-  #judgeDelay(turn: Turn): void {
-    const { input, message, before, steps, nowUs, breach } = turn;
+  #checkDelay(turn: Turn): void {
+    const { input, message, before, steps, nowUs, violate } = turn;
     const rounds = this.#unconfirmedRounds;
     if (this.#answeredRound > (rounds[STREAK_MIN - 1] ?? Number.POSITIVE_INFINITY)) this.#confirmableUs ??= nowUs;
     const isRequest = input.kind === "read" || message?.kind === "read-index";
     if (!isRequest || before.commit < this.#leader.firstIndex) return;
     if (rounds.length < STREAK_MIN) rounds.push(this.#roundsUs.length);
     const waitedUs = nowUs - Math.max(this.#confirmableUs ?? nowUs, turn.resumedUs);
-    if (waitedUs > patienceUsMax(turn) && !steps.some(({ name }) => name === "lease-read"))
-      breach("raft.reads", `has confirmed no read for ${waitedUs} us, though a quorum has answered a later round`);
+    if (waitedUs > timeLimitUs(turn) && !steps.some(({ name }) => name === "lease-read"))
+      violate("raft.reads", `has confirmed no read for ${waitedUs} us, though a quorum has answered a later round`);
   }
 }

@@ -5,9 +5,9 @@
  */
 import { isVoterOf } from "../configurations.ts";
 import type { RaftMessageRecord } from "../record.ts";
-import { describe, isFromLeader, patienceUsMax, Streak, type Turn } from "./turn.ts";
+import { describe, isFromLeader, timeLimitUs, Streak, type Turn } from "./turn.ts";
 
-type Offer = Extract<RaftMessageRecord, { readonly kind: "append" | "snapshot-chunk" }>;
+type ReplicationRequest = Extract<RaftMessageRecord, { readonly kind: "append" | "snapshot-chunk" }>;
 
 export class Follower {
   /** The highest index that the follower has acknowledged in this term. */
@@ -20,7 +20,7 @@ export class Follower {
    */
   heardUs: number;
   /** An upper bound on the send time of the append or snapshot chunk that the follower's last response refers to. */
-  answerableUs: number = 0;
+  repliedRequestUs: number = 0;
   readonly #id: number;
   /** The time at which the leader last sent the follower a message that resets its election timer. */
   #contactedUs: number;
@@ -28,13 +28,13 @@ export class Follower {
    * The time since which a lagging follower has replied to heartbeats without being sent entries or reporting progress.
    * Null if it is not waiting in this way.
    */
-  #neglectedUs: number | null = null;
+  #waitingSinceUs: number | null = null;
   /** The last append or snapshot chunk that was sent to the follower, or null before the first. */
-  #offer: Offer | null = null;
-  #offeredUs = 0;
+  #lastRequest: ReplicationRequest | null = null;
+  #lastRequestUs = 0;
   /** True if a response has shown that sending the last append or snapshot chunk again cannot help. */
-  #isOfferFutile = false;
-  readonly #futileOffers = new Streak();
+  #isResendFutile = false;
+  readonly #futileResends = new Streak();
   /** The last log index of each consecutive append in flight: unacknowledged, and with no sign that it was lost. */
   #inflight: number[] = [];
 
@@ -45,65 +45,68 @@ export class Follower {
   }
 
   /** Records a response that this follower sent in the leader's term. */
-  hear({ nowUs, after }: Turn, reply: RaftMessageRecord): void {
+  onReply({ nowUs, after }: Turn, reply: RaftMessageRecord): void {
     this.heardUs = nowUs;
-    this.answerableUs = this.#offeredUs;
-    this.#neglectedUs = reply.kind === "heartbeat-reply" ? (this.#neglectedUs ?? nowUs) : null;
+    this.repliedRequestUs = this.#lastRequestUs;
+    this.#waitingSinceUs = reply.kind === "heartbeat-reply" ? (this.#waitingSinceUs ?? nowUs) : null;
     if (reply.kind === "heartbeat-reply") this.round = Math.max(this.round, reply.round);
     if (reply.kind === "append-reply" && reply.isSuccess) {
       this.match = Math.max(this.match, reply.index);
       this.#inflight = this.#inflight.filter((last) => last > reply.index);
     } else this.#inflight = [];
-    if (this.#offer !== null && this.match < after.lastIndex)
-      this.#isOfferFutile ||= showsFutile(reply, this.#offer, this.match);
+    if (this.#lastRequest !== null && this.match < after.lastIndex)
+      this.#isResendFutile ||= showsFutile(reply, this.#lastRequest, this.match);
   }
 
-  judge(turn: Turn): void {
-    const { message, after, nowUs, breach } = turn;
-    this.#judgeContact(turn);
+  check(turn: Turn): void {
+    const { message, after, nowUs, violate } = turn;
+    this.#checkContact(turn);
     for (const each of turn.sent) {
       if (each.to !== this.#id || !isFromLeader(each)) continue;
       this.#contactedUs = nowUs;
       if (each.kind !== "append" && each.kind !== "snapshot-chunk") continue;
-      this.#neglectedUs = null;
-      this.#offeredUs = nowUs;
-      this.#judgeRepetition(turn, each);
-      this.#judgeLimits(turn, each);
+      this.#waitingSinceUs = null;
+      this.#lastRequestUs = nowUs;
+      this.#checkRepetition(turn, each);
+      this.#checkLimits(turn, each);
     }
-    if (turn.isResuming || this.match >= after.lastIndex) this.#neglectedUs = null;
-    const waitedUs = nowUs - (this.#neglectedUs ?? nowUs);
-    if (message?.from === this.#id && message.kind === "heartbeat-reply" && waitedUs > patienceUsMax(turn))
-      breach("raft.replication", `sent node ${this.#id} nothing for ${waitedUs} us, though it responds and lags`);
+    if (turn.isResuming || this.match >= after.lastIndex) this.#waitingSinceUs = null;
+    const waitedUs = nowUs - (this.#waitingSinceUs ?? nowUs);
+    if (message?.from === this.#id && message.kind === "heartbeat-reply" && waitedUs > timeLimitUs(turn))
+      violate("raft.replication", `sent node ${this.#id} nothing for ${waitedUs} us, though it responds and lags`);
   }
 
   /**
    * Checks that the leader sends heartbeats often enough. A responsive voter needs one within the shortest election
    * timeout. The leader may back off from a silent follower.
    */
-  #judgeContact(turn: Turn): void {
-    const { after, nowUs, options, breach } = turn;
+  #checkContact(turn: Turn): void {
+    const { after, nowUs, options, violate } = turn;
     const silentUs = nowUs - Math.max(this.#contactedUs, turn.resumedUs);
     if (silentUs <= Math.max(options.electionTimeoutUsMin, 3 * options.heartbeatUs)) return;
     const isListening = this.heardUs > this.#contactedUs && isVoterOf(after.configuration, this.#id);
-    if (isListening || silentUs > patienceUsMax(turn))
-      breach("raft.leadership", `has sent node ${this.#id} no heartbeat for ${silentUs} us`);
+    if (isListening || silentUs > timeLimitUs(turn))
+      violate("raft.leadership", `has sent node ${this.#id} no heartbeat for ${silentUs} us`);
   }
 
-  #judgeRepetition(turn: Turn, offer: Offer): void {
-    if (this.#offer === null || !isSameOffer(this.#offer, offer)) this.#futileOffers.end();
-    else if (this.#isOfferFutile && this.#futileOffers.extend(turn, turn.resumedUs))
-      turn.breach("raft.replication", `keeps sending ${describe(offer)}, though each response asks for something else`);
-    this.#offer = offer;
-    this.#isOfferFutile = false;
+  #checkRepetition(turn: Turn, request: ReplicationRequest): void {
+    if (this.#lastRequest === null || !isSameRequest(this.#lastRequest, request)) this.#futileResends.end();
+    else if (this.#isResendFutile && this.#futileResends.extend(turn, turn.resumedUs))
+      turn.violate(
+        "raft.replication",
+        `keeps sending ${describe(request)}, though each response asks for something else`,
+      );
+    this.#lastRequest = request;
+    this.#isResendFutile = false;
   }
 
-  #judgeLimits({ options, breach }: Turn, offer: Offer): void {
-    const exceeds = (limit: string): void => breach("raft.replication", `exceeded ${limit} with ${describe(offer)}`);
-    if (offer.kind === "snapshot-chunk") {
-      if (offer.data.length > options.chunkBytes) exceeds("chunkBytes");
+  #checkLimits({ options, violate }: Turn, request: ReplicationRequest): void {
+    const exceeds = (limit: string): void => violate("raft.replication", `exceeded ${limit} with ${describe(request)}`);
+    if (request.kind === "snapshot-chunk") {
+      if (request.data.length > options.chunkBytes) exceeds("chunkBytes");
       return;
     }
-    const { prevIndex, entries } = offer;
+    const { prevIndex, entries } = request;
     if (entries.length === 0) return;
     if (entries.length > options.batchEntriesMax) exceeds("batchEntriesMax");
     const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
@@ -113,26 +116,26 @@ export class Follower {
   }
 }
 
-function showsFutile(reply: RaftMessageRecord, offer: Offer, match: number): boolean {
-  if (offer.kind === "append") {
+function showsFutile(reply: RaftMessageRecord, request: ReplicationRequest, match: number): boolean {
+  if (request.kind === "append") {
     if (reply.kind !== "append-reply") return false;
-    if (reply.isSuccess) return reply.index >= offer.prevIndex + offer.entries.length;
+    if (reply.isSuccess) return reply.index >= request.prevIndex + request.entries.length;
     // A follower that rejects an index that it has acknowledged has lost data. The leader may then repeat the append,
     // because it must not hide that loss.
-    return reply.index === offer.prevIndex && reply.index > match;
+    return reply.index === request.prevIndex && reply.index > match;
   }
-  if (reply.kind !== "snapshot-reply" || reply.snapshotIndex !== offer.snapshotIndex) return false;
+  if (reply.kind !== "snapshot-reply" || reply.snapshotIndex !== request.snapshotIndex) return false;
   // Only a request for a later chunk, or for a restart at offset 0, shows that repeating the chunk is useless. Any
   // other response may be late, or may concern a complete snapshot that the follower has lost in a crash.
-  const wantsLaterChunk = reply.nextOffset > offer.offset && reply.nextOffset < offer.totalBytes;
-  return wantsLaterChunk || (reply.nextOffset === 0 && offer.offset > 0);
+  const wantsLaterChunk = reply.nextOffset > request.offset && reply.nextOffset < request.totalBytes;
+  return wantsLaterChunk || (reply.nextOffset === 0 && request.offset > 0);
 }
 
 /**
  * Returns true if two appends or snapshot chunks start at the same position. An empty probe counts as different from an
  * append with entries.
  */
-function isSameOffer(a: Offer, b: Offer): boolean {
+function isSameRequest(a: ReplicationRequest, b: ReplicationRequest): boolean {
   if (a.kind === "append")
     return b.kind === "append" && a.prevIndex === b.prevIndex && (a.entries.length === 0) === (b.entries.length === 0);
   return b.kind === "snapshot-chunk" && a.snapshotIndex === b.snapshotIndex && a.offset === b.offset;

@@ -4,12 +4,12 @@
  * `uncommittedBytesMax`.
  */
 import type { RaftChangeRecord } from "../record.ts";
-import type { LeaderDuties } from "./leadership.ts";
-import { patienceUsMax, Streak, type Turn } from "./turn.ts";
+import type { LeaderObligations } from "./leadership.ts";
+import { timeLimitUs, Streak, type Turn } from "./turn.ts";
 
 /** Checks the commands, membership changes and leadership transfers that a leader handles during one term. */
-export class RequestDuties {
-  readonly #leader: LeaderDuties;
+export class RequestObligations {
+  readonly #leader: LeaderObligations;
   /**
    * The time at which a leadership transfer began or the process resumed. Infinity once the leader has accepted a
    * command since.
@@ -21,38 +21,38 @@ export class RequestDuties {
   // Invariant: the total size of the commands in `#uncommitted`.
   #uncommittedBytes = 0;
 
-  constructor(leader: LeaderDuties) {
+  constructor(leader: LeaderObligations) {
     this.#leader = leader;
   }
 
-  judge(turn: Turn): void {
+  check(turn: Turn): void {
     const { input } = turn;
-    this.#judgeTransfer(turn);
-    if (input.kind === "propose") this.#judgeCommand(turn, input);
-    else if (input.kind === "change") this.#judgeChange(turn, input.change, input.refusal);
+    this.#checkTransfer(turn);
+    if (input.kind === "propose") this.#checkCommand(turn, input);
+    else if (input.kind === "change") this.#checkChange(turn, input.change, input.refusal);
     else if (input.kind === "transfer" && input.isStarted) {
       this.#refusedCommands.end();
       this.#refusedChanges.end();
     }
   }
 
-  #judgeTransfer(turn: Turn): void {
-    const { input, before, sent, nowUs, breach } = turn;
+  #checkTransfer(turn: Turn): void {
+    const { input, before, sent, nowUs, violate } = turn;
     for (const { kind, to } of sent)
       if (kind === "timeout-now" && this.#leader.matchOf(to) < before.lastIndex)
-        breach("raft.requests", `handed over to node ${to}, which may lack entries and then cannot be elected`);
+        violate("raft.requests", `handed over to node ${to}, which may lack entries and then cannot be elected`);
     if (turn.isResuming || (input.kind === "transfer" && input.isStarted)) this.#transferUs = nowUs;
     const isRefusing = input.kind === "propose" && input.index === 0 && before.commit === before.lastIndex;
     if (input.kind === "propose" && input.index !== 0) this.#transferUs = Number.POSITIVE_INFINITY;
-    if (isRefusing && nowUs - this.#transferUs > patienceUsMax(turn))
-      breach("raft.requests", `still refuses commands ${nowUs - this.#transferUs} us after it began to hand over`);
+    if (isRefusing && nowUs - this.#transferUs > timeLimitUs(turn))
+      violate("raft.requests", `still refuses commands ${nowUs - this.#transferUs} us after it began to hand over`);
   }
 
-  #judgeCommand(turn: Turn, command: { readonly index: number; readonly bytes: number }): void {
-    const { before, options, breach } = turn;
+  #checkCommand(turn: Turn, command: { readonly index: number; readonly bytes: number }): void {
+    const { before, options, violate } = turn;
     if (command.index === 0) {
       if (before.commit === before.lastIndex && this.#refusedCommands.extend(turn, turn.waitedForDiskUs))
-        breach("raft.requests", "keeps refusing commands, though its whole log is committed");
+        violate("raft.requests", "keeps refusing commands, though its whole log is committed");
       return;
     }
     this.#refusedCommands.end();
@@ -60,7 +60,7 @@ export class RequestDuties {
       this.#uncommittedBytes -= this.#uncommitted.shift()!.bytes;
     // A command that exceeds the limit may be accepted if no other command is uncommitted.
     if (this.#uncommittedBytes > 0 && this.#uncommittedBytes + command.bytes > options.uncommittedBytesMax)
-      breach("raft.requests", `exceeded uncommittedBytesMax with entry ${command.index}`);
+      violate("raft.requests", `exceeded uncommittedBytesMax with entry ${command.index}`);
     this.#uncommitted.push(command);
     this.#uncommittedBytes += command.bytes;
   }
@@ -69,8 +69,8 @@ export class RequestDuties {
    * Checks that the leader does not keep refusing a membership change for a reason that is untrue.
    * systems/raft/changes.ts describes the reasons.
    */
-  #judgeChange(turn: Turn, { promote = [] }: RaftChangeRecord, refusal: string | null): void {
-    const { before, breach } = turn;
+  #checkChange(turn: Turn, { promote = [] }: RaftChangeRecord, refusal: string | null): void {
+    const { before, violate } = turn;
     const isQuiet = before.commit === before.lastIndex && before.configuration.outgoing.length === 0;
     const isUnfounded =
       refusal === "learner-lags"
@@ -78,6 +78,6 @@ export class RequestDuties {
         : isQuiet && (refusal === "not-leader" || refusal === "under-way" || refusal === "young-term");
     if (!isUnfounded) this.#refusedChanges.end();
     else if (this.#refusedChanges.extend(turn, turn.resumedUs))
-      breach("raft.requests", `keeps refusing a change of the group as "${refusal}", which is not true`);
+      violate("raft.requests", `keeps refusing a change of the group as "${refusal}", which is not true`);
   }
 }

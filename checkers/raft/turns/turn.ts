@@ -33,17 +33,17 @@ export type Turn = RaftTurnRecord & {
    */
   readonly waitedForDiskUs: number;
   /** Reports a broken obligation. `what` continues a sentence that begins with the host's name. */
-  readonly breach: (property: TurnProperty, what: string) => void;
+  readonly violate: (property: TurnProperty, what: string) => void;
 };
 
 /** Maximum number of election timeouts that a correct implementation may wait before it retries or gives up. */
-export const PATIENCE_TIMEOUTS: number = 5;
+export const ELECTION_TIMEOUTS_MAX: number = 5;
 
 /** Minimum number of consecutive ignored requests that can be a violation. A node may ignore single requests. */
 export const STREAK_MIN: number = 3;
 
-export function patienceUsMax({ options }: Turn): number {
-  return PATIENCE_TIMEOUTS * options.electionTimeoutUsMax;
+export function timeLimitUs({ options }: Turn): number {
+  return ELECTION_TIMEOUTS_MAX * options.electionTimeoutUsMax;
 }
 
 /** Counts the consecutive occasions on which a node has failed to meet an obligation, and records when they began. */
@@ -63,7 +63,7 @@ export class Streak {
     if (this.#sinceUs < excusedUs) this.end();
     if (this.#count === 0) this.#sinceUs = turn.nowUs;
     this.#count += 1;
-    return this.#count >= STREAK_MIN && turn.nowUs - this.#sinceUs > patienceUsMax(turn);
+    return this.#count >= STREAK_MIN && turn.nowUs - this.#sinceUs > timeLimitUs(turn);
   }
 }
 

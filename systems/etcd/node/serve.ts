@@ -4,7 +4,7 @@ import { StartError } from "../../../runtime/real/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";
 import { type ProgramOptions, type RunningProgram, runProgram } from "../../../runtime/real/run-program.ts";
 import type { Disk, Host } from "../../../sim/host.ts";
-import { diskProblemOf, type ProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
+import { diskProblemOf, type ProblemOf, startHousekeeping } from "../../kit/node/housekeeping.ts";
 import { EtcdError } from "../errors.ts";
 import { make } from "../messages.ts";
 import { MemberError } from "../open/identity.ts";
@@ -103,7 +103,8 @@ async function run(
 ): Promise<void> {
   try {
     const member = await startMember(host, options);
-    if (upkept !== null) startUpkeep(await upkept(), front.config.directory, problemsOf(host, member, front.config));
+    if (upkept !== null)
+      startHousekeeping(await upkept(), front.config.directory, problemsOf(host, member, front.config));
     const health = new HealthService();
     serveClients(host, member, front, health);
     const { retention } = front.config;

@@ -5,7 +5,7 @@
  * A commit that exceeds one batch is first written to the journal. The head that counts its parts is the commit point, and
  * a boot that finds such a head writes them again.
  */
-import { patientDisk } from "../../kit/patient-disk.ts";
+import { diskWaitingForSpace } from "../../kit/waiting-disk.ts";
 import { BLOB, BYTES, decode, encode, listOf, nullable, type Shape, struct, UINT } from "../../kit/shape.ts";
 import type { LsmHost } from "../../lsm/files.ts";
 import { openLsm } from "../../lsm/lsm.ts";
@@ -77,7 +77,7 @@ export class Database {
     if (!(batchBytes >= 1 && batchBytes <= BATCH_BYTES))
       throw new RangeError(`batchBytes is ${batchBytes}: it has to be from 1 to ${BATCH_BYTES}.`);
     const patient: LsmHost = {
-      disk: patientDisk(host),
+      disk: diskWaitingForSpace(host),
       timers: host.timers,
       channel: (kind) => host.channel(kind),
       mark: (name) => host.mark(name),

@@ -41,7 +41,7 @@ const STEP_MS = 5_000;
  * Added to the handler's timeout to give the idle timeout of a connection. That timeout closes, for example, a
  * connection whose client does not read.
  */
-const SILENCE_MS = 10_000;
+const IDLE_MS = 10_000;
 
 /** Opens the HTTP port of a JSON server. Rejects with StartError if the address cannot be bound. */
 export async function listenHttp(address: Address, tls: HttpTls | null, names: HostNames): Promise<HttpListener> {
@@ -88,7 +88,7 @@ export async function openServer(
 ): Promise<OpenServer> {
   const server = createServer(tls).on("request", handler);
   server.maxConnections = CONNECTIONS_MAX;
-  server.setTimeout(handlerMs + SILENCE_MS);
+  server.setTimeout(handlerMs + IDLE_MS);
   await new Promise<void>((resolve, reject) => {
     // Keep the error listener after the start, so that a failed `accept` does not end the process.
     server.on("error", (error) => reject(portError("TCP", host, port, error))).listen(port, host, resolve);

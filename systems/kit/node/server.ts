@@ -5,7 +5,7 @@ import { addressText, onSinglePort } from "../single-port.ts";
 import { warnIfExposed } from "./cluster-key.ts";
 import { type HttpTls, listenHttp } from "./http.ts";
 import { HttpError, type Route } from "./routes.ts";
-import { diskProblemOf, type ProblemOf, startUpkeep } from "./upkeep.ts";
+import { diskProblemOf, type ProblemOf, startHousekeeping } from "./housekeeping.ts";
 
 export type ServerOptions = {
   readonly directory: string;
@@ -79,7 +79,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
     const host = system.hasOwnPort === true ? real : onSinglePort(real, { port: peer.port, name, cluster });
     const { routes, drain, leave, problem } = await system.start(host);
     const problemOf = (): string | null => problem?.() ?? diskProblemOf(real);
-    startUpkeep(await running, directory, problemOf);
+    startHousekeeping(await running, directory, problemOf);
     const check = (): object => {
       const reason = problemOf();
       if (reason !== null) throw new HttpError(503, reason);

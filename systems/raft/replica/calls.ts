@@ -34,7 +34,7 @@ export type MemberView = {
   /** The replica's Raft node, or null while it has no usable disk. */
   readonly node: RaftNode | null;
   /** The reason why the replica accepts no calls, or null if it does. If this is null, `node` is not. */
-  readonly obstacle: string | null;
+  readonly problem: string | null;
 };
 
 /**
@@ -151,8 +151,8 @@ export class Calls {
       // Delay the rejection, so that a caller that retries in a loop does not block the host.
       const refuse = (code: ReplicaErrorCode, message: string): void =>
         void host.timers.after(raft.heartbeatUs, () => reject(new ReplicaError(code, message)));
-      const { node, obstacle } = this.#member;
-      if (obstacle !== null) return refuse("unavailable", obstacle);
+      const { node, problem } = this.#member;
+      if (problem !== null) return refuse("unavailable", problem);
       if (this.#calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
       const number = (host.boot.incarnation % BOOTS_MAX) * CALLS_PER_BOOT + this.usage.calls++;
       const data = dataOf(number);

@@ -68,13 +68,13 @@ export class Group implements PortOwner {
   #review: Review | null = null;
   #isStepDue = false;
   /** The time at which this member last knew a leader, or last asked its peers whether it has been removed. */
-  #certainUs: number;
+  #removalCheckedUs: number;
 
   constructor(host: Host, settings: Settings, member: GroupMember) {
     this.#host = host;
     this.#settings = settings;
     this.#member = member;
-    this.#certainUs = host.clock.monotonicUs();
+    this.#removalCheckedUs = host.clock.monotonicUs();
     this.port = new Port(host, settings, this);
   }
 
@@ -118,7 +118,7 @@ export class Group implements PortOwner {
     const deadlineUs = clock.monotonicUs() + electionTimeoutUsMax;
     this.#unconfirmed = new Set(founders.filter((founder) => founder !== name));
     // A sole founder has no peer to ask, so it waits for a greeting from an existing group until it elects itself.
-    for (; node.term === 0 && this.#member.obstacle === null; await timers.sleep(heartbeatUs)) {
+    for (; node.term === 0 && this.#member.problem === null; await timers.sleep(heartbeatUs)) {
       if (this.#unconfirmed === null) return true;
       if (clock.monotonicUs() >= deadlineUs || (this.#unconfirmed.size === 0 && founders.length > 1)) break;
       this.ask(this.#unconfirmed, NO_SURVEY);
@@ -147,7 +147,7 @@ export class Group implements PortOwner {
       this.#unconfirmed?.delete(note.name);
       // Believe a report of this member's removal only from a known host. A host that a call wants to add may belong to
       // another group, whose ids mean nothing here.
-      if (id !== 0 && note.removed === id && this.#acquaintances(roster).has(note.name)) this.isRemoved = true;
+      if (id !== 0 && note.removed === id && this.#knownHosts(roster).has(note.name)) this.isRemoved = true;
     } else {
       this.#greeted.set(note.id, note.name);
       this.#unconfirmed = null;
@@ -173,7 +173,7 @@ export class Group implements PortOwner {
     return { kind: "report", survey: question.survey, removed: isRemoved ? question.id : 0, isIdUsed, ...own };
   }
 
-  #acquaintances({ seats }: Roster): ReadonlySet<string> {
+  #knownHosts({ seats }: Roster): ReadonlySet<string> {
     return new Set([...seats.map(({ name }) => name), ...this.#settings.contacts, ...this.#greeted.values()]);
   }
 
@@ -198,9 +198,9 @@ export class Group implements PortOwner {
     // A leader sends nothing to a member that it has removed. A member that has had no leader for a while therefore
     // asks its peers whether it was removed.
     const nowUs = this.#host.clock.monotonicUs();
-    if (node.leader === 0 && nowUs < this.#certainUs + 2 * raft.electionTimeoutUsMax) return;
-    this.#certainUs = nowUs;
-    if (node.leader === 0 && !this.isRemoved) this.ask(this.#acquaintances(roster), NO_SURVEY);
+    if (node.leader === 0 && nowUs < this.#removalCheckedUs + 2 * raft.electionTimeoutUsMax) return;
+    this.#removalCheckedUs = nowUs;
+    if (node.leader === 0 && !this.isRemoved) this.ask(this.#knownHosts(roster), NO_SURVEY);
   }
 
   #takeStep(node: RaftNode): void {

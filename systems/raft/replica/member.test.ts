@@ -52,11 +52,11 @@ test.each(["connections", "datagrams"] as const)(
         const startUs = host.clock.monotonicUs();
         await Promise.all([counter.stop(), counter.stop()]);
         const isQuick = host.clock.monotonicUs() - startUs < 300_000;
-        const heir = hosts.leader();
+        const successor = hosts.leader();
         const late = await counter.submit(1).catch(({ code }) => code);
         const next = await startReplica(host, { ...COUNTER, members: THREE, raft: { transport } });
         await counter.stop();
-        return [await open, isQuick, THREE.includes(heir), late, await next.submit(10), roles.at(-1)];
+        return [await open, isQuick, THREE.includes(successor), late, await next.submit(10), roles.at(-1)];
       });
       expect(outcome).toEqual([1, true, true, "unavailable", 11, "stopped"]);
     }),

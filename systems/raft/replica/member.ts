@@ -63,7 +63,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#storageHost = { disk: host.disk, mark: (name) => host.mark(name), timers };
   }
 
-  get obstacle(): string | null {
+  get problem(): string | null {
     if (this.#stopped !== null) return STOPPED;
     if (this.node === null) return this.#absence.problem;
     return this.group.isRemoved ? REMOVED : null;
@@ -74,7 +74,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     const role = this.#role();
     const isActive = node !== null && role !== "removed" && role !== "stopped";
     const leader = (isActive ? group.nameOf(node.leader) : null) ?? null;
-    return { role, leader, term: node?.term ?? 0, applied: node?.applied ?? 0, problem: this.obstacle };
+    return { role, leader, term: node?.term ?? 0, applied: node?.applied ?? 0, problem: this.problem };
   }
 
   #role(): ReplicaStatus["role"] {
@@ -189,7 +189,7 @@ export class Member<State, Command> implements GroupMember, Requester {
    * list.
    */
   async #recordOnceProven(founders: readonly string[]): Promise<void> {
-    while (this.obstacle === null && !this.isRecorded) {
+    while (this.problem === null && !this.isRecorded) {
       if (!(await this.calls.read(() => true).catch(() => false))) continue;
       await recordFounders(this.#storageHost, this.#settings.folder, founders);
       this.isRecorded = true;
@@ -246,9 +246,9 @@ export class Member<State, Command> implements GroupMember, Requester {
     const deadlineUs = clock.monotonicUs() + 2 * electionTimeoutUsMax;
     let hasLed = false;
     for (; clock.monotonicUs() < deadlineUs; await timers.sleep(Math.ceil(heartbeatUs / STOP_TICKS))) {
-      const heir = this.#heirOf(node);
-      if (heir !== undefined && !node.isTransferring) node.transferLeadership(heir);
-      hasLed ||= heir !== undefined;
+      const successor = this.#successorOf(node);
+      if (successor !== undefined && !node.isTransferring) node.transferLeadership(successor);
+      hasLed ||= successor !== undefined;
       // Keep running until a new leader is known, because the successor may need this member's vote.
       const isVacant = hasLed && (node.isLeader || node.leader === 0);
       if (!isVacant && (this.calls.isEmpty || node.leader === 0)) return;
@@ -259,7 +259,7 @@ export class Member<State, Command> implements GroupMember, Requester {
    * Chooses the target of a leadership transfer: the other voter with the longest log, preferring those that have
    * responded recently. Returns undefined if this member does not lead, or is the only voter.
    */
-  #heirOf({ matches, configuration }: RaftNode): NodeId | undefined {
+  #successorOf({ matches, configuration }: RaftNode): NodeId | undefined {
     const rankOf = (id: NodeId): number => Number(this.group.port.isHeard(id));
     const voters = (matches ?? []).filter(({ node }) => configuration.voters.includes(node));
     return voters.sort((a, b) => rankOf(b.node) - rankOf(a.node) || b.index - a.index || a.node - b.node)[0]?.node;

@@ -77,7 +77,7 @@ const NOTE = withVersion(
   }),
 );
 /** Delay after which connections to hosts outside the group are closed. */
-const STRANGER_US = 5_000_000;
+const PRUNE_DELAY_US = 5_000_000;
 
 export class Port {
   /** While this is true, Raft messages are dropped in both directions, and only membership messages (notes) pass. */
@@ -156,7 +156,7 @@ export class Port {
     if (message.kind === "forward" && message.to === 0) this.#receiveNote(message.data);
     else if (message.kind === "read-index-reply" && message.context === 0) this.#owner.onOldMember(message.from);
     else if (message.kind === "read-index" && message.context === 0) this.#host.mark("raft.version-probed");
-    else if (this.#isFromStranger(message)) this.#host.mark("raft.foreign-message");
+    else if (this.#isFromUnknownMember(message)) this.#host.mark("raft.foreign-message");
     else if (!this.isMuted) {
       this.#heardUs.set(message.from, this.#host.clock.monotonicUs());
       onMessage(message);
@@ -167,7 +167,7 @@ export class Port {
    * Returns true if the sender's id is unknown. A member that has joined sends a greeting first, so an unknown id
    * belongs to a group that was founded with a longer list of members.
    */
-  #isFromStranger({ from }: Message): boolean {
+  #isFromUnknownMember({ from }: Message): boolean {
     return this.#owner.nameOf(from) === undefined;
   }
 
@@ -197,7 +197,7 @@ export class Port {
     if (this.#transport === null || name === this.#host.name) return;
     this.#transport.send(message, this.#routeTo(name));
     if (this.#peers?.includes(message.to) === false)
-      this.#pruning ??= this.#host.timers.after(STRANGER_US, this.#prune);
+      this.#pruning ??= this.#host.timers.after(PRUNE_DELAY_US, this.#prune);
   }
 
   readonly #prune = (): void => {

@@ -99,7 +99,7 @@ export class Requests {
         if (decision.kind === "done") return;
         if (decision.kind === "refuse") throw failure("refused", decision.reason);
         if (decision.kind === "under-way") begunAt ||= roster.nextId;
-        if (this.#member.obstacle !== null) throw failure("unavailable", this.#member.obstacle);
+        if (this.#member.problem !== null) throw failure("unavailable", this.#member.problem);
         const leftUs = deadlineUs - clock.monotonicUs();
         if (leftUs <= 0) throw failure("unavailable", "reason" in decision ? decision.reason : "The time is up.");
         if (decision.kind === "propose") {

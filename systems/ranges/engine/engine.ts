@@ -8,7 +8,7 @@ import { DiskError, type Host } from "../../../sim/host.ts";
 import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
 import { hasRoom, listFolder, removeFile } from "../../kit/files.ts";
 import { never } from "../../kit/nested-life.ts";
-import { patientDisk } from "../../kit/patient-disk.ts";
+import { diskWaitingForSpace } from "../../kit/waiting-disk.ts";
 import { type LsmParts, openLsmParts } from "../../lsm/lsm.ts";
 import type { Run } from "../../lsm/read/run.ts";
 import { SyncReader, type SyncScan } from "../../lsm/read/sync-reader.ts";
@@ -54,7 +54,7 @@ export class Engine {
 
   /** Creates or recovers the engine. Rejects with DiskError, and with RangeError for the files of another version. */
   static async open(host: Host, folder: string, settings: EngineSettings): Promise<Engine | { damage: string }> {
-    const disk = { ...host.disk, ...patientDisk(host) };
+    const disk = { ...host.disk, ...diskWaitingForSpace(host) };
     // The tree's rare paths are for its own scenarios to reach.
     const own = { ...host, disk, sometimes: () => undefined };
     const isSuspect = (await listFolder(host.disk, folder))?.includes(SUSPECT) === true;

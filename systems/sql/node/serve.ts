@@ -9,7 +9,7 @@ import {
   runStateless,
 } from "../../../runtime/real/run-program.ts";
 import type { Address, Host, Net } from "../../../sim/host.ts";
-import { diskProblemOf, startUpkeep } from "../../kit/node/upkeep.ts";
+import { diskProblemOf, startHousekeeping } from "../../kit/node/housekeeping.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
 import { adminOf, type EngineOptions, openRouter, RangesError } from "../../ranges/index.ts";
 import { startEmbeddedStore, type TransactionClient, transactionClient } from "../../transactions/index.ts";
@@ -63,7 +63,7 @@ export async function runFrontEnd(
   const program = async (host: Host): Promise<void> => {
     const db = await ("directory" in store ? openStore(host, store) : joinCluster(host, store));
     if (db === null) return;
-    if (hasUpkeep && "directory" in store) startUpkeep(await running, store.directory, () => diskProblemOf(host));
+    if (hasUpkeep && "directory" in store) startHousekeeping(await running, store.directory, () => diskProblemOf(host));
     const channel: Host["channel"] = (kind) => ({ ...host.channel(kind), hasSubscribers: observed.includes(kind) });
     const engine = sqlEngine({ ...host, channel }, db, { ...options, parse });
     if (script !== undefined) {

@@ -5,9 +5,9 @@
 import type { Disk, File } from "../../sim/host.ts";
 import { type DiskHost, waitForRoom, writeAt } from "./files.ts";
 
-export function patientDisk(host: DiskHost): Disk {
+export function diskWaitingForSpace(host: DiskHost): Disk {
   const { disk } = host;
-  const patient = (file: File): File => ({
+  const wrap = (file: File): File => ({
     path: file.path,
     read: (range) => file.read(range),
     write: (offset, bytes) => writeAt(host, file, offset, bytes),
@@ -20,7 +20,7 @@ export function patientDisk(host: DiskHost): Disk {
     close: () => file.close(),
   });
   return {
-    open: (path, options) => waitForRoom(host, () => disk.open(path, options)).then(patient),
+    open: (path, options) => waitForRoom(host, () => disk.open(path, options)).then(wrap),
     rename: (from, to) => waitForRoom(host, () => disk.rename(from, to)),
     unlink: (path) => disk.unlink(path),
     mkdir: (path) => waitForRoom(host, () => disk.mkdir(path)),

@@ -5,16 +5,16 @@
  */
 import type { Host } from "../../sim/host.ts";
 
-const PATIENCE_US = 1_000_000;
+const WAIT_US_MAX = 1_000_000;
 
-export class ApplyTurns {
+export class ApplyQueue {
   readonly #host: Host;
   readonly #folder: string;
   readonly #waiting: (() => unknown)[] = [];
   /** The number of promises from `apply` that are still pending. */
   #open = 0;
   #isBlocked = false;
-  #isPatient = true;
+  #waitsForPromises = true;
 
   constructor(host: Host, folder: string) {
     this.#host = host;
@@ -37,7 +37,7 @@ export class ApplyTurns {
   restore(records: readonly string[], apply: (record: string) => unknown): boolean | Promise<boolean> {
     for (const [i, record] of records.entries()) {
       const result = apply(record);
-      if (typeof Object(result).then === "function") return this.#restoreInTurns(result, records.slice(i + 1), apply);
+      if (typeof Object(result).then === "function") return this.#restoreAsync(result, records.slice(i + 1), apply);
     }
     return this.isComplete();
   }
@@ -46,7 +46,7 @@ export class ApplyTurns {
    * Continues to apply stored records after `apply` has returned the promise `first`. Rejects if any such promise
    * rejects, because a snapshot would then lack that record. A rejection after the timeout crashes the host.
    */
-  async #restoreInTurns(first: unknown, rest: readonly string[], apply: (record: string) => unknown): Promise<boolean> {
+  async #restoreAsync(first: unknown, rest: readonly string[], apply: (record: string) => unknown): Promise<boolean> {
     for (let i = -1; i < rest.length; i++) {
       const result = Promise.resolve(i < 0 ? first : apply(rest[i]!));
       this.add(() => result);
@@ -77,16 +77,16 @@ export class ApplyTurns {
     this.#open++;
     const onSettled = (): void => void this.#open--;
     const settled = Promise.resolve(promise).then(onSettled, onSettled);
-    if (!this.#isPatient) return;
+    if (!this.#waitsForPromises) return;
     this.#isBlocked = true;
     this.#host.spawn("apply", async () => {
-      this.#isPatient = await new Promise((resolve) => {
-        const timer = this.#host.timers.after(PATIENCE_US, () => resolve(false));
+      this.#waitsForPromises = await new Promise((resolve) => {
+        const timer = this.#host.timers.after(WAIT_US_MAX, () => resolve(false));
         void settled.then(() => timer.cancel()).then(() => resolve(true));
       });
       const late = `apply() for ${this.#folder} returned a promise that is still pending after 1 s.`;
       const effect = "Records no longer wait for such promises, and the journal is compacted only while there is none.";
-      if (!this.#isPatient) this.#host.log(`${late} ${effect}`, undefined, "warn");
+      if (!this.#waitsForPromises) this.#host.log(`${late} ${effect}`, undefined, "warn");
       this.#isBlocked = false;
       this.#proceed();
     });

@@ -9,7 +9,7 @@ import { hasRoom, RESERVE_BYTES } from "../files.ts";
 /** Returns a sentence that explains why the node cannot serve, or null if it can. */
 export type ProblemOf = () => string | null;
 
-const LOOK_US = 1_000_000;
+const POLL_US = 1_000_000;
 
 export function diskProblemOf({ disk }: Pick<Host, "disk">): string | null {
   return hasRoom(disk, RESERVE_BYTES) ? null : `The disk is full: less than ${RESERVE_BYTES >> 20} MiB are free.`;
@@ -19,15 +19,15 @@ export function diskProblemOf({ disk }: Pick<Host, "disk">): string | null {
  * Records that the data directory is in use, and then polls `problemOf` and logs each new problem as an error. Call it
  * once the system's files are durable, and before serving clients.
  */
-export function startUpkeep({ host, log }: OpenHost, directory: string, problemOf: ProblemOf): void {
+export function startHousekeeping({ host, log }: OpenHost, directory: string, problemOf: ProblemOf): void {
   noteUsed(directory);
   let known: string | null = null;
-  const look = (): void => {
+  const poll = (): void => {
     const reason = problemOf();
     if (reason !== known && reason !== null) log("error", "cannot serve", { reason });
     else if (reason !== known) log("info", "serving again");
     known = reason;
-    host.timers.after(LOOK_US, look);
+    host.timers.after(POLL_US, poll);
   };
-  look();
+  poll();
 }
