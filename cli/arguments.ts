@@ -1,4 +1,4 @@
-/** Reading flags: everything that yargs would let through as NaN, twice or mistyped is an error of the user here. */
+/** Parses the values of flags. Throws UsageError for invalid, repeated or mistyped values that yargs would accept. */
 import { GUIDED_STRATEGIES, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
 import { integerOf } from "../runtime/command/values.ts";
@@ -10,7 +10,10 @@ import { parseShard, type Shard } from "../campaign/runs/shard.ts";
 import { defaultWorkers } from "../runtime/processes/capacity.ts";
 import { demandSeed } from "./demand-seed.ts";
 
-/** "4" or "50%" of the cores that workers can use. */
+/**
+ * Returns the number of workers for `--workers`: a count ("4") or a share of the usable cores ("50%"). The default is
+ * all usable cores.
+ */
 export function workerCount(text: string | undefined): number {
   const cores = defaultWorkers();
   if (text === undefined) return cores;
@@ -22,7 +25,9 @@ export function workerCount(text: string | undefined): number {
   return integerOf("--workers", text, 1);
 }
 
-/** `name=value` pairs of --set and --option. */
+/**
+ * Parses the `name=value` arguments of a flag such as `--set` or `--option`. Throws UsageError if a name is repeated.
+ */
 export function pairs(flag: string, texts: readonly string[]): { [name: string]: string } {
   const result = new Map<string, string>();
   for (const text of texts) {
@@ -44,7 +49,10 @@ export function words(flag: string, text: string, known: readonly string[]): str
   return list;
 }
 
-/** "new<0.001": how many new things a run must still be expected to show. */
+/**
+ * Parses a value of `--until`, such as "new<0.001". The campaign stops when it expects fewer new behaviours per run
+ * than the returned number.
+ */
 export function newPerRunOf(text: string): number {
   const value = Number(/^new<(\d*\.?\d+)$/.exec(text.replace(/\s/g, ""))?.[1] ?? 0);
   if (value > 0) return value;
@@ -55,7 +63,10 @@ export function newPerRunOf(text: string): number {
 
 type StrategyFlags = { readonly strategy?: string | undefined; readonly plan?: string | undefined };
 
-/** `--strategy` of many runs. Throws UsageError beside a plan: nothing is drawn then. */
+/**
+ * Parses `--strategy` for a campaign. Throws UsageError if `--plan` is also given, because no faults are generated
+ * then.
+ */
 export function searchStrategyOf({ strategy, plan }: StrategyFlags): { readonly strategy?: SearchStrategy } {
   if (strategy === undefined) return {};
   if (plan !== undefined)
@@ -66,7 +77,7 @@ export function searchStrategyOf({ strategy, plan }: StrategyFlags): { readonly 
   throw new UsageError(`--strategy: there is no ${quoted(strategy)} (known are ${all.join(", ")}).`);
 }
 
-/** `--strategy`, as a part of one input. */
+/** Parses `--strategy` for a single run. Throws UsageError for a guided strategy, whose runs depend on earlier runs. */
 export function strategyOf(flags: StrategyFlags): { readonly strategy?: Strategy } {
   const { strategy } = searchStrategyOf(flags);
   if (isGuided(strategy))
@@ -76,7 +87,10 @@ export function strategyOf(flags: StrategyFlags): { readonly strategy?: Strategy
   return strategy === undefined ? {} : { strategy };
 }
 
-/** --validate=all, --validate=sampled, --no-validate; the first two need a scenario with a specification. */
+/**
+ * Returns which runs are validated against the scenario's specification: `--validate=all`, `--validate=sampled` (the
+ * default) or none (`--no-validate`).
+ */
 export function validationMode(value: string | false | undefined): ValidationMode {
   if (value === undefined || value === "sampled") return "sampled";
   if (value === false) return "none";
@@ -85,7 +99,8 @@ export function validationMode(value: string | false | undefined): ValidationMod
 }
 
 /**
- * --seed S (repeatable), --seeds A..B, --seeds N. Throws UsageError for a range that is none, or both flags at once.
+ * Parses `--seed S` (repeatable), `--seeds A..B`, `--seeds N` or `--seeds unlimited`. Throws UsageError for an invalid
+ * range, or if both flags are given.
  */
 export function seedsOf(single: readonly string[], range: string | undefined, countDefault: number): Seeds {
   if (single.length > 0) {
@@ -111,19 +126,22 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
 
 export const UNLIMITED = "unlimited";
 
-/** As good as without an end: a limit ends the campaign. */
+/** Returns a practically unlimited number of seeds, for a campaign that is ended by `--time-limit` or `--until`. */
 export function endlessSeeds(text: string): Seeds {
   return { kind: "counted", count: 1_000_000_000, text, isEndless: true };
 }
 
-/** "0/4" to "3/4". */
+/** Parses the value of `--shard`, such as "1/4". Shards may be numbered from 0 or from 1. */
 export function shardOf(text: string): Shard {
   const shard = parseShard(text);
   if (shard !== null) return shard;
   throw new UsageError(`--shard: expected 1/N to N/N, or 0/N to N-1/N, such as 1/4; found ${quoted(text)}.`);
 }
 
-/** The runs of a hundred scenarios can still be counted exactly. */
+/**
+ * Largest number that `--seeds` accepts. With it, the total number of runs of a hundred scenarios is still a safe
+ * integer.
+ */
 const SEED_MAX = 10_000_000_000_000;
 
 function tooLarge(range: string): UsageError {

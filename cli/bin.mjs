@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-// The installed command. It is not built, so that it also exists where a package manager has skipped the build.
+// The entry point of the installed `seedbed` command. It is plain JavaScript, so that it can report the problem if a
+// package manager has skipped the build.
 import * as fs from "node:fs";
 import * as path from "node:path";
 
-/** The value of `EXIT.usage`, which is part of the build. */
+/** A copy of `EXIT.usage`, which cannot be imported when the build is missing. */
 const EXIT_USAGE = 64;
 
 const root = path.dirname(import.meta.dirname);
@@ -17,7 +18,7 @@ else {
 }
 
 function remedy() {
-  // The project links to a clone.
+  // The TypeScript sources exist only if the user's project links to a git clone of Seedbed.
   if (fs.existsSync(path.join(root, "cli/main.ts")))
     return `Run: npm ci --prefix "${root}" && npm run build --prefix "${root}"`;
   const source = sourceFor(process.cwd());
@@ -29,7 +30,7 @@ function remedy() {
   return `A tarball needs no script. Run: npm pack --allow-git=all --ignore-scripts=false "${source}" && ${adds[manager] ?? "npm install --save-dev"} ${tarball}`;
 }
 
-/** Where the nearest project that depends on Seedbed takes it from. */
+/** Returns the `seedbed` dependency specifier of the nearest package.json that has one, at or above `folder`. */
 function sourceFor(folder) {
   const { dependencies, devDependencies } = manifestIn(folder);
   const parent = path.dirname(folder);

@@ -1,4 +1,7 @@
-/** The flags of `seedbed campaign`: which runs they ask for, how these are done, and what contradicts itself. */
+/**
+ * Parses the flags of `seedbed campaign` into the selection of runs and the options for running them, and rejects
+ * conflicting flags.
+ */
 import * as path from "node:path";
 import type { RunningOptions } from "../campaign/campaign-options.ts";
 import type { RunChoice } from "../campaign/runs/choose.ts";
@@ -131,7 +134,9 @@ function episodesOf(args: ChoiceFlags): Pick<RunChoice, "episodes"> {
   return { episodes };
 }
 
-/** The choice of a campaign in one piece, from what its shards have on record (`flagsOf`). */
+/**
+ * Rebuilds the selection of runs of the whole, unsharded campaign from the flags that a shard stored (see `flagsOf`).
+ */
 export function storedChoice({ flags }: CampaignConfig): RunChoice {
   const {
     scenarios = [],
@@ -153,7 +158,7 @@ export function storedChoice({ flags }: CampaignConfig): RunChoice {
     : { ...choice, plan: { file: `${CAMPAIGN_FILES.config}: flags: plan`, value: plan } };
 }
 
-/** What decides which runs there are and what they do, for campaign.json. */
+/** Returns the flags to store in campaign.json: those that determine which runs there are and how they behave. */
 export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags {
   const { seed, seeds, set, grep, nemesis, strategy, until, lastFailed: onlyFailed, all, monitors, scenarios } = args;
   const validation = validationMode(args.validate);
@@ -180,7 +185,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
   };
 }
 
-/** Flags beside --resume that a campaign which goes on cannot follow. */
+/** Throws UsageError if a flag given with `--resume` conflicts with the stored campaign. */
 export function demandResumable(args: CampaignArguments, campaign: CampaignConfig): void {
   if (args.lastFailed) throw new UsageError("--resume: a campaign of --last-failed cannot be resumed. Start it again.");
   if (args.base !== undefined && campaign.base !== null && args.base !== campaign.base) {
@@ -192,7 +197,7 @@ export function demandResumable(args: CampaignArguments, campaign: CampaignConfi
     throw new UsageError("--out: a resumed campaign writes to the folder of --resume. Remove --out.");
 }
 
-/** Flags that contradict each other. */
+/** Throws UsageError if the flags of a campaign contradict each other. */
 export function demandFitting(args: CampaignArguments): void {
   const seeds = seedsOf(args.seed, args.seeds, 1);
   if (args.lastFailed && (args.seed.length > 0 || args.seeds !== undefined || args.base !== undefined))
@@ -217,7 +222,7 @@ export function demandFitting(args: CampaignArguments): void {
     throw new UsageError("--json prints one document and nothing else: it cannot be given with --reporter.");
 }
 
-/** The globs of the files to measure, which may be none; undefined if coverage is not wanted. */
+/** Returns the globs of `--coverage-files` (possibly empty), or undefined if code coverage was not requested. */
 export function coverageOf({ coverage, coverageFiles = [] }: CampaignArguments): readonly string[] | undefined {
   return coverage === true || coverageFiles.length > 0 ? coverageFiles : undefined;
 }

@@ -1,4 +1,7 @@
-/** What `campaign` and `merge` print once the failures are shrunk. The summary, and so the verdict, comes last. */
+/**
+ * Prints the final output of `campaign` and `merge`, after the failures are shrunk. The summary with the verdict comes
+ * last.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
@@ -20,12 +23,18 @@ export type CampaignEnd = {
   readonly folder: string;
   readonly report: CampaignReport;
   readonly scenarios: readonly ScenarioRef[];
-  /** Null after a merge, whose shards did the shrinking. */
+  /** The results of shrinking the failures. Null after a merge, because each shard shrank its own failures. */
   readonly shrinking: Shrinking | null;
-  /** The properties that held in a run. Stored results do not name them, so a merge has none. */
+  /**
+   * Names of the properties that were tested and valid in at least one run. Empty after a merge, because stored results
+   * do not list them.
+   */
   readonly checked: ReadonlySet<string>;
   readonly isPlanGiven: boolean;
-  /** The user did not choose the folder, and it is not the last campaign. */
+  /**
+   * True if the summary must print the results folder, because the user did not choose it and it is not recorded as the
+   * latest campaign.
+   */
   readonly isUnlisted?: boolean;
 };
 
@@ -46,7 +55,8 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
     terminal.err(`report: ${shortPath((await (await import("./library/report.ts")).writeReport(folder)).file)}\n`);
   if (!hasSummary) return;
 
-  // The log of a campaign with --out is read on another machine, where only a path means something.
+  // Failures are referred to by number only in the latest campaign. Output of a campaign with --out is often read on
+  // another machine, so it uses paths.
   const isNumbered = latestFolder(process.cwd()) === fs.realpathSync(folder);
   const repros = isNumbered ? numberedRepros(report) : [];
   const nameOf = (repro: string): string =>

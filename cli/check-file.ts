@@ -1,4 +1,7 @@
-/** Judges one file; a file that cannot be judged is refused with its reason, and the others go on. */
+/**
+ * Checks one history file. A file that cannot be checked yields a refusal with the reason, so that the remaining files
+ * are still checked.
+ */
 import { checkerFor, checkWith, optionsFromText } from "../checkers/check.ts";
 import { CheckUsageError, type HistoryChecker } from "../checkers/checker.ts";
 import { operationsOf } from "../checkers/checker.ts";
@@ -9,7 +12,7 @@ import type { CheckedHistory } from "./report/check.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 import { chunksOf } from "./history-file.ts";
 
-/** --format, --model, and the text of each --option by name. */
+/** The flags of `seedbed check`: `--format`, `--model`, and the unparsed value of each `--option` by name. */
 export type CheckRequest = {
   readonly format?: string | undefined;
   readonly model?: string | undefined;
@@ -20,7 +23,10 @@ export type Refusal = { readonly file: string; readonly refused: string };
 
 export type FileResult = CheckedHistory | Refusal;
 
-/** Like `tryFile`, and --model may also be a file, with `#name` for one of its exports. No named model has a dot. */
+/**
+ * Like `tryFile`, but `--model` may also be the path of a module, with `#name` to select an export. A dot identifies a
+ * path, since no built-in model's name has one.
+ */
 export async function tryWithModel(file: string, request: CheckRequest): Promise<FileResult> {
   const { model = "" } = request;
   if (!model.includes(".")) return tryFile(file, request);

@@ -1,11 +1,11 @@
-/** The entry of the child process that checks history files for check-runner.ts, one for each message. */
+/** The entry point of the child process that check-runner.ts starts. It checks one history file for each message. */
 import { type CheckRequest, type FileResult, tryWithModel } from "./check-file.ts";
 
 export type CheckJob = CheckRequest & { readonly file: string };
 
 export type CheckReply = { readonly result: FileResult } | { readonly isOutOfMemory: true };
 
-/** How V8 reports an array, a string or a table that cannot grow. */
+/** Matches the RangeError messages with which V8 reports that an array, a string or a hash table cannot grow. */
 const CANNOT_GROW = /allocation failed|maximum size exceeded|invalid (typed )?(array|string) (buffer )?length/i;
 
 async function reply({ file, ...request }: CheckJob): Promise<CheckReply> {

@@ -8,7 +8,7 @@ import { getHeapStatistics } from "node:v8";
 import { ownProgram } from "../runtime/processes/spawn.ts";
 import { MIB } from "../runtime/files/text-file.ts";
 import type { CheckRequest, FileResult } from "./check-file.ts";
-// This import also makes the compiler emit the child's entry.
+// This type import also makes the compiler emit check-process.ts, the entry point of the child process.
 import type { CheckJob, CheckReply } from "./check-process.ts";
 
 type Outcome = CheckReply | { readonly isInterrupted: true };
@@ -17,7 +17,10 @@ const OUT_OF_MEMORY = /out of memory|allocation failed|invalid size error|bad_al
 const HEAP_FLAG = /^--max[-_](old[-_]space|semi[-_]space|heap)[-_]size/;
 const STDERR_LENGTH_MAX = 20_000;
 
-/** The results in the order of the files; after an abort, those that were finished. */
+/**
+ * Checks the files in a child process, and returns their results in order. After an abort, returns only the finished
+ * results.
+ */
 export async function checkInChild(
   files: readonly string[],
   request: CheckRequest,
@@ -54,7 +57,10 @@ function startChild(files: readonly string[]): ChildProcess {
   });
 }
 
-/** The child gets stdin, and the descriptors that a shell passes for `<(command)`, under the same numbers. */
+/**
+ * Returns the child's stdio. The child inherits stdin and the file descriptors that a shell passes for `<(command)`,
+ * under the same numbers.
+ */
 function stdioFor(files: readonly string[]): StdioOptions {
   const stdio: (number | "inherit" | "ignore" | "pipe")[] = ["inherit", "ignore", "pipe"];
   for (const file of files) {
@@ -64,7 +70,10 @@ function stdioFor(files: readonly string[]): StdioOptions {
   return [...Array.from(stdio, (each) => each ?? "ignore"), "ipc"];
 }
 
-/** Rejects when the child ends for another reason than memory or a signal from the user. */
+/**
+ * Sends one job to the child process and waits for the outcome. Rejects if the child exits for a reason other than lack
+ * of memory, SIGINT or SIGTERM.
+ */
 function ask(child: ChildProcess, job: CheckJob): Promise<Outcome> {
   let stderr = "";
   return new Promise<Outcome>((resolve, reject) => {
@@ -78,7 +87,7 @@ function ask(child: ChildProcess, job: CheckJob): Promise<Outcome> {
       else if (signal === "SIGKILL" || OUT_OF_MEMORY.test(stderr)) resolve({ isOutOfMemory: true });
       else reject(new Error(`the check of ${job.file} ended with ${signal ?? `exit code ${code}`}:\n${stderr}`));
     });
-    // A failed send means that the child has ended, which "close" reports with the cause.
+    // Ignore a failed send: it means that the child process has exited, which the "close" event reports with the cause.
     child.send(job, () => {});
   }).finally(() => {
     child.stderr?.removeAllListeners("data");

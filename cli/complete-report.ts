@@ -1,4 +1,7 @@
-/** What the command line adds to the report of a campaign: replay commands, and the comparison with a baseline. */
+/**
+ * Completes a campaign's report with the parts that the command line adds: replay commands, and the comparison with a
+ * baseline.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { CostRequest } from "../campaign/costs/conclude.ts";
@@ -15,7 +18,10 @@ export type BaselineFlags = {
   readonly saveBaseline?: string | undefined;
 };
 
-/** Reads the baseline now, so that a wrong path is refused before any run. Throws UsageError. */
+/**
+ * Parses the baseline flags. Reads the baseline immediately, so that a wrong path throws UsageError before any run
+ * starts.
+ */
 export function costRequestOf({ baseline, costLimit, saveBaseline: saveTo }: BaselineFlags): CostRequest {
   if (costLimit !== undefined && baseline === undefined)
     throw new UsageError("--cost-limit needs --baseline. To make a baseline, use --save-baseline FILE.");
@@ -55,7 +61,7 @@ function baselineIn(folder: string): ReturnType<typeof readBaseline> {
   }
 }
 
-/** The shrunk repro if there is one, as after a campaign or in a merged shard. */
+/** Returns the path of the shrunk repro next to `repro` if that exists, and otherwise `repro` itself. */
 export function smallestFile(repro: string | null): string | null {
   const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
   return failure?.has("shrunk") === true ? failure.path("shrunk") : repro;

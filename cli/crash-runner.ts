@@ -7,23 +7,30 @@ import { processorMs, spawnRunner } from "../runtime/processes/spawn.ts";
 import type { CrashJob, CrashMessage, StuckBoot } from "./crash/messages.ts";
 
 export type Supervision = {
-  /** The processor time that one boot may take. */
+  /** Maximum processor time of one boot, that is, of one execution of the script or the verifier. */
   readonly timeoutMs: number;
-  /** Called a few times a second, with the number of boots so far. */
+  /** Called a few times a second, with the number of times that a script has been started so far. */
   readonly onProgress: (boots: number) => void;
 };
 
 const ENTRY = new URL(`./crash/main${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url);
 const HEAP_MB = 2_048;
 const POLL_MS = 200;
-/** A blocked thread uses no processor time, so real time has a limit too. */
+/**
+ * A boot may take this many times its processor time limit in real time. A blocked thread uses no processor time, so
+ * that limit alone would not stop it.
+ */
 const REAL_TIME_FACTOR = 20;
 
-/** Rejects with UsageError for scripts that cannot be checked. */
+/**
+ * Runs the crash check in a child process, and returns its report. Rejects with UsageError if the scripts cannot be
+ * checked.
+ */
 export async function checkScripts(job: CrashJob, supervision: Supervision): Promise<CrashReport> {
   const first = await attempt(job, supervision);
   if ("verdict" in first) return first;
-  // The check is deterministic: a second attempt reaches the same state, and can describe it.
+  // A boot hung or ran out of memory. The check is deterministic, so a second attempt reaches the same boot and reports
+  // it as the failure.
   const second = await attempt({ ...job, stuck: first }, supervision);
   if ("verdict" in second) return second;
   throw new UsageError(`The scripts cannot be checked, because a run fails irreproducibly: ${second.reason}.`);

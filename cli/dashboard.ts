@@ -1,4 +1,4 @@
-/** The dashboard, for the command of that name and for `campaign --dashboard`. */
+/** Opens and closes the terminal dashboard, for `seedbed dashboard` and `campaign --dashboard`. */
 import * as path from "node:path";
 import type { CampaignEvent } from "../campaign/campaign-options.ts";
 import { addToCorpus, entryOf } from "../campaign/corpus/edit.ts";
@@ -20,20 +20,22 @@ export class Dashboard {
     this.#view = loaded;
   }
 
-  /** Throws UsageError without a terminal, and without ink. */
+  /**
+   * Loads the dashboard's view. Throws UsageError if there is no terminal, or if the `ink` package is not installed.
+   */
   static async load(terminal: Terminal): Promise<Dashboard> {
     if (process.stdin.isTTY !== true || process.stdout.isTTY !== true)
       throw new UsageError(
         "dashboard needs a terminal. In a script, read the campaign's report.json instead (docs/reference/store.md).",
       );
-    // The library of colours that ink has does not know NO_COLOR.
+    // Ink's colour library ignores NO_COLOR, but honours FORCE_COLOR=0.
     if (terminal.style.level === 0) process.env["FORCE_COLOR"] = "0";
-    // Where these are set ink draws nothing but the last frame, also in a terminal.
+    // If either of these variables is set, Ink draws only the last frame, even in a terminal.
     for (const name of ["CI", "CONTINUOUS_INTEGRATION"]) delete process.env[name];
     return new Dashboard(terminal, await view());
   }
 
-  /** Settles when the reader has left. */
+  /** Shows the campaigns in `folder`. Settles when the user quits the dashboard or `close` is called. */
   show(folder: string): Promise<void> {
     const replay = ({ file, first }: Task): string =>
       this.#terminal.replayCommand(path.resolve(file), first.scenario, first.seed);
@@ -41,8 +43,9 @@ export class Dashboard {
   }
 
   /**
-   * Shows a running campaign, which is interrupted when the reader leaves. Returns what takes its events: `report` gets
-   * them once the screen is free again.
+   * Shows a running campaign, and calls `interrupt` if the user quits. Returns the handler for the campaign's events.
+   * While the dashboard is open, that handler buffers notices and divergences and drops other events; afterwards it
+   * passes events to `report`.
    */
   cover(folder: string, interrupt: () => void, report: OnEvent): OnEvent {
     let waiting: CampaignEvent[] | null = [];
@@ -63,7 +66,7 @@ export class Dashboard {
   }
 }
 
-/** Throws PackageError without ink and React. */
+/** Imports the dashboard's view. Rejects with PackageError if Ink or React is not installed. */
 function view(): Promise<typeof import("./report/dashboard/view.ts")> {
   return import("./report/dashboard/view.ts");
 }

@@ -1,4 +1,7 @@
-/** Refuses the name of a run that is no seed, because `--seed` would give it other faults. */
+/**
+ * Rejects a `--seed` that names a run whose faults came from its campaign, such as an aimed run. Used as a seed, that
+ * name would produce other faults.
+ */
 import * as path from "node:path";
 import { baseOf, isSeed, originByName, runLabel } from "../campaign/runs/run-name.ts";
 import { latestFolder, type RunLine, readLines } from "../campaign/store/store.ts";
@@ -7,10 +10,16 @@ import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import { toolCommand } from "./tool-command.ts";
 
-/** A command may read its flags several times. */
+/**
+ * The seeds for which a warning was printed. It prevents repeated warnings, since a command may parse its flags several
+ * times.
+ */
 const warned = new Set<string>();
 
-/** Only the results of the last campaign are evidence. A name that merely looks like such a run's gets a warning. */
+/**
+ * Throws UsageError if the last campaign's results show that `seed` names a run whose faults came from the campaign and
+ * not from a seed. Only warns if the name merely looks like that of such a run.
+ */
 export function demandSeed(seed: string): void {
   const presumed = { seed, origin: originByName({ seed }) };
   if (isSeed(presumed) || warned.has(seed)) return;

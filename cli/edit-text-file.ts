@@ -4,7 +4,10 @@ import { shownPath, UsageError } from "../runtime/command/errors.ts";
 import { encodingOf } from "../runtime/files/text-decoder.ts";
 import { replaceFile } from "./write-out.ts";
 
-/** `before` is the file's text as `readTextFile` gave it. Throws UsageError. */
+/**
+ * Replaces a file's text with `after`. `before` must be its current text, as `readTextFile` returned it. Throws
+ * UsageError.
+ */
 export function editTextFile(file: string, before: string, after: string): void {
   try {
     const target = fs.realpathSync(file);
@@ -18,7 +21,9 @@ export function editTextFile(file: string, before: string, after: string): void 
   }
 }
 
-/** The lines before the first change and after the last keep their bytes. */
+/**
+ * Returns the file's new bytes. The lines before the first change and after the last change keep their original bytes.
+ */
 function edited(bytes: Buffer, before: readonly string[], after: readonly string[]): Buffer {
   const encoding = encodingOf(bytes);
   const units = encoding === "utf-8" ? "latin1" : "utf16le";
@@ -40,7 +45,10 @@ function edited(bytes: Buffer, before: readonly string[], after: readonly string
   );
 }
 
-/** One character for each byte. A lone surrogate is the reader's escape for a byte that is not UTF-8. */
+/**
+ * Returns the UTF-8 bytes of a character as a Latin-1 string. A lone surrogate becomes the single invalid byte that
+ * `readTextFile` escaped with it.
+ */
 function utf8Bytes(char: string): string {
   return char < "\x80" ? char : Buffer.from(char, /[\uDC80-\uDCFF]/u.test(char) ? "latin1" : "utf8").toString("latin1");
 }

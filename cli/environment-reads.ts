@@ -6,11 +6,15 @@ import { guestUse } from "../runtime/guest-bridge/guest-use.ts";
 import { forgetUserFiles } from "../runtime/user-code/reload.ts";
 import { type OpenedRepro, recordedOptions } from "./open-repro.ts";
 
-/** Loads the scenario again and repeats the run, so that watching cannot disturb the replay itself. */
+/**
+ * Returns the names of the environment variables that the user's code reads. It reloads the scenario and repeats the
+ * run, so that the instrumentation cannot affect the actual replay.
+ */
 export async function variablesReadBy(opened: OpenedRepro): Promise<string[]> {
   const names = new Set<string>();
   const real = process.env;
-  // A spread describes each variable before it copies it, and that says nothing about which ones matter.
+  // The variable whose property descriptor was just read. `{ ...process.env }` reads each descriptor before the value,
+  // and such copies do not count as uses.
   let described: string | symbol | undefined;
   const get = (target: NodeJS.ProcessEnv, name: string | symbol): unknown => {
     if (typeof name === "string" && name !== described && runAs(null, () => isCalledByUser(get))) names.add(name);

@@ -1,4 +1,4 @@
-/** The first step of `seedbed explain`: an unshrunk failure is made smaller, so that it has few steps to choose from. */
+/** The first step of `seedbed explain`: shrinks an unshrunk failure, so that its explanation has fewer steps. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { failureRepro, hashJson, Provenance, readRepro } from "../campaign/failures/repro.ts";
@@ -15,7 +15,10 @@ import { isReproOfEpisodes } from "./open-repro.ts";
 
 const FOLDER = path.join(".seedbed", "shrunk");
 
-/** Null if the original is to be explained. A campaign's failure, which has a `number`, is stored as `shrink` does it. */
+/**
+ * Shrinks a failure and explains the result. Returns null if the caller should explain the original run instead. If
+ * `number` identifies a failure of the last campaign, the shrunk repro is stored next to the original.
+ */
 export async function explainShrunk(
   given: string | ExplainableRun,
   options: CommandOptions,
@@ -40,7 +43,8 @@ export async function explainShrunk(
   } catch (error) {
     return giveUp((error as Error).message);
   }
-  // An explanation of the original would repeat them.
+  // Hold back the notices until shrinking succeeds. Otherwise the original run is explained, which would print them
+  // again.
   const notices: Notice[] = [];
   const {
     hasAllSteps: _,

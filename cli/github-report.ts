@@ -1,4 +1,7 @@
-/** Hands a campaign to GitHub: annotations as lines of the log, the summary in the file that the runner names. */
+/**
+ * Reports a campaign to GitHub Actions: annotations go to the log, and the summary to the file named by
+ * GITHUB_STEP_SUMMARY.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
@@ -16,11 +19,16 @@ export type GithubOptions = {
   readonly scenarios: readonly ScenarioRef[];
   readonly examples: readonly Example[];
   readonly terminal: Terminal;
-  /** The document is alone on stdout; the runner reads stderr, too. */
+  /**
+   * True if stdout is reserved for the JSON report. Annotations then go to stderr, which GitHub's runner also reads.
+   */
   readonly isBesideJson: boolean;
 };
 
-/** Outside a job (no GITHUB_STEP_SUMMARY) the annotations alone. A summary that cannot be written changes no verdict. */
+/**
+ * Prints the annotations, and appends the job summary if GITHUB_STEP_SUMMARY is set. A failure to write the summary is
+ * reported, but does not change the verdict.
+ */
 export function writeGithub(
   report: CampaignReport,
   { scenarios, examples, terminal, isBesideJson }: GithubOptions,
@@ -41,7 +49,8 @@ export function writeGithub(
         : block(report, found, { style: makeStyle(false, false, {}), isNumbered: false, nextOf });
     },
   };
-  // The terminal would escape these, the only workflow commands that Seedbed prints.
+  // Write the annotations directly to the stream, because `Terminal` escapes GitHub workflow commands. These are the
+  // only ones that Seedbed prints.
   const stream = isBesideJson ? process.stderr : process.stdout;
   for (const line of githubAnnotations(report, wish)) stream.write(`${line}\n`);
   const file = env["GITHUB_STEP_SUMMARY"];
@@ -57,7 +66,10 @@ export function isOnGithub(): boolean {
   return process.env["GITHUB_ACTIONS"] === "true";
 }
 
-/** GitHub finds files from the root of the repository, and the campaign may have been started below it. */
+/**
+ * Returns where a scenario is defined, with the path relative to the repository's root as GitHub expects. The campaign
+ * may have been started in a subfolder.
+ */
 function placeIn(scenarios: readonly ScenarioRef[], name: string, workspace: string | undefined): ScenarioPlace | null {
   const ref = scenarios.find((each) => each.name === name);
   const place = ref === undefined ? null : scenarioPlace(ref);

@@ -9,16 +9,24 @@ import { Worker } from "node:worker_threads";
 import { EXIT } from "../runtime/command/errors.ts";
 
 const MIB = 1 << 20;
-/** Part of `heap_size_limit`, but not available to objects that live long. */
+/** Size of V8's young generation. It is included in `heap_size_limit`, but is not available to long-lived objects. */
 const YOUNG_GENERATION_BYTES = 48 * MIB;
-/** V8 may give up from 80% on, when collections free too little. */
+/**
+ * The share of the heap at which the command exits. V8 may abort from 80% on, if garbage collection frees too little.
+ */
 const USED_SHARE_MAX = 0.78;
 const POLL_MS_MIN = 20;
-/** No heap grows faster, so the watcher can sleep for as long as the free memory would last at this rate. */
+/**
+ * An upper bound on how fast a heap grows. The watcher thread sleeps for as long as the free memory would last at this
+ * rate.
+ */
 const GROWTH_BYTES_PER_MS = 4 * MIB;
 const CHECK = "seedbed.checkHeap";
 
-/** The resident size is cheap to read and is never below the used heap, so the main thread is rarely interrupted. */
+/**
+ * Source code of the watcher thread. It polls the resident set size, which is cheap to read and never below the used
+ * heap, and interrupts the main thread only when that exceeds the limit.
+ */
 const WATCHER = `
 const { workerData: { bytesMax, expression } } = process.getBuiltinModule("node:worker_threads");
 (function poll() {
@@ -34,7 +42,7 @@ const { workerData: { bytesMax, expression } } = process.getBuiltinModule("node:
 export function watchHeap(): void {
   const limitBytes = getHeapStatistics().heap_size_limit;
   const bytesMax = Math.max(limitBytes / 2, USED_SHARE_MAX * (limitBytes - YOUNG_GENERATION_BYTES));
-  // The check may run inside a simulated host, where these functions are guarded: take the originals now.
+  // Capture the original functions now, because the heap check may run inside a simulated host, where they are guarded.
   const { reallyExit } = process as unknown as { reallyExit: (code: number) => never };
   const real = { getHeapStatistics, writeSync, closeSync, openSync, exit: reallyExit.bind(process) };
   const check = (): void => {
@@ -45,14 +53,16 @@ export function watchHeap(): void {
       `seedbed: out of memory: the heap of ${limitMib} MiB is nearly full, so the verdict is unknown. ` +
         `Raise the limit with NODE_OPTIONS=--max-old-space-size=${2 * limitMib}, or use a smaller input.\n`,
     );
-    // Node would add a line about the debugger. The reopened descriptor is the lowest free one, 2.
+    // Redirect stderr to the null device, or Node would print a line about the debugger on exit. The open reuses the
+    // lowest free descriptor, 2.
     real.closeSync(2);
     real.openSync(devNull, "w");
     real.exit(EXIT.unknown);
   };
   Object.defineProperty(process, Symbol.for(CHECK), { value: check });
   const workerData = { bytesMax, expression: `process[Symbol.for("${CHECK}")]()` };
-  // Without threads or an inspector (Node's permission model, some builds) the command still works, unwatched.
+  // Without worker threads or an inspector (Node's permission model, some builds), the command runs without the heap
+  // watcher.
   try {
     new Worker(WATCHER, { eval: true, execArgv: [], env: {}, workerData }).on("error", () => {}).unref();
   } catch {}

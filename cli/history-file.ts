@@ -5,14 +5,22 @@ import { BINARY } from "../checkers/formats/read-history.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 import { MIB, readTextChunks } from "../runtime/files/text-file.ts";
 
-/** An invocation as EDN, JSON and Jepsen's logs write it. */
+/** Matches an operation's invocation in a history in EDN, JSON or Jepsen's log format. */
 const INVOCATION = /:type\s+:invoke\b|"type"\s*:\s*"invoke"|\s:invoke\s+:/g;
-/** No invocation is shorter, so a small file needs no count. */
+/**
+ * A lower bound on the length of an invocation. A file too small to exceed the limit on operations is not counted in
+ * advance.
+ */
 const INVOCATION_BYTES_MIN = 12;
-/** Characters carried into the next chunk, for an invocation that lies across two. */
+/**
+ * Number of characters carried over to the next chunk, so that an invocation that spans two chunks is still matched.
+ */
 const TAIL_LENGTH = 64;
 
-/** The text in chunks. Throws UsageError for a file that is not text, and HistoryError for too many operations. */
+/**
+ * Yields the text of a history file in chunks. Throws UsageError if the file is not text, and HistoryError if it has
+ * too many operations.
+ */
 export function* chunksOf(file: string): Generator<string> {
   const read = (): Generator<string> => readTextChunks(file, { bytesMax: HISTORY_LIMITS.fileMibMax * MIB });
   try {
@@ -24,7 +32,10 @@ export function* chunksOf(file: string): Generator<string> {
   }
 }
 
-/** 0 for a pipe, which can be read only once, and for a file whose error the reader reports. */
+/**
+ * Returns the size of a regular file. Returns 0 for a pipe, which can be read only once, and for an inaccessible file,
+ * whose error is reported when it is read.
+ */
 function sizeOf(file: string): number {
   try {
     const stats = fs.statSync(file);
@@ -34,7 +45,10 @@ function sizeOf(file: string): number {
   }
 }
 
-/** Counting takes seconds where parsing up to the limit takes minutes. The reader counts again, exactly. */
+/**
+ * Throws HistoryError if a quick count finds too many invocations. This takes seconds, whereas parsing up to the limit
+ * takes minutes. The parser later counts exactly.
+ */
 function countInvocations(chunks: Iterable<string>): void {
   let count = 0;
   let tail = "";

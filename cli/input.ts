@@ -1,6 +1,6 @@
 /**
- * What commands run: one scenario with a seed, settings and a plan from the command line, and the files that flags
- * name.
+ * Builds the input of a single run (scenario, seed, settings and fault plan) from the command line, and executes that
+ * run.
  */
 import * as fs from "node:fs";
 import { type Cataloged, selectScenarios } from "../campaign/catalog.ts";
@@ -23,7 +23,7 @@ import { runFlags } from "./repeat-run.ts";
 import { toolCommand } from "./tool-command.ts";
 import { demandSeed } from "./demand-seed.ts";
 
-/** The flags that say what is run. */
+/** The flags that define the input of a single run. */
 export type InputFlags = {
   readonly seed?: string | undefined;
   readonly set: readonly string[];
@@ -39,10 +39,10 @@ export type InputArguments = InputFlags & {
   readonly color?: boolean | undefined;
 };
 
-/** A plan with the most faults that are allowed takes about a fifth of this. */
+/** Maximum size of a fault plan file. A plan with the maximum number of faults takes about a fifth of this. */
 const PLAN_BYTES_MAX = 16 * MIB;
 
-/** The plan that a flag names. Throws UsageError. */
+/** Reads and parses the JSON file of a fault plan, as given with `--plan`. Throws UsageError. */
 export function readJson(file: string): unknown {
   const text = readTextFile(file, PLAN_BYTES_MAX);
   const plan = parseJson(text, file);
@@ -56,12 +56,18 @@ export function inputOf({ set, plan, strategy }: InputFlags, seed: string): RunI
   return { seed, settings: pairs("--set", set), ...drawn, ...(plan === undefined ? {} : { plan: readJson(plan) }) };
 }
 
-/** The command line that runs the same input again: `command` is "replay" or "tla validate". */
+/**
+ * Returns the command line that runs the same input again. `command` is a subcommand, such as "replay" or "tla
+ * validate".
+ */
 export function commandFor(command: string, target: string, seed: string, args: InputFlags): string {
   return [toolCommand(), command, shellPath(target), shellFlag("--seed", seed), ...runFlags(args)].join(" ");
 }
 
-/** A path of a file that is not a scenario file; a name of a scenario has no such ending. */
+/**
+ * True if `target` is taken to be a repro rather than a scenario: it ends in .json or .jsonl, or is an existing path
+ * that is not a JavaScript or TypeScript file.
+ */
 export function isReproFile(target: string): boolean {
   return /\.jsonl?$/i.test(target) || (fs.existsSync(target) && !/\.[cm]?[jt]s$/i.test(target));
 }
@@ -77,7 +83,10 @@ export async function oneScenario(argument: string): Promise<Cataloged> {
   );
 }
 
-/** Executes the run. Errors of its input are told by the flags, or the file of the plan, that they come from. */
+/**
+ * Executes the run and measures its real time. An invalid setting or plan becomes a UsageError that names `--set` or
+ * the plan's file.
+ */
 export async function timed(
   { scenario }: Cataloged,
   input: RunInput,
@@ -102,7 +111,7 @@ export async function timed(
   }
 }
 
-/** To the microsecond. */
+/** Returns the real time since `startMs`, in milliseconds, rounded to the microsecond. */
 export function millisecondsSince(startMs: number): number {
   return Math.round((performance.now() - startMs) * 1000) / 1000;
 }

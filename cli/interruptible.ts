@@ -1,6 +1,6 @@
 /**
- * Runs what may keep this thread busy without an end, such as a program under test that loops. A listener would never
- * hear of Ctrl-C then: while `work` runs, signals end the process by themselves.
+ * Runs `work` with the SIGINT and SIGTERM listeners removed, so that these signals end the process directly. Use it for
+ * work that may block the thread forever, such as a looping program under test, when a listener would never be called.
  */
 export async function interruptible<T>(work: () => Promise<T>): Promise<T> {
   const held = (["SIGINT", "SIGTERM"] as const).map((signal) => ({ signal, listeners: process.listeners(signal) }));

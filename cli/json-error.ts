@@ -1,4 +1,4 @@
-/** The document that a usage error prints with `--json` (docs/reference/cli.md#json). */
+/** Prints a usage error as a JSON document when `--json` is given (docs/reference/cli.md#json). */
 import { EXIT } from "../runtime/command/errors.ts";
 import { escapeCommands, maskArguments, maskPasswords } from "../runtime/text/printable.ts";
 
@@ -13,7 +13,7 @@ export function jsonErrorPrinter(words: readonly string[]): (message: string) =>
   const { stdout } = process;
   const write = stdout.write;
   let hasOutput = false;
-  // A stream to a file does not count its bytes.
+  // Wrap `write` to detect output, because stdout does not count the bytes written when it is redirected to a file.
   stdout.write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
     hasOutput ||= chunk.length > 0;
     return Reflect.apply(write, stdout, [chunk, ...rest]);
@@ -26,7 +26,10 @@ export function jsonErrorPrinter(words: readonly string[]): (message: string) =>
   };
 }
 
-/** Reads the flag as the parser does, which gives no result for a command line that it refuses. */
+/**
+ * True if the command line enables `--json`. It mimics the argument parser, which gives no result for a command line
+ * that it rejects.
+ */
 function asksForJson(words: readonly string[]): boolean {
   const flags = words.includes("--") ? words.slice(0, words.indexOf("--")) : words;
   const last = flags.findLastIndex((word) => /^--(?:no-)?json(?:=|$)/.test(word));

@@ -1,4 +1,4 @@
-/** The last campaign as the default target of commands, and the numbers of its failures. */
+/** Resolves a command's target from the last campaign: the campaign's folder, or one of its failures by number. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { numberedRepros, reportSoFar } from "../campaign/failures/numbered-failures.ts";
@@ -9,7 +9,10 @@ import { counted } from "../runtime/text/numbers.ts";
 import { shellPath } from "../runtime/text/shell.ts";
 import { makeTerminal } from "./terminal.ts";
 
-/** What a command works on. `name` is how a further command refers to it, and is safe in a shell. */
+/**
+ * The repro or scenario that a command works on. `name` refers to it in suggested commands, and is quoted for the
+ * shell. `isNumbered` is true for a numbered failure of the last campaign.
+ */
 export type Target = { readonly target: string; readonly name: string; readonly isNumbered: boolean };
 
 /** The directory of the last campaign that was started in the working directory. Throws UsageError if there is none. */
@@ -22,8 +25,8 @@ export function latestCampaign(command: string): string {
 }
 
 /**
- * A number, or no argument, is a failure of the last campaign: its shrunk repro if it has one. With a seed, the argument
- * is a scenario. Throws UsageError.
+ * Resolves a command's argument. A number selects that failure of the last campaign, and no argument selects failure 1;
+ * its shrunk repro is preferred unless `isOriginal`. With a seed, the argument is a scenario. Throws UsageError.
  */
 export function targetOf(command: string, given: string | undefined, seed?: string, isOriginal = false): Target {
   if (given === undefined && seed !== undefined)

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The entry: one command line, the promise of exit codes, and how errors are told. Loads nothing large before signals
- * have a handler.
+ * The entry point of the command line. It runs one command, prints errors, and ensures the documented exit codes. It
+ * loads no large module before the signal handlers are installed.
  */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,7 +12,9 @@ import { jsonErrorPrinter } from "./json-error.ts";
 
 const words = process.argv.slice(2);
 const printJsonError = jsonErrorPrinter(words);
-/** While a scenario file is loading, `process.exit` is replaced by a function that throws. */
+/**
+ * The original `process.exit`. While a scenario file is loading, the global one is replaced by a function that throws.
+ */
 const exit = process.exit.bind(process);
 let isOutputLost = false;
 
@@ -27,9 +29,9 @@ function tellUsageError(message: string): void {
 }
 
 /**
- * A reader that has seen enough (`seedbed list | head`) closes the pipe: the command goes on quietly to the exit code
- * of its verdict. Results that cannot be written to a file (a full disk) are an error, told once; what a campaign
- * stores is not touched by it.
+ * Handles write errors on stdout. If the pipe was closed (`seedbed list | head`), the command continues silently and
+ * exits with the code of its verdict. Any other error, such as a full disk, is reported once and sets the exit code to
+ * `EXIT.internal`; a campaign's stored results are unaffected.
  */
 function watchOutput(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
@@ -37,7 +39,7 @@ function watchOutput(): void {
     isOutputLost = true;
     printError(`seedbed: stdout cannot be written: ${error.code ?? error.message}. Its output is lost.\n`);
   });
-  // Progress that nobody can read changes no result.
+  // Ignore write errors on stderr, because lost progress output does not change the result.
   process.stderr.on("error", () => {});
   process.on("exit", () => {
     if (isOutputLost) process.exitCode = EXIT.internal;
@@ -45,8 +47,8 @@ function watchOutput(): void {
 }
 
 /**
- * Until a command listens itself, and again once it has heard a first signal, a signal ends the process with the
- * promised code.
+ * Makes SIGINT and SIGTERM exit with `EXIT.interrupted` whenever the command has no listener of its own: before it
+ * installs one, and after its one-time listener has fired.
  */
 function watchSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
@@ -56,17 +58,23 @@ function watchSignals(): void {
   }
 }
 
-/** Started by a test (cli/vitest/tool.ts): when the test runner is gone, nobody waits for the verdict. */
+/**
+ * Terminates this process when its parent disconnects. This applies if a test runner started it with an IPC channel
+ * (cli/vitest/tool.ts).
+ */
 function watchParent(): void {
-  // It may have gone while this process was starting.
+  // The parent process may already have exited while this process was starting.
   if (process.connected === false) process.exit(EXIT.interrupted);
   if (process.channel === undefined) return;
-  // On Windows, a real signal would run no handler.
+  // Emit the SIGTERM event directly if it has listeners, because on Windows a real signal would run no handler.
   process.on("disconnect", () => process.emit("SIGTERM", "SIGTERM") || process.kill(process.pid, "SIGTERM"));
   process.channel.unref();
 }
 
-/** What a scenario file started at its top level may throw long after it was loaded. */
+/**
+ * Handles uncaught errors and rejections. An error without Seedbed's frames in its stack is reported as a usage error:
+ * it comes from work that a scenario file started at its top level.
+ */
 function watchStrays(): void {
   const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
   const onStray = (error: unknown): void => {
@@ -85,7 +93,10 @@ function watchStrays(): void {
   process.on("uncaughtException", onStray).on("unhandledRejection", onStray);
 }
 
-/** In a clone, the place and text of an error with which the stripper, Node's linker or tsx refuses a source. */
+/**
+ * Returns the location and message of a syntax error in a TypeScript source, as reported by type stripping, Node's
+ * module linker or tsx. Returns null for other errors, and unless Seedbed runs from a clone.
+ */
 function syntaxErrorOf(error: unknown): string | null {
   if (!import.meta.url.endsWith(".ts")) return null;
   const { name, message = "", stack = "" } = Object(error) as Partial<Error>;
@@ -94,7 +105,7 @@ function syntaxErrorOf(error: unknown): string | null {
   return place === undefined ? null : `${place}: ${message}`;
 }
 
-/** Writes what went wrong to stderr and sets the exit code. */
+/** Prints the error to stderr and sets the matching exit code. */
 function tell(thrown: unknown): void {
   const syntax = syntaxErrorOf(thrown);
   const error = syntax === null ? thrown : new UsageError(`syntax error in ${syntax}`);
@@ -126,7 +137,7 @@ function tell(thrown: unknown): void {
   );
 }
 
-/** The production host handles a server's signals and uncaught errors. */
+/** True for `seedbed serve`, whose production host handles signals and uncaught errors itself. */
 const isServing = words.find((word) => !word.startsWith("-")) === "serve";
 watchOutput();
 if (!isServing) {
@@ -135,10 +146,10 @@ if (!isServing) {
 }
 watchParent();
 try {
-  // Scripts ask for it often, and it needs no parser.
+  // Handle --version without loading the argument parser, because scripts call it often.
   if (words.length === 1 && words[0] === "--version") await printVersion();
   else {
-    // The organizer stays open all day, and the watcher's thread keeps waking up.
+    // Skip the heap watcher for long-running commands such as `organize`, because its thread wakes up periodically.
     if (!isServing && words[0] !== "organize" && !words.includes("--help"))
       (await import("./heap-watch.ts")).watchHeap();
     const { main } = await import("./program.ts");
@@ -146,7 +157,8 @@ try {
   }
 } catch (error) {
   tell(error);
-  // The failed command may have left a runner or a timer behind, which would keep the process alive.
+  // Exit explicitly after an internal error: the failed command may have left a child process or a timer that would
+  // keep this process alive.
   if (process.exitCode === EXIT.internal)
     process.stdout.write("", () => process.stderr.write("", () => process.exit()));
 }

@@ -1,13 +1,17 @@
 /**
- * Separates Seedbed's own colours from escape sequences in the text that it prints. A marked style writes a random token
- * for the escape character; the terminal escapes every real one, then restores the tokens.
+ * Distinguishes Seedbed's own colour codes from escape sequences in the text that it prints. A marked style emits a
+ * random token instead of the escape character. `Terminal` neutralizes all real escape characters, and then turns the
+ * tokens into escape characters.
  */
 import { randomBytes } from "node:crypto";
 import type { ChalkInstance } from "chalk";
 import { escapeControls } from "../runtime/text/printable.ts";
 
 const ESCAPE = "\u001b";
-/** The quotation mark ends a URL or a password for `maskPasswords`, which therefore never swallows a token. */
+/**
+ * The placeholder for the escape character. It starts with a quotation mark, at which `maskPasswords` ends a URL or a
+ * password, so masking never removes the placeholder.
+ */
 const TOKEN = `"\uE000${randomBytes(8).toString("hex")}`;
 
 export function markedStyle(style: ChalkInstance): ChalkInstance {

@@ -1,4 +1,4 @@
-/** Loads the plain model that `check --model FILE` names. */
+/** Loads the user's model (a sequential specification) from the file given with `check --model FILE`. */
 import * as fs from "node:fs";
 import { loadUserFile } from "../campaign/load-file.ts";
 import type { HistoryChecker } from "../checkers/checker.ts";
@@ -6,7 +6,10 @@ import { plainChecker } from "../checkers/linearizability/plain/checker.ts";
 import type { PlainModel } from "../checkers/linearizability/plain/model.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 
-/** Throws UsageError unless the file exports exactly one model, or `#name` selects one. */
+/**
+ * Returns a checker for the model that `reference` (FILE or FILE#name) identifies. Throws UsageError unless it
+ * identifies exactly one exported model.
+ */
 export async function checkerIn(reference: string): Promise<HistoryChecker> {
   const [file = "", name] = reference.split(/#(?=[\w$]+$)/);
   if (!fs.statSync(file, { throwIfNoEntry: false })?.isFile())

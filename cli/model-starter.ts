@@ -54,7 +54,10 @@ export const seats = workload({
 });
 `;
 
-/** Throws UsageError for a workload whose starter exists only in JavaScript. */
+/**
+ * Returns the TypeScript starter project. Throws UsageError for any workload but "model", since the other starters
+ * exist only in JavaScript.
+ */
 export function typeScriptStarterOf(workload: string): Starter {
   if (workload !== "model") throw new UsageError("--typescript needs --workload model, or no workload.");
   return { name: "seats", scenario: "seats.scenario.ts", files: { "seats.ts": SYSTEM, "seats.scenario.ts": SCENARIO } };

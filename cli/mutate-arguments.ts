@@ -34,7 +34,7 @@ const DEFAULTS: Omit<MutationChoice, "base"> = {
 
 const SEEDS_MAX = 1_000_000_000;
 
-/** The choice of a new test. Throws UsageError. */
+/** Returns the settings of a new mutation test: the flags merged with the defaults. Throws UsageError. */
 export function choiceOf(args: MutateArguments): MutationChoice {
   const given = givenOf(args);
   if (given.scenarios === undefined)
@@ -46,7 +46,10 @@ export function choiceOf(args: MutateArguments): MutationChoice {
   return { ...DEFAULTS, base: given.sampleSeed ?? DEFAULTS.sampleSeed, ...given };
 }
 
-/** A resumed test keeps its choice: flags may repeat it, but not change it. Throws UsageError. */
+/**
+ * Throws UsageError if a flag given with `--resume` differs from the stored settings of the mutation test. Repeating a
+ * stored value is allowed.
+ */
 export function demandSameChoice(args: MutateArguments, stored: MutationChoice): void {
   if (args.out !== undefined) throw new UsageError("--resume continues in its directory, so --out cannot be given.");
   const names: { readonly [field: string]: string } = {

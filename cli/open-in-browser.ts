@@ -5,7 +5,7 @@ import { printable } from "../runtime/text/printable.ts";
 
 const OPENERS: { readonly [platform: string]: readonly [string, ...string[]] } = {
   darwin: ["open"],
-  // Not `cmd /c start`, which would interpret "&" and "%" in the name of the file.
+  // Use explorer.exe rather than `cmd /c start`, which would interpret "&" and "%" in the file's name.
   win32: ["explorer.exe"],
 };
 

@@ -1,6 +1,6 @@
 /**
- * Opens a repro: finds its scenario, builds its catalogued bug again where it has one, and says what is not as it
- * was.
+ * Opens a repro: loads its scenario, rebuilds the catalogued bug that it was recorded with, if any, and reports what
+ * has changed since the recording.
  */
 import { BUGS } from "../scenarios/bugs.ts";
 import { CORRECT_CHANGES } from "../scenarios/correct-changes.ts";
@@ -30,19 +30,30 @@ import { episodeNumber, runsEpisodes } from "../run/episodes/episodes.ts";
 export type OpenedRepro = {
   readonly repro: Repro;
   readonly entry: Cataloged;
-  /** The kind of failure that it stands for, whose property commands describe. Repros of early releases have none. */
+  /**
+   * The kind of failure that the repro represents. Commands describe that kind's property first. Undefined for repros
+   * of early releases.
+   */
   readonly kind: string | undefined;
-  /** Runs the scenario: the tool's, or that of the mutant whose bug was built in. */
+  /**
+   * The function that executes runs: Seedbed's own, or that of the patched build (mutant) if the repro has a catalogued
+   * bug.
+   */
   readonly execute: typeof execute;
-  /** The runner of that mutant; absent: the tool's. */
+  /** The runner module of the patched build (mutant). Absent if the repro uses Seedbed's normal runner. */
   readonly runnerEntry?: URL;
-  /** What is not as it was when it was recorded, a sentence each. */
+  /**
+   * What has changed since the repro was recorded, such as the code or Seedbed's version. Each entry is one sentence.
+   */
   readonly differences: readonly string[];
-  /** What a reader should know and what is as it was. */
+  /** Notes for the user that are not changes since the recording, such as which catalogued bug was applied. */
   readonly notices: readonly string[];
 };
 
-/** Reads a repro and finds its scenario; `tell` hears what differs before the scenario is loaded. Throws UsageError. */
+/**
+ * Reads a repro and loads its scenario. The callback receives the changes since the recording twice: those known before
+ * the scenario is loaded, and then those of its specification. Throws UsageError.
+ */
 export async function openRepro(
   target: string,
   scenarioFile: string | undefined,
@@ -63,7 +74,8 @@ export async function openRepro(
   const ref = { name: repro.scenario, file: located.file };
   const code = bug === null ? { execute, loadScenario } : await loadMutant(bug);
   const scenario = await scenarioOf(target, ref, code.loadScenario);
-  // Its errors would be classes of the mutant: what is wrong with the input is found here.
+  // Validate the input here, because the patched build throws its own error classes, which the caller would not
+  // recognize.
   if (bug !== null) demandInput(scenario, repro.input, reproPlaces(target));
   const { id, title } = bug?.bug ?? {};
   const applied = title === undefined ? `the correct change ${id}` : `bug ${id} of the bug catalogue (${title})`;
@@ -81,9 +93,12 @@ export async function openRepro(
   };
 }
 
-/** A note for each deleted design rule that the repro was recorded for. Only its replay rules out an obligation. */
+/**
+ * Returns a note for each deleted design rule that the repro was recorded for. The replayed run is needed to rule out
+ * that the repro shows a violated correctness property instead.
+ */
 export function notesOnDeletedRules(repro: Repro, replayed: RunOutcome): string[] {
-  // Repros of early releases name only their property.
+  // Repros of early releases store no kinds of failure, only the violated property.
   const kinds = repro.kinds ?? repro.shrunk?.signatures.map(describeSignature) ?? [repro.property ?? []].flat();
   const rerun = { kinds: describeKinds(replayed), digest: replayed.result.digest };
   return deletedRulesOf({ ...repro, kinds }, rerun).map(
@@ -98,14 +113,16 @@ function storedKind(target: string, { shrunk, kinds }: Repro): string | undefine
   return (kinds?.length ?? 0) > 1 ? (exampleKindOf(target) ?? kinds![0]) : kinds?.[0];
 }
 
-/** Executes runs so that the property of the repro's kind comes first in their outcome. */
+/**
+ * Wraps the repro's `execute` function, so that each outcome lists the property of the repro's kind of failure first.
+ */
 export function describing({ execute: run, kind }: Pick<OpenedRepro, "execute" | "kind">): typeof execute {
   return async (...args) => leadingWith(await run(...args), kind);
 }
 
 /**
- * How the run of a repro was recorded. The hunt lets runs of a mutant go on when a monitor fires, to see what clients
- * would see; a shrunk one ended there.
+ * Returns the run options with which the repro was recorded. A search for a catalogued bug continues past a monitor's
+ * violation, to see what clients would observe; a shrunk run ends at the violation.
  */
 export function recordedOptions({ repro, entry }: OpenedRepro): Omit<RunsAs, "scenario"> {
   const { scenario: _, ...options } = recordedAs(repro, entry);
@@ -117,7 +134,7 @@ export function recordedOptions({ repro, entry }: OpenedRepro): Omit<RunsAs, "sc
   };
 }
 
-/** Builds the bug of a repro again. Throws UsageError where that cannot be done. */
+/** Rebuilds the patched code (mutant) for the repro's catalogued bug. Throws UsageError if that is not possible. */
 function mutantOf(target: string, { id }: NonNullable<Repro["bug"]>, file: string | null): Mutant {
   if (file !== null)
     throw new UsageError(
@@ -137,7 +154,10 @@ function mutantOf(target: string, { id }: NonNullable<Repro["bug"]>, file: strin
   }
 }
 
-/** Throws UsageError that names the repro too: the name in it may be what is wrong. */
+/**
+ * Loads the repro's scenario. A UsageError is rethrown with the repro's path, because the scenario name in the repro
+ * may be what is wrong.
+ */
 async function scenarioOf(
   target: string,
   ref: Cataloged["ref"],
@@ -146,13 +166,16 @@ async function scenarioOf(
   try {
     return await load(ref);
   } catch (error) {
-    // By name: the UsageError of a mutant is a class of its own.
+    // Compare by name, because a patched build (mutant) has its own UsageError class.
     const isOfUser = error instanceof Error && error.name === UsageError.name;
     throw isOfUser ? new UsageError(`${target}: scenario: ${error.message}`) : error;
   }
 }
 
-/** Throws UsageError if the recorded failure can no longer be checked. */
+/**
+ * Describes how the scenario's specification has changed since the repro was recorded. Throws UsageError if the repro
+ * records a mismatch with a specification that no longer exists.
+ */
 function differencesOfSpecification(target: string, repro: Repro, scenario: Cataloged["scenario"]): string[] {
   if (repro.isValidated !== true) return [];
   if (hasSpecification(scenario)) {
@@ -167,22 +190,30 @@ function differencesOfSpecification(target: string, repro: Repro, scenario: Cata
   );
 }
 
-/** Another version or build of Node rarely changes a run, so commands mention it only if the run differs. */
+/**
+ * Describes how the current Node version or build differs from the recorded one. This rarely changes a run, so commands
+ * print it only if the replay differs.
+ */
 export function differencesOfNode(repro: Repro): string[] {
   const now = process.versions.node;
   const major = (version: string): string => version.split(".")[0] ?? "";
-  // Guests run on the library of Node itself, which changes with every release.
+  // Guest programs use Node's own library, which changes with every release, so for them any difference in the version
+  // counts.
   const hasGuests = Object.keys(repro.programs ?? {}).some((name) => !name.startsWith(GO_PROGRAM));
   const isOther = hasGuests ? repro.node !== now : major(repro.node) !== major(now);
   if (isOther) return [`Node is ${now}, it was ${repro.node}`];
-  // A built-in system on `Host` uses none of these libraries.
+  // Compare the versions of Node's bundled libraries only for guests and users' scenarios. Built-in systems use none of
+  // those libraries.
   const libraries = Object.entries((hasGuests || repro.file !== null ? repro.nodeLibraries : null) ?? {})
     .map(([name, was]) => ({ name, was, version: process.versions[name] ?? "none" }))
     .flatMap(({ name, was, version }) => (version === was ? [] : `${name} is ${version}, it was ${was}`));
   return libraries.length === 0 ? [] : [`this is another build of Node: ${libraries.join("; ")}`];
 }
 
-/** Only a service reserves the seeds of episodes, so such a seed alone does not decide it. */
+/**
+ * True if the repro's run executes a service's episodes. The seed alone does not decide this, because only service
+ * scenarios reserve seeds for episodes.
+ */
 export async function isReproOfEpisodes(file: string, scenarioFile?: string): Promise<boolean> {
   const { seed } = readRepro(file).input;
   if (episodeNumber(seed) === null) return false;

@@ -1,7 +1,7 @@
 /** The text of `seedbed --help` before and after the global flags. It fits 80 columns without wrapping. */
 import { GROUPS } from "./definitions/index.ts";
 
-/** Only the first group has summaries, so that a newcomer sees where to begin. */
+/** Returns the overview of commands. Only the main commands have summaries, so that a newcomer sees where to begin. */
 export function overview(): string {
   const { title, commands } = GROUPS[0]!;
   const others = GROUPS.slice(1);

@@ -1,4 +1,7 @@
-/** `campaign` without an argument runs the built-in scenarios, which is seldom what a project with its own wants. */
+/**
+ * Suggests the project's own scenario files when `campaign` is run without an argument, which runs the built-in
+ * scenarios instead.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { shellPath } from "../runtime/text/shell.ts";
@@ -9,7 +12,10 @@ const DEPTH_MAX = 3;
 const FOLDERS_MAX = 500;
 const SHOWN_MAX = 5;
 
-/** A line with the command for the scenario files below the working directory; none if there are none. */
+/**
+ * Returns a hint with the command that runs the scenario files below the working directory, or an empty list if there
+ * are no such files.
+ */
 export function ownScenariosHint(command: (words: string) => string): string[] {
   if (path.resolve(packageRoot()) === process.cwd()) return [];
   const files: string[] = [];
@@ -31,7 +37,7 @@ function entriesIn(folder: string): fs.Dirent[] {
   try {
     return fs.readdirSync(folder, { withFileTypes: true }).sort((x, y) => (x.name < y.name ? -1 : 1));
   } catch {
-    // A folder that cannot be read has no scenario that could be run.
+    // Skip an unreadable folder, since no scenario in it could be run.
     return [];
   }
 }

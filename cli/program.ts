@@ -11,12 +11,12 @@ import { COMPLETION } from "./definitions/setup.ts";
 import { EPILOGUE, overview } from "./overview.ts";
 import { commandIn, demandWords, explained, isCompleting } from "./words.ts";
 
-/** The default of yargs. */
+/** The default width of yargs's help text. */
 const HELP_COLUMNS = 80;
 
 type Finish = (exitCode: number) => void;
 
-/** Runs one command line and returns its exit code. Throws UsageError for an invalid one. */
+/** Runs one command line and returns its exit code. Throws UsageError if the command line is invalid. */
 export async function main(words: readonly string[]): Promise<number> {
   const known = demandWords(
     process.platform === "win32" ? (await import("./windows-words.ts")).expandWords(words) : words,
@@ -25,7 +25,7 @@ export async function main(words: readonly string[]): Promise<number> {
   const finish: Finish = (code) => {
     exitCode = code;
   };
-  // yargs lists commands without groups, so the overview replaces its list. Shell completion reads that list.
+  // yargs cannot group commands, so the overview replaces its list of commands. Shell completion still needs that list.
   const isOverview = commandIn(known) === undefined && !isCompleting(known);
   const listed = ({ summary }: Command): string | false => !isOverview && summary;
   const parser = yargs([...known])
@@ -48,11 +48,12 @@ export async function main(words: readonly string[]): Promise<number> {
     .demandCommand(1, "A command is missing.")
     .completion(COMPLETION.name, listed(COMPLETION))
     .fail((message, error) => {
-      // What yargs itself throws, also around an error of a coerce function, is about the words of the user.
+      // A YError, which yargs also wraps around errors of coerce functions, is a mistake in the user's arguments.
+      // Rethrow any other error.
       if (error && error.name !== "YError") throw error;
       throw new UsageError(explained(message ?? error.message, words));
     });
-  // No markers such as [array] [default: []]. The type definitions of yargs lack this method.
+  // Hide markers such as [array] and [default: []] in the help text. The type definitions of yargs lack this method.
   (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ "hide-types": true });
   if (isOverview)
     parser
@@ -85,7 +86,10 @@ function addCommand(
   });
 }
 
-/** A command with subcommands runs only when none of them is named: in yargs, as their default command. */
+/**
+ * Registers a command's subcommands. If the command has its own `run`, that becomes yargs's default command, which runs
+ * when no subcommand is named.
+ */
 function addBelow(parser: Argv, { subcommands = [], ...command }: Command, finish: Finish): Argv {
   const names = subcommands.map(({ name }) => name).join(", ");
   if (command.run === undefined) parser.demandCommand(1, `${command.name}: a command is missing (${names}).`);
@@ -98,12 +102,15 @@ function addArguments(parser: Argv, { positionals = {}, flags = {} }: Command): 
   for (const [name, { options }] of Object.entries(positionals)) parser.positional(name, { ...options });
   for (const [name, { options, parse }] of Object.entries(flags))
     parser.option(name, parse === undefined ? options : { ...options, coerce: (value) => parse(value, name) });
-  // yargs gives the flags half of a line, and cuts a longer one in two.
+  // Widen the help text if necessary, because yargs gives flag names half of a line and splits a longer name.
   const columns = 2 * Math.max(...Object.keys(flags).map((name) => `     --${name}`.length));
   return columns > HELP_COLUMNS ? parser.wrap(columns) : parser;
 }
 
-/** The examples come before the flags, where a long list cannot push them off the screen. */
+/**
+ * Adds examples, flag headings and the manual page to a command's help. The examples come before the flags, so that a
+ * long list of flags does not hide them.
+ */
 function addHelp(parser: Argv, command: Command, { examples, page, groups = {} }: Help): void {
   const lines = Object.entries(examples).map(([line, purpose]) => `# ${purpose}\nseedbed ${line}`);
   parser.usage([`seedbed ${usageOf(command)}`, command.summary, ["Examples:", ...lines].join("\n")].join("\n\n"));

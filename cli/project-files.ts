@@ -1,14 +1,14 @@
-/** Looks at the files around a folder of the user's project. */
+/** Helpers for reading and finding files in the user's project. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 
-/** Empty for a file that does not exist. */
+/** Returns the text of a file, or an empty string if it does not exist. */
 export function textIn(folder: string, name: string): string {
   const file = path.join(folder, name);
   return fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
 }
 
-/** The nearest directory, from `folder` upwards, that has this entry. */
+/** Returns the nearest directory, from `folder` upwards, that contains `name`, or null if there is none. */
 export function nearestWith(name: string, folder: string): string | null {
   if (fs.existsSync(path.join(folder, name))) return folder;
   const parent = path.dirname(folder);

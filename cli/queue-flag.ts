@@ -1,9 +1,9 @@
-/** The address of `--queue` can come from the environment, which keeps a password out of process lists. */
+/** Reads the Redis address for `--queue` from the environment, which keeps its password out of process lists. */
 import { UsageError } from "../runtime/command/errors.ts";
 
 export const QUEUE_VARIABLE = "SEEDBED_QUEUE";
 
-/** Throws UsageError where the variable is not set. */
+/** Returns the address in SEEDBED_QUEUE. Throws UsageError if the variable is not set. */
 export function queueFromEnvironment(): string {
   const address = process.env[QUEUE_VARIABLE] ?? "";
   if (address === "")

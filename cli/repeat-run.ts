@@ -1,10 +1,13 @@
-/** The command for a run that has no repro, because its worker was killed or the campaign had stored enough of them. */
+/**
+ * Builds the command that repeats a run without a repro. A run has none if its worker was killed, or if the campaign
+ * had already stored enough repros.
+ */
 import { SCENARIO_FILE } from "../campaign/catalog.ts";
 import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { baseOf, type Named } from "../campaign/runs/run-name.ts";
 
-/** The flags that change what a seed does. */
+/** The flags that change the run that a seed produces. */
 type RunFlags = {
   readonly set?: readonly string[] | undefined;
   readonly plan?: string | undefined;
@@ -32,7 +35,9 @@ export function runFlags({ set = [], plan, strategy, validate }: RunFlags): stri
   ];
 }
 
-/** The terminal for the results of a campaign with these flags. */
+/**
+ * Returns a terminal whose `replayCommand` can also repeat a run without a repro, by including the campaign's flags.
+ */
 export function campaignTerminal(terminal: Terminal, flags: CampaignFlags): Terminal {
   return {
     ...terminal,

@@ -1,4 +1,4 @@
-/** One seed of a scenario, run and told: what `run` does, and `replay` where it is given no repro. */
+/** Runs one seed of a scenario and prints the result, for `seedbed run` and for `seedbed replay` without a repro. */
 import { planWarnings } from "../campaign/runs/given-plan.ts";
 import { printRun, shownWarnings, warningsOf } from "./report/run.ts";
 import { leadingWith } from "./report/leading-kind.ts";
@@ -14,7 +14,7 @@ import { strategyWarnings } from "../run/untestable-faults.ts";
 export type SeedArguments = InputArguments & {
   readonly scenario: string;
   readonly validate?: string | false | undefined;
-  /** `replay` prints the verdict, and `run` every operation too. */
+  /** True for `seedbed replay`, which prints only the verdict. `seedbed run` also prints every operation. */
   readonly isReplay?: boolean;
 };
 

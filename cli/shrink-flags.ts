@@ -4,18 +4,24 @@ import { UsageError } from "../runtime/command/errors.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 
 export type ShrinkFlags = {
-  /** --no-shrink: false. */
+  /** False if `--no-shrink` was given. */
   readonly shrink?: boolean | undefined;
   readonly shrinkAttempts?: string | undefined;
   readonly shrinkBudget?: string | undefined;
 };
 
-/** For all failures of a campaign together, in processor time. */
+/** The default processor time for shrinking all failures of a campaign together. */
 export const BUDGET_MS = 30_000;
-/** Unless the user has set a limit, each failure gets its first step within this real time, and all ends then. */
+/**
+ * Unless the user sets a limit, the real time within which each failure gets its first shrinking step. All shrinking
+ * stops after this time.
+ */
 const FIRST_STEPS_MS = 300_000;
 
-/** Undefined with --no-shrink. A number of attempts lifts the default time limit. Throws UsageError. */
+/**
+ * Returns a campaign's limits for shrinking, or undefined with `--no-shrink`. `--shrink-attempts` removes the default
+ * time limit. Throws UsageError.
+ */
 export function shrinkBudgetOf({ shrink, shrinkAttempts, shrinkBudget }: ShrinkFlags): ShrinkBudget | undefined {
   const attempts = attemptsOf(shrinkAttempts);
   const usualMs = attempts.attemptsMax === undefined ? BUDGET_MS : TIMER_MS_MAX;
@@ -35,7 +41,10 @@ export function attemptsOf(text: string | undefined): { readonly attemptsMax?: n
 
 type BudgetFlags = { readonly shrinkBudget?: string | undefined; readonly timeLimit?: string | undefined };
 
-/** Undefined: no limit. --shrink-budget, or --time-limit as other commands call it. */
+/**
+ * Returns the time limit of `seedbed shrink` in milliseconds, from `--shrink-budget` or its alias `--time-limit`.
+ * Undefined means no limit.
+ */
 export function budgetOf({ shrinkBudget, timeLimit }: BudgetFlags): number | undefined {
   if (shrinkBudget !== undefined && timeLimit !== undefined)
     throw new UsageError("--shrink-budget and --time-limit mean the same here. Give only one of them.");

@@ -5,21 +5,33 @@ import { managerIn, type PackageManager, seedbedCommand } from "../runtime/packa
 import { nearestWith, textIn } from "./project-files.ts";
 import { REGISTER, type Starter } from "./starter.ts";
 
-/** `name` is relative to the starter's folder. The notes say what the user must still do. */
+/**
+ * A generated workflow file. `name` is its path relative to the starter project's folder, and `notes` say what the user
+ * must still do.
+ */
 export type Workflow = { readonly name: string; readonly text: string; readonly notes: string[] };
 
-/** Where a starter lies. Both paths lead from the repository's root, with slashes, and are empty for the root. */
+/**
+ * The paths of the starter's folder and of its project. Both are relative to the repository's root, use forward
+ * slashes, and are empty for the root itself.
+ */
 type Place = { readonly folder: string; readonly project: string };
 type Commands = { readonly install: string; readonly seedbed: string };
 
-/** Also the short forms, such as `github:owner/name` and `owner/name`. */
+/** Matches a git dependency specifier, including the short forms `github:owner/name` and `owner/name`. */
 const GIT_URL = /^(?:git|bitbucket:|\w[\w-]*\/)|\.git(?:#|$)/;
-/** Without the option, pnpm fails for the build scripts of swc and esbuild, which Seedbed does not need. */
+/**
+ * The install command for pnpm. Without the option, pnpm fails because of the ignored build scripts of swc and esbuild,
+ * which Seedbed does not need.
+ */
 const PNPM_INSTALL = "pnpm install --config.strict-dep-builds=false";
-/** For a project that has installed nothing yet. */
+/** The install command for a project whose package manager is not known yet. It chooses one by the lock file. */
 const ANY_INSTALL = `if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then npx --yes ${PNPM_INSTALL}; else npm install; fi`;
 
-/** GitHub reads workflows only at the root of the repository. */
+/**
+ * Generates the GitHub workflow for a starter project. The file goes to the repository's root, the only place where
+ * GitHub reads workflows.
+ */
 export function workflowFor(starter: Starter, folder: string): Workflow {
   const root = nearestWith(".git", folder) ?? folder;
   const fromRoot = (directory: string): string => path.relative(root, directory).split(path.sep).join("/");
@@ -34,7 +46,8 @@ export function workflowFor(starter: Starter, folder: string): Workflow {
   const file = path.join(root, ".github", "workflows", `${words.join("-")}.yml`);
   const holder = projects.find(sourceIn) ?? project;
   const usual = manager === null ? ANY_INSTALL : installCommandFor(manager, project);
-  // npm 12 refuses a git dependency by default. "root" would not cover that of a package in a workspace.
+  // npm 12 refuses git dependencies by default. `--allow-git=root` would not cover the dependency of a workspace
+  // package, so that needs "all".
   const allowGit = `$& --allow-git=${holder === project ? "root" : "all"}`;
   const install = GIT_URL.test(sourceIn(holder))
     ? usual.replace(/\bnpm (?:ci|install(?! --global))/g, allowGit)
@@ -48,12 +61,17 @@ export function workflowFor(starter: Starter, folder: string): Workflow {
   return { name: path.relative(folder, file), text, notes };
 }
 
-/** A runner has only npm, which refuses to run in a project whose `devEngines` names another manager, unless globally. */
+/**
+ * Returns the workflow's install command. A GitHub runner has only npm, so other package managers are installed first.
+ * That is done globally, because npm otherwise refuses to run in a project whose `devEngines` names another manager.
+ */
 function installCommandFor(manager: PackageManager, project: string): string {
-  // pnpm records its version at each installation, in the same form as the manifest's field.
+  // Also read .modules.yaml, in which pnpm records its version in the same form as the `packageManager` field of
+  // package.json.
   const text = textIn(project, "package.json") + textIn(project, "node_modules/.modules.yaml");
   const [, declared, major] = /\bpackageManager"?\s*:\s*["']?(pnpm|bun|yarn)@(\d+)/.exec(text) ?? [];
-  // The newest version of a manager may refuse what the project's own installs.
+  // Pin the project's major version of the package manager, because the newest version may refuse to install the
+  // project.
   const own = (name: string): string => (declared === name ? `${name}@${major}` : name);
   switch (manager) {
     case "npm":
@@ -65,12 +83,16 @@ function installCommandFor(manager: PackageManager, project: string): string {
     case "Yarn 1":
       return "npm install --global yarn@1 && yarn install --frozen-lockfile";
     case "Yarn":
-      // Corepack starts the declared version. Without one it starts Yarn 1, which cannot read a later lock file.
+      // Corepack runs the Yarn version that the project declares. Without a declaration it would run Yarn 1, which
+      // cannot read newer lock files.
       return `npm install --global ${declared === "yarn" ? "corepack" : "@yarnpkg/cli-dist@4"} && yarn install --immutable`;
   }
 }
 
-/** Seedbed comes from the project's package.json. It is never fetched by name: the registry has no such package. */
+/**
+ * Returns the workflow's YAML. It runs the Seedbed from the project's package.json, and never fetches it by name,
+ * because the npm registry has no such package.
+ */
 function workflowText({ name, scenario }: Starter, { folder, project }: Place, { install, seedbed }: Commands): string {
   const within = (directory: string): string =>
     directory === "" ? "" : `\n        working-directory: ${JSON.stringify(directory)}`;
@@ -108,12 +130,15 @@ jobs:
 `;
 }
 
-/** Where a package takes Seedbed from. Empty if it does not depend on it. */
+/** Returns the `seedbed` dependency specifier in the folder's package.json, or an empty string if there is none. */
 function sourceIn(folder: string): string {
   return /[dD]ependencies"\s*:\s*\{[^}]*"seedbed"\s*:\s*"([^"]*)"/.exec(textIn(folder, "package.json"))?.[1] ?? "";
 }
 
-/** The workflow's runner has only the files of the repository. */
+/**
+ * Returns advice if Seedbed is installed from a local file. That file must be committed, because the workflow's runner
+ * has only the repository.
+ */
 function tarballNotes(holder: string, root: string): string[] {
   const source = sourceIn(holder);
   if (!/^(?:(?:git\+)?file:|\.|\/)/.test(source)) return [];

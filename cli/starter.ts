@@ -4,8 +4,8 @@ import { suggestion } from "../nemesis/issue.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 
 /**
- * `npx tsc` checks types alone: seedbed runs TypeScript as it is. TypeScript 7 loads only the types that are named, and
- * fails if they are not installed.
+ * Returns the starter's tsconfig.json. It is only for type checking, because Seedbed runs TypeScript directly.
+ * TypeScript 7 loads only the listed `types`, and fails if they are not installed.
  */
 export function compilerSettings(hasNodeTypes: boolean): string {
   const types = '"types": ["node"],';
@@ -59,7 +59,7 @@ export const registerScenario = keyValue({
 `;
 
 export type Starter = {
-  /** The scenario's name, and its file. */
+  /** The name of the starter's scenario. `scenario` is the name of its file. */
   readonly name: string;
   readonly scenario: string;
   readonly files: { readonly [name: string]: string };
@@ -71,7 +71,9 @@ export const REGISTER: Starter = {
   files: { "register.ts": SYSTEM, "register.scenario.ts": SCENARIO },
 };
 
-/** The compiled files lie one folder deeper than their sources. */
+/**
+ * The folder of the example systems that serve as starters. Compiled files are one folder deeper than their sources.
+ */
 const TOYS = new URL(`${import.meta.url.endsWith(".ts") ? ".." : "../.."}/examples/workloads/`, import.meta.url);
 
 const GO_TOYS = new URL("../go-workloads/", TOYS);
@@ -81,7 +83,10 @@ const toysAmong = (files: readonly string[]): string[] =>
 const fileNameOf = (workload: string): string =>
   workload.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 
-/** The same with a participant in Go, which is a module of its own. `seedbed` leads from the starter to our module. */
+/**
+ * Returns the starter for a workload with its participant in Go, as a separate Go module. `seedbed` is the path from
+ * the starter to Seedbed's Go module.
+ */
 export function goStarterOf(workload: string | undefined, seedbed: string): Starter {
   const read = (file: string): string => fs.readFileSync(new URL(file, GO_TOYS), "utf8");
   const names = toysAmong(fs.readdirSync(GO_TOYS).sort());
@@ -100,7 +105,9 @@ export function goStarterOf(workload: string | undefined, seedbed: string): Star
   return { name, scenario, files };
 }
 
-/** The toy of a workload, from the package's examples. Throws UsageError for an unknown name. */
+/**
+ * Returns the starter for a workload, copied from the package's examples. Throws UsageError for an unknown workload.
+ */
 export function starterOf(workload: string): Starter {
   const all = fs.readdirSync(TOYS).sort();
   const names = toysAmong(all);

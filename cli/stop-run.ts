@@ -1,4 +1,4 @@
-/** `replay --until`: runs up to a virtual time, and prints where each node stands then. */
+/** `replay --until`: runs up to a virtual time, and prints each node's state at that time. */
 import { record } from "../explain/reruns/recording.ts";
 import { learnTiming } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -13,7 +13,7 @@ import { makeTerminal } from "./terminal.ts";
 
 type PrintFlags = Pick<SeedArguments, "json" | "quiet" | "verbose" | "color">;
 
-/** Stops one seed of a scenario. */
+/** Runs one seed of a scenario up to the time given with `--until`, and prints each node's state. */
 export async function stopSeed(
   args: SeedArguments & { readonly seed: string; readonly until: string },
 ): Promise<number> {
@@ -25,7 +25,8 @@ export async function stopSeed(
 }
 
 /**
- * `until`: milliseconds, as the reports print them. Throws UsageError for what is no such time, or lies beyond the end of the run.
+ * Executes a run up to `until`, a virtual time in milliseconds, and prints each node's state. Throws UsageError if
+ * `until` is invalid or after the end of the run.
  */
 export async function printUntil(
   args: PrintFlags,
@@ -53,7 +54,7 @@ export async function printUntil(
   return EXIT.held;
 }
 
-/** Throws UsageError. */
+/** Parses the value of `--until`, in milliseconds, and returns microseconds. Throws UsageError. */
 function microseconds(text: string): number {
   const us = /^\d{1,12}(\.\d{1,3})?$/.test(text) ? Math.round(Number(text) * 1000) : Number.NaN;
   if (Number.isSafeInteger(us)) return us;

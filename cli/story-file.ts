@@ -1,4 +1,4 @@
-/** The file with every step of a run, which `explain` writes. */
+/** Writes the story file of `seedbed explain`, which lists every step of a run. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { hashJson } from "../campaign/failures/repro.ts";
@@ -15,13 +15,14 @@ import { shortPath } from "./terminal.ts";
 const FOLDER = path.join(".seedbed", "stories");
 
 /**
- * Writes the story, and returns the lines that lead a reader to it. `repro` is undefined for a seed. `show` is the
- * command that shows the run.
+ * Writes every step of a run to a file, and returns the output lines that point to it. `repro` is undefined if the run
+ * was given as a seed. `show` is the `seedbed show` command for the run.
  */
 export function writeStory(recording: Recording, repro: string | undefined, show: string): string[] {
   const { result, trace } = recording.outcome;
   const { name, evidence } = failedIn(recording.outcome);
-  // Any other folder is the user's, such as that of the corpus.
+  // Write next to the repro only in a folder that Seedbed created. Any other folder, such as the corpus, belongs to the
+  // user.
   const isOwn = (file: string): boolean =>
     [FAILURE_FILES.repro, FAILURE_FILES.shrunk].some((each) => each === path.basename(file)) ||
     path.resolve(file).split(path.sep).includes(".seedbed");
@@ -44,7 +45,10 @@ export function writeStory(recording: Recording, repro: string | undefined, show
   return [`Every step with its contents, for grep: ${shellPath(shortPath(file))}`, follow];
 }
 
-/** Most steps of a small run have its key, so a value narrows them more. */
+/**
+ * Chooses the word to suggest for `show --follow`. It prefers a value to a key, because most steps of a small run
+ * mention the key.
+ */
 function narrowestIn({ values, keys }: Focus): string {
   return values.find((each) => !keys.includes(each)) ?? values[0] ?? "VALUE";
 }

@@ -1,4 +1,7 @@
-/** The terminal of a command. All text passes through `printable`, so no caller has to escape what it prints. */
+/**
+ * Creates the `Terminal` through which a command prints. All text passes through `printable`, so no caller has to
+ * escape what it prints.
+ */
 import * as path from "node:path";
 import type { Terminal } from "./report/reporters.ts";
 import { makeStyle } from "./report/style.ts";
@@ -11,7 +14,10 @@ export type TerminalOptions = {
   readonly color?: boolean | undefined;
   readonly quiet?: boolean | undefined;
   readonly verbose?: boolean | undefined;
-  /** A seed alone says too little where faults were drawn by another strategy. */
+  /**
+   * The value of `--strategy`. Printed replay commands include it, because a seed generates other faults under another
+   * strategy.
+   */
   readonly strategy?: string | undefined;
 };
 
@@ -23,7 +29,7 @@ export function makeTerminal(options: TerminalOptions): Terminal {
     out: (text) => void stdout.write(restoreMarked(printable(text))),
     err: (text) => void stderr.write(restoreMarked(printable(text))),
     status: (text) => void stderr.write(`\r\u001b[K${restoreMarked(printable(text))}`),
-    // Both streams share one style, so it has colour only if neither is a pipe.
+    // stdout and stderr share one style, so by default it has colour only if both are terminals.
     style: markedStyle(makeStyle(options.color, stdout.isTTY === true && stderr.isTTY === true, env)),
     isLive: stderr.isTTY === true && !isCi && env["TERM"] !== "dumb",
     isQuiet: options.quiet ?? false,
@@ -34,12 +40,15 @@ export function makeTerminal(options: TerminalOptions): Terminal {
   };
 }
 
-/** Prints an exported document. Unlike `Terminal.out` it keeps every value, passwords included. */
+/** Prints an exported document to stdout. Unlike `Terminal.out`, it does not mask passwords. */
 export function printData(text: string): void {
   process.stdout.write(escapeCommands(text));
 }
 
-/** Relative where that is shorter: the command is to be pasted in the same folder. */
+/**
+ * Returns the path relative to the working directory if that is shorter. Printed commands are meant to be pasted in the
+ * same directory.
+ */
 export function shortPath(file: string): string {
   const relative = path.relative(process.cwd(), file);
   return relative.length < file.length ? relative : file;

@@ -1,4 +1,4 @@
-/** A TLA+ model from the flags of a command, and its check. */
+/** Runs the model checker on a TLA+ model, with the limits given by a `tla` command's flags. */
 import { type EngineRun, runEngine } from "../tla/runner/engine.ts";
 import type { ModelArguments, ModelFiles } from "../tla/runner/model-files.ts";
 import type { CheckMode, SimulateMode } from "../tla/runner/protocol.ts";
@@ -29,7 +29,7 @@ export function runModel(
   const terminal = makeTerminal({ ...args, quiet: args.quiet || args.json });
   const { spec, specFile, folders, config, configFile } = files;
   const timeLimitMs = timeLimitMsOf(args);
-  // Results alone go to stdout with --json; else what a specification prints is a result too.
+  // Text that the specification prints goes to stdout, except with --json, which reserves stdout for the JSON document.
   const onPrint = (text: string): void => (args.json ? terminal.err : terminal.out)(`${text}\n`);
   return runEngine(
     {

@@ -1,4 +1,7 @@
-/** How the user calls the tool: inside the repository through npm, in a project that has it through its package manager. */
+/**
+ * Returns the command with which the user runs Seedbed: an npm script in a clone, or the package manager's runner in a
+ * project that depends on it.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { seedbedCommand } from "../runtime/packages/package-manager.ts";
@@ -9,7 +12,8 @@ export function toolCommand(): string {
   if (import.meta.url.endsWith(".ts") && program.endsWith("main.ts")) return "npm run -s seedbed --";
   if (path.basename(program) !== "seedbed" || process.env["npm_command"] === "exec" || isInstalledIn(process.cwd()))
     return seedbedCommand();
-  // It is installed elsewhere, and npx would ask the registry for a package of this name.
+  // Seedbed is installed outside the project, so do not suggest npx, which would look for a package of this name in the
+  // registry.
   return process.env["PATH"]?.split(path.delimiter).includes(path.dirname(program)) ? "seedbed" : shellPath(program);
 }
 

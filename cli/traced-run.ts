@@ -1,4 +1,4 @@
-/** Runs a repro, or a seed of a scenario, again with its trace: for commands that show what happened. */
+/** Reruns a repro, or a seed of a scenario, with tracing enabled, for commands that show what happened in a run. */
 import { asUsageError, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
@@ -14,33 +14,33 @@ import { makeTerminal } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
 
 export type TracedArguments = InputFlags & {
-  /** A repro.json, or a scenario with --seed. */
+  /** The path of a repro file, or the name or file of a scenario if `--seed` is given. */
   readonly target: string;
-  /** --scenario: where the file of the repro's scenario is now. */
+  /** `--scenario`: the current path of the repro's scenario file, if it has moved. */
   readonly scenario?: string | undefined;
   readonly color?: boolean | undefined;
 };
 
 export type TracedRun = ExplainableRun & {
-  /** The command that runs it again. */
+  /** The command that replays the run. */
   readonly replay: string;
-  /** Runs another input in the same way: the same build, with a trace. */
+  /** Runs another input in the same way as this run: with the same build of the code, and with a trace. */
   readonly run: (input: RunInput) => Promise<RunOutcome>;
 };
 
 const TRACED = { isTracing: true, isTracingContents: true };
 
-/** How a command that needs more than the trace has it run. */
+/** Options with which a command changes how `tracedRun` executes the run. */
 export type TracedAs = Partial<typeof TRACED> & {
-  /** Runs this instead of the scenario, which must behave as it does. */
+  /** Wraps the scenario before it is run. The returned scenario must behave like the original. */
   readonly through?: (scenario: Scenario) => Scenario;
   readonly isValidating?: boolean;
   readonly eventsMax?: number;
 };
 
 /**
- * `command` is for messages. Says on stderr what differs from the recorded run. Throws UsageError for what cannot be
- * run.
+ * Runs a repro or a seed with tracing. For a repro, prints to stderr what differs from the recorded run. `command`
+ * names the calling command in error messages. Throws UsageError if the target cannot be run.
  */
 export function tracedRun(command: string, args: TracedArguments, as: TracedAs = {}): Promise<TracedRun> {
   return isReproFile(args.target) ? ofRepro(command, args, as) : ofSeed(command, args, as);
@@ -106,7 +106,7 @@ async function ofSeed(command: string, args: TracedArguments, { through, ...more
   };
 }
 
-/** The value of --around. */
+/** Parses the value of `--around`, an event number. Throws UsageError if it is not a number. */
 export function eventNumber(around: string | undefined): number | undefined {
   if (around !== undefined && !/^\d{1,9}$/.test(around))
     throw new UsageError(`--around: expected the number of an event, found ${quoted(around)}.`);

@@ -1,10 +1,13 @@
-/** Does what a POSIX shell would have done: cmd.exe passes single quotes on, and no shell of Windows expands `*`. */
+/**
+ * Expands command-line arguments on Windows as a POSIX shell would: cmd.exe does not remove single quotes, and no
+ * Windows shell expands `*`.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { latestFolder } from "../campaign/store/store.ts";
 import { commandIn } from "./words.ts";
 
-/** On Windows it is a file that names the folder. */
+/** Matches a path through .seedbed/runs/latest. On Windows that is not a link, but a file that names the folder. */
 const LATEST = /^(.*)\.seedbed[\\/]runs[\\/]latest(?=[\\/]|$)/;
 
 export function expandWords(words: readonly string[]): string[] {
@@ -14,7 +17,8 @@ export function expandWords(words: readonly string[]): string[] {
     if (/^'.*'$/.test(given)) return given.slice(1, -1);
     const word = given.replace(LATEST, (all, root) => path.relative(".", latestFolder(root) ?? all));
     const flag = flags[/^--(.*)/.exec(words[i - 1] ?? "")?.[1] ?? ""];
-    // PowerShell has removed the quotes of patterns that are meant for Seedbed: values of flags, and scenario names.
+    // Expand only words that look like paths. PowerShell has removed the quotes from patterns meant for Seedbed itself,
+    // such as flag values and scenario names.
     const isPath = (flag === undefined || flag.options.type === "boolean") && (/[./\\]/.test(word) || name === "merge");
     const found = isPath && word.includes("*") ? matchesOf(word) : [];
     return found.length > 0 ? found : word;

@@ -1,6 +1,7 @@
 /**
- * The words of a command line before yargs reads them. yargs would take an empty word for a value, run nothing at all
- * behind `--`, and name the wrong command when a command of a command is mistyped; and it knows no near flag.
+ * Validates command-line arguments before yargs parses them, and improves its error messages. yargs would accept an
+ * empty argument as a value, run nothing after `--`, name the wrong command for a mistyped subcommand, and suggest no
+ * similar flag.
  */
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { nearest } from "../nemesis/suggest.ts";
@@ -14,20 +15,21 @@ export const COMMANDS: { readonly [name: string]: readonly string[] } = Object.f
   DEFINITIONS.map(({ name, subcommands = [] }) => [name, subcommands.map((subcommand) => subcommand.name)]),
 );
 
-/** The long flags of all commands, for "did you mean". */
+/** The long flags of all commands, from which a correction for a mistyped flag is suggested. */
 export const FLAGS: readonly string[] = flagNames();
 
-/** Characters of one word in a message. */
+/** Maximum length of one argument quoted in an error message. */
 const WORD_MAX = 80;
 
 const SHELLS = ["bash", "zsh"];
 
-/** Throws UsageError for words that are none, and for commands that do not exist. Returns what yargs must read. */
+/** Throws UsageError for an empty argument or an unknown command. Returns the arguments that yargs should parse. */
 export function demandWords(words: readonly string[]): readonly string[] {
-  // A shell that asks for completions passes unfinished words, the last of them often empty.
+  // Skip validation during shell completion, which passes unfinished arguments, the last one often empty.
   if (isCompleting(words)) return words;
   const end = words.indexOf("--");
-  // What follows is the user's own command or text, and reaches these commands word for word.
+  // For these commands and `record`, the arguments after `--` are the user's own command or text, and are passed on
+  // unchanged.
   const takesText = /^(?:organize,(?:add|list)|maelstrom,test)$/.test(words.slice(0, 2).join());
   if (end > 0 && (commandIn(words.slice(0, end))?.name === "record" || takesText))
     return [...demandWords(words.slice(0, end)), ...words.slice(end)];
@@ -36,7 +38,7 @@ export function demandWords(words: readonly string[]): readonly string[] {
     const before = empty === 0 ? "The first argument" : `The argument after ${words[empty - 1]}`;
     throw new UsageError(`${before} is empty. Is a shell variable not set?${helpOf(words)}`);
   }
-  // Behind it everything is an argument and nothing a flag; a file with such a name has a path without one.
+  // Arguments after `--` are never flags. Drop the `--`, and prefix "./" to a file name that starts with a dash.
   if (end > 0) {
     const files = words.slice(end + 1).map((word) => (word.startsWith("-") ? `./${word}` : word));
     return demandWords([...words.slice(0, end), ...files]);
@@ -49,7 +51,8 @@ export function demandWords(words: readonly string[]): readonly string[] {
   if (command === "completion") return completionWords(words);
   const commands = COMMANDS[command]!;
   if (commands.length === 0 || below === undefined || below.startsWith("-") || commands.includes(below)) return words;
-  // A command with both subcommands and an argument takes any word that is no mistyped subcommand.
+  // A command with both subcommands and a positional argument accepts any word that does not look like a mistyped
+  // subcommand.
   if (commandIn(words)!.positionals !== undefined && (below.includes("/") || nearest(below, commands) === null))
     return words;
   throw unknownCommand(below, commands, `${command} `);
@@ -59,7 +62,7 @@ export function isCompleting(words: readonly string[]): boolean {
   return words[0] === "--get-yargs-completions";
 }
 
-/** The first command that the words name. Global flags may come before it. */
+/** Returns the first command that the arguments name. Global flags may come before it. */
 export function commandIn(words: readonly string[]): Command | undefined {
   const word = words.find((candidate) => Object.hasOwn(COMMANDS, candidate));
   return DEFINITIONS.find(({ name }) => name === word);
@@ -73,7 +76,10 @@ function flagNames(): string[] {
   return [...new Set([...names, "help", "version"])].sort();
 }
 
-/** yargs would accept `--files b` for the positional `files`, and then silently drop one of the two values. */
+/**
+ * Throws UsageError if a positional argument is given as a flag. yargs would accept `--files b` for the positional
+ * `files`, and silently drop one of the two values.
+ */
 function demandNoNamedPositional(words: readonly string[]): void {
   const command = commandIn(words);
   if (command === undefined) return;
@@ -103,7 +109,9 @@ function unknownCommand(word: string, known: readonly string[], parent: string):
   );
 }
 
-/** yargs asks SHELL which script is wanted; a shell that is named wins. */
+/**
+ * Handles `seedbed completion SHELL`. yargs chooses the script by the SHELL variable, so a named shell is moved there.
+ */
 function completionWords(words: readonly string[]): readonly string[] {
   const shell = words[1];
   if (shell === undefined || shell.startsWith("-")) return words;
@@ -115,7 +123,10 @@ function completionWords(words: readonly string[]): readonly string[] {
   return words.filter((_word, i) => i !== 1);
 }
 
-/** What yargs says, as a sentence, with the flag that may be meant, and whose help to read. */
+/**
+ * Rewrites an error message of yargs as a sentence, and adds the flag that may have been meant and the help command to
+ * run.
+ */
 export function explained(message: string, words: readonly string[]): string {
   const text = message
     .replace(/^Unknown arguments: (\S+), .*$/, (all, first) => (isOneFlag(all) ? `Unknown argument: ${first}` : all))
@@ -129,7 +140,7 @@ export function explained(message: string, words: readonly string[]): string {
   return `${sentence.replace(/\S+/g, shortened)}${suggestion(text, words)}${helpOf(words)}`;
 }
 
-/** yargs names a flag of two words in both its spellings: "max-distint, maxDistint". */
+/** True if yargs's message lists one unknown flag in both of its spellings, as in "max-distint, maxDistint". */
 function isOneFlag(message: string): boolean {
   const names = message.replace(/^Unknown arguments: /, "").split(", ");
   return new Set(names.map(dashed)).size === 1;
@@ -150,7 +161,7 @@ function suggestion(text: string, words: readonly string[]): string {
   return near === null || near === dashed(unknown) ? "" : ` Did you mean --${near}?`;
 }
 
-/** The command that was begun, so that its own help is named. */
+/** Returns the sentence that suggests `--help`, for the command or subcommand that the arguments begin with. */
 function helpOf(words: readonly string[]): string {
   const [command, below] = words;
   if (command === undefined || !Object.hasOwn(COMMANDS, command)) return ` Run ${toolCommand()} --help.`;

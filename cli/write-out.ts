@@ -1,12 +1,13 @@
-/**
- * Writes the file that --out names, or that a command makes by default. Throws UsageError when it cannot be written.
- */
+/** Writes a command's output file, given by `--out` or by default. Throws UsageError if it cannot be written. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { CAMPAIGN_FILES, FAILURE_FILES } from "../campaign/store/store-files.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 
-/** What a campaign keeps and cannot make again (docs/reference/store.md). */
+/**
+ * The names of a campaign's stored files that cannot be regenerated, and so are never overwritten
+ * (docs/reference/store.md).
+ */
 const RECORDS = new Set<string>([
   CAMPAIGN_FILES.config,
   CAMPAIGN_FILES.results,
@@ -15,13 +16,16 @@ const RECORDS = new Set<string>([
   FAILURE_FILES.verdict,
 ]);
 
-/** What stood in the file before stays there until the new text is written whole: a full disk loses nothing. */
+/**
+ * Writes an output file. An existing regular file is replaced atomically, so that a full disk does not destroy its old
+ * content.
+ */
 export function writeOut(file: string, text: string): void {
   const old = fs.statSync(file, { throwIfNoEntry: false });
   if (old?.isFile() === true && isRecord(file))
     throw new UsageError(`${file} is a record of a campaign, and would be lost. Choose another file with --out.`);
   try {
-    // A pipe, a device or a link is written where it is.
+    // Write a new file, a pipe, a device or a symbolic link in place.
     if (old?.isFile() !== true || fs.lstatSync(file).isSymbolicLink()) fs.writeFileSync(file, text);
     else replaceFile(file, text, old.mode);
   } catch (error) {
@@ -41,7 +45,7 @@ export function replaceFile(file: string, text: string | Uint8Array, mode: numbe
   const part = `${file}.${process.pid}.part`;
   try {
     fs.writeFileSync(part, text, { mode, flush: true });
-    fs.chmodSync(part, mode); // the umask applies to a new file
+    fs.chmodSync(part, mode); // needed because the umask may have masked `mode` at creation
     fs.renameSync(part, file);
   } catch (error) {
     fs.rmSync(part, { force: true });

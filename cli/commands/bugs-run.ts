@@ -1,4 +1,7 @@
-/** `seedbed bugs run`: builds catalogued bugs, and counts what a campaign needs to find each. */
+/**
+ * `seedbed bugs run`: builds the system with each catalogued bug, and measures how many runs a campaign needs to find
+ * it.
+ */
 import type { Bug, Patch } from "../../scenarios/bug.ts";
 import { BUGS, bugById } from "../../scenarios/bugs.ts";
 import { CORRECT_CHANGES } from "../../scenarios/correct-changes.ts";

@@ -35,7 +35,10 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
   return (await campaignWithShrinking(args)).exitCode;
 }
 
-/** What a round of `--watch` adds. After its signal, the campaign stops and has no summary. */
+/**
+ * Additional options of a campaign that runs as one round of `--watch`. If `signal` is aborted, the campaign stops
+ * without printing a summary.
+ */
 type Round = Pick<RunChoice, "lastFailures"> & {
   readonly terminal: Terminal;
   readonly signal: AbortSignal;
@@ -46,20 +49,26 @@ type Round = Pick<RunChoice, "lastFailures"> & {
 export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisodes"> & {
   readonly round?: Round;
   readonly prepared?: RealTimeOptions["prepared"];
-  /** Sees every run, also those of shrinking. Returns true to interrupt the campaign. */
+  /**
+   * Called with the property results of every run, including the runs made while shrinking. Returns true to interrupt
+   * the campaign.
+   */
   readonly endsAt?: (properties: readonly PropertyResult[]) => boolean;
-  /** Prints more about the campaign, before its summary. */
+  /** Called before the campaign's summary is printed, so that the caller can print additional output. */
   readonly beforeSummary?: (result: CampaignResult) => Promise<void>;
 };
 
-/** The command, with its whole result. `ownReporters` replace the reporters that the flags name. */
+/**
+ * Runs the `campaign` command, including shrinking, and returns its full result. `ownReporters` replace the reporters
+ * that the flags select.
+ */
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
   { endsAt, beforeSummary, prepared, round, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
   const terminal = campaignTerminal(round?.terminal ?? makeTerminal(args), args);
-  // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
+  // Parse all flags before creating a folder or printing anything, so that a mistyped flag has no side effects.
   const running = { ...optionsOf(args), ...more };
   const shrinking = shrinkBudgetOf(args);
   const names = reporterNames(args);
@@ -80,7 +89,7 @@ export async function campaignWithShrinking(
     if (endsAt?.(properties) === true) interrupt.abort();
   };
   const progress = progressPrinter(terminal);
-  // `try` silences the campaign, but not the phases of real processes.
+  // `seedbed try` runs its campaign quietly, but still shows the progress of the real processes that it has prepared.
   const phases = progressPrinter({
     ...terminal,
     isQuiet: dashboard !== null || (terminal.isQuiet && prepared === undefined),
@@ -89,7 +98,8 @@ export async function campaignWithShrinking(
   const checked = new Set<string>();
   const onStep = async (step: CampaignStep): Promise<void> => {
     if (step.type === "started") {
-      // Until now there was nothing to keep, and a signal ended the process.
+      // Handle signals only once the campaign has started. Before that there are no results to save, so a signal may
+      // end the process.
       releaseSignals = abortOnSignals(interrupt);
       if (dashboard === null) for (const reporter of reporters) reporter.onEvent(step);
       print = dashboard?.cover(step.folder, () => interrupt.abort(), print) ?? print;
@@ -125,7 +135,7 @@ export async function campaignWithShrinking(
         print(event);
         if (event.type !== "run") return;
         done = `${event.done} of ${event.total} runs done; `;
-        // An entry of the corpus names the property that it was recorded with, which may be gone.
+        // Skip runs of corpus entries: they name the property that they were recorded with, which may no longer exist.
         for (const { name, verdict } of event.line.isCorpus ? [] : (event.properties ?? []))
           if (verdict === "valid" && event.line.tested?.properties[name] !== 0) checked.add(name);
         onRun(event.line);

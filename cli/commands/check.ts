@@ -1,4 +1,4 @@
-/** `seedbed check`: recorded histories, in any known format, judged by a checker. */
+/** `seedbed check`: verifies recorded histories, in any supported format, with a checker. */
 import { EXIT, UsageError, worstExit } from "../../runtime/command/errors.ts";
 import { unmarked } from "../../checkers/marked-values.ts";
 import { type CheckedHistory, checkLines } from "../report/check.ts";
@@ -19,8 +19,8 @@ export type CheckArguments = {
 };
 
 /**
- * Checks every file in a child process, whatever becomes of the others. The worst result is the exit code; a file that
- * cannot be checked is 64. After Ctrl-C it prints the results so far.
+ * Checks all files in a child process, even if some cannot be checked. Returns the exit code of the worst result; a
+ * file that cannot be checked causes a UsageError (exit code 64). After Ctrl-C it prints the results so far.
  */
 export async function supervisedCheckCommand(args: CheckArguments): Promise<number> {
   const request = requestOf(args);
@@ -37,7 +37,10 @@ export async function supervisedCheckCommand(args: CheckArguments): Promise<numb
   }
 }
 
-/** The same in this process, where neither a signal nor a full heap is handled. */
+/**
+ * Checks all files in this process. Unlike `supervisedCheckCommand`, it handles neither signals nor running out of
+ * memory.
+ */
 export function checkCommand(args: CheckArguments): number {
   const request = requestOf(args);
   const results = args.files.map((file) => tryFile(file, request));
@@ -48,12 +51,15 @@ function requestOf({ format, model, option }: CheckArguments): CheckRequest {
   return { format, model, options: pairs("--option", option) };
 }
 
-/** Returns the exit code. Throws UsageError, after printing the others, when a file was refused. */
+/**
+ * Prints the results and returns the exit code. If a file could not be checked, throws UsageError after printing the
+ * other results.
+ */
 function printResults(results: readonly FileResult[], args: CheckArguments): number {
   const terminal = makeTerminal(args);
   const checked = results.filter((result): result is CheckedHistory => !("refused" in result));
   const refused = results.filter((result): result is Refusal => "refused" in result);
-  // A request that is wrong for every file has no result to print.
+  // If no file could be checked, there is no result to print, only the reasons.
   if (checked.length === 0) throw new UsageError(refused.map(({ refused: reason }) => reason).join("\n"));
   const totals = { valid: 0, invalid: 0, unknown: 0 };
   for (const { verdict } of checked) totals[verdict]++;

@@ -27,7 +27,10 @@ export async function corpusAddCommand({ repros, known, color }: CorpusArguments
   return EXIT.held;
 }
 
-/** A known entry excuses its kinds. A repro that does not name them, as of an earlier release, is run to learn them. */
+/**
+ * Returns the repro with its kinds of failure, which campaigns tolerate for a known failure. A repro that does not list
+ * them, such as one from an earlier release, is run to determine them.
+ */
 async function withKinds(repro: Repro, file: string): Promise<Repro> {
   if (repro.verdict !== "failed")
     throw new UsageError(`--known: ${file} is not a failure: its verdict is "${repro.verdict}".`);
@@ -42,11 +45,15 @@ async function withKinds(repro: Repro, file: string): Promise<Repro> {
   throw new UsageError(`--known: ${file} does not fail any more. Keep a repro from a new campaign.`);
 }
 
-/** Records what later tells this failure from others of its kind: whether it needs its faults, and how frequent it is. */
+/**
+ * Marks the repro as a known failure. Also records what distinguishes it from other failures of the same kind: whether
+ * it occurs without faults, and in what share of the campaign's runs.
+ */
 async function asKnown(repro: Repro, file: string, known: string): Promise<Repro> {
   const { kinds = [], scenario, digest } = repro;
   const isOpen = digest !== null && kinds.some((kind) => needsFaults(repro, kind));
-  // A scenario that cannot be loaded gives no evidence. The output names the kinds that count as needing faults.
+  // Rerun the repro without its faults. If the scenario cannot be loaded, all its kinds of failure count as needing
+  // faults, and the output lists them.
   const calm = inputsOf(repro).map((input) => withoutFaults(input, { keepsHealing: true, keepsScript: true }));
   const shown = await kindsOf(file, isOpen ? calm : []).catch((error): string[] => {
     if (error instanceof UsageError) return [];

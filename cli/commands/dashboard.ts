@@ -1,4 +1,4 @@
-/** `seedbed dashboard`: the campaigns of a folder in the terminal, while they run and afterwards. */
+/** `seedbed dashboard`: shows the running and finished campaigns of a folder in the terminal. */
 import * as fs from "node:fs";
 import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { Dashboard } from "../dashboard.ts";

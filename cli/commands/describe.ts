@@ -1,4 +1,4 @@
-/** `seedbed list NAME`: what a user must know about a scenario to run it and to write a plan for it. */
+/** `seedbed list NAME`: prints what a user must know about a scenario to run it and to write a fault plan for it. */
 import * as path from "node:path";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { describeScenario, type ScenarioDescription } from "../../campaign/describe.ts";

@@ -1,4 +1,4 @@
-/** `seedbed diff`: the first moment at which two recorded runs part. */
+/** `seedbed diff`: shows the first event at which two recorded runs diverge. */
 import { diffLines } from "../report/show.ts";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { isReproFile } from "../input.ts";

@@ -1,4 +1,7 @@
-/** `seedbed doctor`: versions, and a self-test of what a seed's promise rests on. */
+/**
+ * `seedbed doctor`: prints versions, and runs a self-test of the platform behaviour on which deterministic replay
+ * depends.
+ */
 import * as os from "node:os";
 import { selfTest } from "../../campaign/self-test.ts";
 import { EXIT } from "../../runtime/command/errors.ts";

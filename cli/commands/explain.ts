@@ -1,4 +1,4 @@
-/** `seedbed explain`: why a recorded run, or one seed, failed. */
+/** `seedbed explain`: explains why a recorded run, or the run of one seed, failed. */
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
 import { optimizeLate } from "../../runtime/processes/spawn.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
@@ -29,7 +29,7 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
   optimizeLate();
   const terminal = makeTerminal(args);
   const { target, name, isNumbered } = targetOf("explain", args.target, args.seed, args.shrink === false);
-  // The indexes in the JSON refer to the given run.
+  // Do not shrink with --json, because the indexes in the JSON must refer to the run that the user gave.
   const shrinks = args.shrink === true && !args.json;
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
@@ -80,7 +80,8 @@ async function explain(name: string, args: Request, options: CommandOptions): Pr
   if (seed === undefined || isReproFile(target))
     throw new UsageError("explain takes either a repro alone, or a scenario with --seed, as in: explain kv --seed 7");
   const { scenario } = await oneScenario(target);
-  // As in `replay`, because the failure may be a mismatch with the specification.
+  // Validate the run against the specification as `replay` does, because the failure may be a mismatch with the
+  // specification.
   const isValidating = isValidated("sampled", scenario, seed, 1);
   const run = await tracedRun("explain", args, {
     isValidating,

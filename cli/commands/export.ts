@@ -1,4 +1,4 @@
-/** `seedbed export`: a run in a format that tools of others read. */
+/** `seedbed export`: writes a run in a format that third-party tools read. */
 import { suggestion } from "../../nemesis/issue.ts";
 import { EXPORTS } from "../report/exports/formats.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -13,10 +13,13 @@ export type ExportArguments = TracedArguments & {
   readonly out?: string | undefined;
 };
 
-/** The states of the specification: they are in no trace. */
+/**
+ * The Informal Trace Format. It is handled apart from `EXPORTS`, because it holds the specification's states, which a
+ * run's trace does not contain.
+ */
 const ITF = "itf";
 
-/** Prints the text, or writes it where --out says. */
+/** Exports a run to stdout, or to the file given with `--out`. */
 export async function exportCommand(args: ExportArguments): Promise<number> {
   const { format, out } = args;
   const names = [...Object.keys(EXPORTS), ITF];
@@ -41,7 +44,7 @@ async function itfOf(args: ExportArguments): Promise<string> {
     return heard.scenario;
   };
   const { outcome } = await tracedRun("export", args, { through, isValidating: true });
-  const { scenario, observations } = heard!; // the run came through
+  const { scenario, observations } = heard!; // set by `through`, which `tracedRun` has called
   const text = toItf(scenario.specification!, outcome, observations, scenario);
   if (text !== null) return text;
   throw new UsageError(

@@ -1,4 +1,4 @@
-/** `seedbed flows`: sends the flows of an application once without faults, for someone who is writing them. */
+/** `seedbed flows`: sends an application's flows once without faults, so that their author can check them. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { SCENARIO_FILE } from "../../campaign/catalog.ts";
@@ -75,7 +75,7 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
     ineffective: steps.flatMap(({ routes, gap }) => routes.map((route) => ({ route, reason: gap ?? "" }))),
   };
   const evidence = { episodes, plansAllEpisodes: true, hasRandomRuns: false, isWalk: true };
-  // A walk has no verdict.
+  // Keep only the route report. A single pass through the flows gets no verdict, so objections and limits do not apply.
   const { objections: _, limits: __, ...account } = (walk ?? scenario).service?.verdictOf?.(evidence) ?? NO_ACCOUNT;
   const hasFailed = steps.some(({ error }) => error !== null);
   const exitCode = EXIT[hasFailed ? "failed" : troubles.length > 0 ? "unknown" : walk ? "held" : "nothingMatched"];
@@ -97,7 +97,10 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   return exitCode;
 }
 
-/** The scenario that is named, or the project's. If there is none, this writes one as `try` does. */
+/**
+ * Returns the scenario file that the user named, or else the project's scenario. If there is none, generates one as
+ * `seedbed try` does.
+ */
 function scenarioFor(args: FlowsArguments, terminal: Terminal): string {
   const { targets, env, setup, files, engine } = args;
   const probes = args.probe || engine !== undefined || env.length + setup.length + files.length > 0;

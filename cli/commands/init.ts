@@ -1,4 +1,4 @@
-/** `seedbed init`: a starter that passes as written: a system, a scenario over it, and a CI file. */
+/** `seedbed init`: writes a starter project that passes unchanged: a small system, its scenario and a CI workflow. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
@@ -27,7 +27,7 @@ export function initCommand(args: InitArguments): number {
   const terminal = makeTerminal(args);
   const folder = path.resolve(args.folder);
   const starter = starterFor(args, folder);
-  // The settings of a project around the starter are the project's.
+  // Write a tsconfig.json only if the enclosing project has none.
   const needsSettings = starter.scenario.endsWith(".ts") && nearestWith("tsconfig.json", folder) === null;
   const workflow = workflowFor(starter, folder);
   const files: { [name: string]: string } = {
@@ -35,7 +35,7 @@ export function initCommand(args: InitArguments): number {
     [workflow.name]: workflow.text,
     ...(needsSettings && { "tsconfig.json": compilerSettings(nearestWith(NODE_TYPES, folder) !== null) }),
   };
-  // The toys of all workloads share it.
+  // The starters of all workloads share rpc.mjs, so an identical existing copy is not a conflict.
   const shared = path.join(folder, "rpc.mjs");
   if (fs.existsSync(shared) && fs.statSync(shared).isFile() && fs.readFileSync(shared, "utf8") === files["rpc.mjs"])
     delete files["rpc.mjs"];
@@ -56,7 +56,7 @@ export function initCommand(args: InitArguments): number {
     const names = [...Object.keys(files), ...(ignoreStore(folder) ? [".gitignore"] : [])];
     for (const name of names) terminal.out(`wrote ${path.join(args.folder, name)}\n`);
   } catch (error) {
-    // All or nothing: what is left would be refused by the next init.
+    // Remove the files written so far, because the next `init` would refuse to overwrite them.
     for (const file of begun) if (fs.existsSync(file)) fs.rmSync(file);
     throw new UsageError(
       `${folder} cannot be written (${(error as NodeJS.ErrnoException).code}). Choose another folder.`,
@@ -67,9 +67,11 @@ export function initCommand(args: InitArguments): number {
       `GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.\n`,
     );
   for (const note of workflow.notes) terminal.out(`${note}\n`);
-  // The register has cheap runs, and with fewer a campaign would often name a rare setting as untested.
+  // The register starter gets more seeds: its runs are cheap, and with fewer a campaign would often report a rare
+  // setting as untested.
   const next = `${seedbedCommand(folder)} campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
-  // The real folder of pnpm has the version in its name, so that path would not outlast an upgrade.
+  // Prefer the path through node_modules/seedbed. With pnpm the real folder has the version in its name, so an upgrade
+  // would break that path.
   const linked = path.resolve("node_modules", "seedbed");
   const skill = shortPath(path.join(fs.existsSync(linked) ? linked : packageRoot(), "skills", "seedbed", "SKILL.md"));
   terminal.out(`\nTo test your own system, read this page or give it to a coding agent: ${skill}\n`);
@@ -84,7 +86,10 @@ function starterFor({ workload, go, typescript }: InitArguments, folder: string)
   return typescript === true ? typeScriptStarterOf(workload) : starterOf(workload);
 }
 
-/** The path from `folder` to the Go module of the Seedbed that its project has, or will have. */
+/**
+ * Returns the relative path from `folder` to Seedbed's Go module in the project's node_modules, even if Seedbed is not
+ * installed yet.
+ */
 function goPackagesFrom(folder: string): string {
   const installed = path.join("node_modules", "seedbed");
   const project = nearestWith(installed, folder) ?? nearestWith("package.json", folder) ?? folder;
@@ -96,7 +101,7 @@ function goPackagesFrom(folder: string): string {
 
 const IGNORED = [".seedbed/", "node_modules/", "seedbed-results/"];
 
-/** Results of campaigns and packages do not belong into git. Says whether there was anything to add. */
+/** Adds the folders of campaign results and installed packages to .gitignore. Returns true if it changed the file. */
 function ignoreStore(folder: string): boolean {
   const file = path.join(folder, ".gitignore");
   const before = textIn(folder, ".gitignore");

@@ -22,7 +22,10 @@ import { makeTerminal } from "../terminal.ts";
 
 const SCENARIO = "lesson-stale-read";
 const FOLDER = path.join(".seedbed", "lesson");
-/** From here on the first failure is one that a single lost message explains. */
+/**
+ * The first seed that the lesson tries. It is chosen so that the first failure found is explained by a single lost
+ * message.
+ */
 const SEED_FIRST = 5;
 const SEEDS_MAX = 100;
 

@@ -1,4 +1,4 @@
-/** `seedbed list`: scenarios with their settings and faults, fault kinds, checkers. */
+/** `seedbed list`: lists the scenarios with their settings and faults, the fault kinds and the checkers. */
 import { listLines } from "../report/list.ts";
 import { listParts } from "../report/list-parts.ts";
 import { LISTED } from "../../scenarios/index.ts";
@@ -30,7 +30,10 @@ export async function listCommand(args: ListArguments): Promise<number> {
   return 0;
 }
 
-/** With all that only the scenarios themselves know. */
+/**
+ * Returns the built-in scenarios for `--json`. It loads each one, since only a loaded scenario has its settings, faults
+ * and checks.
+ */
 async function scenarios(): Promise<readonly unknown[]> {
   const { loadAll } = await import("../../scenarios/index.ts");
   const { settingsSpec } = await import("../../run/settings.ts");

@@ -1,4 +1,7 @@
-/** `seedbed live`. The command starts itself again in new namespaces, and that process does the run (cli/live). */
+/**
+ * `seedbed live`: restarts this command in new Linux namespaces. The isolated process then performs the run (see
+ * cli/live).
+ */
 import { isolatedScratch, runIsolated } from "../../run/live/isolation.ts";
 import { EXIT } from "../../runtime/command/errors.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";

@@ -37,12 +37,13 @@ export async function maelstromCommand(args: MaelstromArguments): Promise<number
   if (args.testCount !== undefined && hasSeeds)
     throw new UsageError("--test-count cannot be given with --seed or --seeds.");
   const seeds = hasSeeds ? args.seeds : `${integerOf("--test-count", args.testCount ?? "1", 1)}`;
-  // Builds the program, so that its errors come before anything is written.
+  // This call also builds the node program, so that build errors are reported before any file is written.
   const nodes = maelstrom(definition).nodeNames!;
   const file = writeScenario(definition);
   const campaign = {
     ...args,
-    // These two flags have Maelstrom's meanings, and are part of the scenario.
+    // --time-limit and --nemesis have Maelstrom's meanings here and are already part of the scenario, so the campaign
+    // must not see them.
     ...{ timeLimit: undefined, nemesis: undefined },
     ...{ scenarios: [file], seeds, bail: args.testCount !== undefined },
     ...{ set: [], lastFailed: false, all: false, monitors: true },
@@ -62,7 +63,10 @@ export async function maelstromCommand(args: MaelstromArguments): Promise<number
   return (await campaignWithShrinking(campaign, undefined, { beforeSummary })).exitCode;
 }
 
-/** The same flags give the same file, and other flags another, so that earlier repros keep their scenario. */
+/**
+ * Writes the scenario file and returns its path. The name contains a hash of the definition, so that other flags never
+ * overwrite the scenario of an earlier repro.
+ */
 function writeScenario(definition: FileDefinition): string {
   const node = { ...definition.node, file: portable(path.relative(FOLDER, definition.node.file)) };
   const name = `${definition.workload}-${hashJson({ ...definition, node }).slice(0, 6)}`;
@@ -95,7 +99,10 @@ type LogRequest = {
   readonly folder: string;
 };
 
-/** A failure has its trace. An unknown run may have been costly, so only its start is repeated, unless a flag asks for all. */
+/**
+ * Writes the node logs of one run, and prints the logs that the `--log-*` flags request. A failed run uses its stored
+ * trace. A run with an unknown verdict may be expensive, so only its start is rerun unless such a flag is given.
+ */
 async function showLogs(line: RunLine, { args, file, nodes, folder }: LogRequest): Promise<void> {
   const { repro, seed, verdict, events } = line;
   const terminal = makeTerminal(args);
@@ -104,7 +111,7 @@ async function showLogs(line: RunLine, { args, file, nodes, folder }: LogRequest
   if (!isAsked && verdict === "held") return;
   const isStored = !isAsked && failure?.has("trace") === true;
   const isCut = !isAsked && !isStored && events > LOGGED_EVENTS_MAX;
-  // A part of a repro would be reported as differing from it.
+  // Run a truncated run from its seed, because a truncated replay would be reported as differing from the repro.
   const run = repro === null || isCut ? { target: file, seed, plan: args.plan } : { target: repro };
   const limit = isCut ? { eventsMax: LOGGED_EVENTS_MAX } : {};
   const trace = isStored

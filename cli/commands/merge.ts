@@ -1,4 +1,4 @@
-/** `seedbed merge`: the shards of a campaign as one store, one report and one exit code. */
+/** `seedbed merge`: combines the shards of a campaign into one results folder, one report and one exit code. */
 import * as path from "node:path";
 import { campaignIn, writeWhole, withStoreError } from "../../campaign/store/store.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -42,7 +42,10 @@ export async function mergeCommand(args: MergeArguments): Promise<number> {
   return exitCode;
 }
 
-/** The shards store their plan but not its path, so a command needs a copy. */
+/**
+ * Returns the merged campaign's flags, for use in printed commands. Shards store their fault plan but not its path, so
+ * this writes a copy of the plan to `folder`.
+ */
 function flagsIn(folder: string): CampaignFlags {
   const { plan, validation, ...flags } = campaignIn(folder).flags;
   const file = path.relative(process.cwd(), path.join(folder, "given-plan.json"));

@@ -29,7 +29,8 @@ export async function mutateCommand(args: MutateArguments): Promise<number> {
   const shown = path.relative(process.cwd(), store.folder) || ".";
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
-  // A runner in an endless loop would outlive a closed terminal.
+  // Also stop when the terminal closes, because a runner process whose mutant loops forever would otherwise keep
+  // running.
   process.once("SIGHUP", () => interrupt.abort());
   const progress = mutationProgress(prepared, shown, terminal);
   try {
@@ -55,7 +56,7 @@ export async function mutateCommand(args: MutateArguments): Promise<number> {
   }
 }
 
-/** The campaign that repeats one run. */
+/** Returns the `seedbed campaign` command that repeats the run at `index`. */
 function commandFor({ runs, choice }: Prepared, index: number, terminal: Terminal): string {
   const { entry, input, isCorpus } = runs.at(index);
   const { name, file } = entry.ref;

@@ -10,7 +10,10 @@ import { checkedFile, type RecordArguments, recordCommand, recordThrough } from 
 
 type Arguments = Omit<RecordArguments, "port"> & LaunchArguments & { readonly port?: string | undefined };
 
-/** Without `--start`, it records a command's own servers. */
+/**
+ * Runs `seedbed record`. With `--start` it starts the application and records through a proxy; without, it records the
+ * servers that the test command itself starts.
+ */
 export async function recordEither({ port: given, ...args }: Arguments): Promise<number> {
   if (!hasStart(args, { port: given, env: args.env, files: args.files })) return recordCommand(args);
   const port = given === undefined ? undefined : integerOf("--port", given, 1, 65_535);

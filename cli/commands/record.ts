@@ -1,4 +1,4 @@
-/** `seedbed record`: runs the project's tests for real, and writes the requests that they send as flows. */
+/** `seedbed record`: runs the project's tests outside the simulator, and saves the requests that they send as flows. */
 import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import * as os from "node:os";
@@ -26,22 +26,22 @@ import { commandWithoutSecrets } from "../../services/project/secrets.ts";
 
 export type RecordArguments = {
   readonly command: readonly string[];
-  /** The words after `--`. */
+  /** The command-line arguments that follow `--`. */
   readonly "--"?: readonly string[];
   readonly out?: string | undefined;
   readonly color?: boolean | undefined;
-  /** The local port of `recordThrough`. */
+  /** The local port on which the recording proxy of `recordThrough` listens. */
   readonly port?: number | undefined;
 };
 
-/** An application that is running. */
+/** A running application to which the recording proxy forwards requests. */
 export type RecordTarget = {
   connect(): Promise<Socket>;
-  /** The application's own port. */
+  /** The port on which the application listens, as opposed to the proxy's port. */
   readonly port: number;
-  /** Resolves with a message if the application ends. */
+  /** Resolves with a message if the application exits or crashes. */
   readonly ended: Promise<string>;
-  /** Arguments for the `next: seedbed try …` line. */
+  /** The arguments of the `seedbed try` command that is suggested after the recording. */
   readonly tryArguments: string;
 };
 
@@ -51,7 +51,10 @@ const ROUTES_SHOWN_MAX = 20;
 const NOTHING_RECORDED =
   "no request was recorded. The recorder sees servers in Node processes that the command starts, but none that runs already or in a container.";
 
-/** Returns the exit code of the command if that fails. */
+/**
+ * Runs the test command, and saves the requests that its servers received as flows. If the test command fails, returns
+ * its exit code.
+ */
 export async function recordCommand(args: RecordArguments): Promise<number> {
   const words = [...args.command, ...(args["--"] ?? [])];
   if (!words[0])
@@ -61,7 +64,8 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   const root = packageOf(process.cwd()) ?? process.cwd();
   const file = checkedFile(root, args);
   outsideCallsIn(outsideFileOf(file));
-  // A key that the tests take from .env gets the placeholder that `try` gives the program.
+  // Load the project's .env files, so that a secret that the tests read from them gets the same placeholder as in
+  // `seedbed try`.
   const environment = new Environment(root, {});
   environment.of({ folder: root, envFiles: [], variables: {} });
   const { placeholders } = environment;
@@ -91,7 +95,10 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   return EXIT.held;
 }
 
-/** Records what a browser or the command sends to the application. It handles SIGINT and SIGTERM while it records. */
+/**
+ * Records, through a proxy, the requests that a browser or the test command sends to a running application. Handles
+ * SIGINT and SIGTERM while it records.
+ */
 export async function recordThrough(target: RecordTarget, args: RecordArguments): Promise<number> {
   const words = [...args.command, ...(args["--"] ?? [])];
   const isClicking = words.length === 0;
@@ -119,7 +126,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
   const stopped = new Promise<void>((resolve) => {
     stop = () => resolve();
   });
-  // The handlers stay until the file is written, since npx passes on a second SIGINT.
+  // The signal handlers stay installed until the flows file is written, because npx forwards a second SIGINT.
   const signals = isClicking ? ["SIGINT", "SIGTERM", "SIGHUP"] : ["SIGINT", "SIGTERM"];
   for (const signal of signals) process.on(signal, stop);
   try {
@@ -141,7 +148,8 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
     try {
       flowsIn(file);
     } catch (error) {
-      // It was damaged during the recording, which must not be lost.
+      // The existing flows file became unreadable during the recording. Save the recording under another name, so that
+      // it is not lost.
       say([(error as Error).message]);
       file = path.join(path.dirname(file), `${process.pid}-${path.basename(file)}`);
     }
@@ -156,7 +164,10 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
   }
 }
 
-/** The file to write. Throws UsageError, so that a malformed file does not waste a recording. */
+/**
+ * Returns the path of the flows file to write. Throws UsageError if its folder is missing or the file is malformed, so
+ * that no recording is wasted.
+ */
 export function checkedFile(root: string, { out }: RecordArguments): string {
   const file = path.relative(".", out ?? path.join(root, `${projectNameOf(root)}.flows.json`));
   if (!fs.existsSync(path.dirname(file)))
@@ -165,7 +176,10 @@ export function checkedFile(root: string, { out }: RecordArguments): string {
   return file;
 }
 
-/** Replaces the earlier recording of `command`, or adds to the file if that is null. Returns whether it wrote. */
+/**
+ * Saves `flows` in the file. They replace the unedited earlier recording of `command`, or are added if `command` is
+ * null. Returns true if the file was written.
+ */
 function update(
   file: string,
   flows: readonly Flow[],
@@ -175,14 +189,16 @@ function update(
 ): boolean {
   const earlier = flowsIn(file);
   const others = earlier.filter((flow) => command === null || !isUneditedRecording(flow, command));
-  // A run that failed may have ended early, so it does not replace a recording.
+  // A test command that failed may have stopped early, so its flows never replace an earlier recording.
   const isWritten = flows.length > 0 && (end === 0 || others.length === earlier.length);
   if (isWritten) say(write(file, others, flows));
   else if (earlier.length > 0) say([`${file} is unchanged`]);
   return isWritten;
 }
 
-/** Returns the exit code. */
+/**
+ * Reports that the test command failed, and returns its exit code (128 plus the signal number if a signal ended it).
+ */
 function failed(end: Recording["end"], isWritten: boolean, say: Say): number {
   const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
   say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
@@ -204,7 +220,10 @@ function keptLines(flows: readonly Flow[]): string[] {
   ];
 }
 
-/** `others` are edited, or come from elsewhere. They stay as they are. Returns the lines to print. */
+/**
+ * Writes the new `flows` after `others`, the file's edited or unrelated flows, which are preserved. Returns the lines
+ * to print.
+ */
 function write(file: string, others: readonly Flow[], flows: readonly Flow[]): string[] {
   const known = new Set(others.map(({ steps }) => JSON.stringify(steps)));
   const all = withUniqueNames([

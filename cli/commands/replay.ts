@@ -1,4 +1,7 @@
-/** `seedbed replay`: run a recorded failure, or one seed, again, and say first what is not as it was. */
+/**
+ * `seedbed replay`: runs a recorded failure, or one seed, again. For a repro it first reports what has changed since
+ * the recording.
+ */
 import { interruptible } from "../interruptible.ts";
 import { changedPrograms, firstInvalid, hasEditedCode } from "../../campaign/failures/repro.ts";
 import { variablesReadBy } from "../environment-reads.ts";
@@ -28,9 +31,9 @@ import { makeTerminal } from "../terminal.ts";
 export type ReplayArguments = Omit<SeedArguments, "scenario"> &
   InspectFlags & {
     readonly target: string;
-    /** --scenario: where the file of the repro's scenario is now. */
+    /** `--scenario`: the current path of the repro's scenario file, if it has moved. */
     readonly scenario?: string | undefined;
-    /** --until: a virtual time in milliseconds. */
+    /** `--until`: the virtual time, in milliseconds, at which to stop the run. */
     readonly until?: string | undefined;
     readonly times?: string | undefined;
     readonly isolation?: boolean | undefined;
@@ -62,7 +65,8 @@ export async function replayCommand(
   });
   const { repro, entry } = opened;
   if (needsProcesses(args, entry.scenario)) return replayProcesses(args, entry.scenario, repro.input, repro);
-  // As it was when the failure was recorded, unless the user says otherwise: a mismatch ends a run early.
+  // Unless --validate is given, validate only if the recorded run did, because a mismatch with the specification ends a
+  // run early.
   const recorded = recordedOptions(opened);
   const isValidating =
     args.validate === undefined
@@ -151,7 +155,8 @@ async function conclude(
   const isUnexplained =
     !isSame && repro.digest !== null && before.length === 0 && !hasEditedCode(repro, outcome.packages);
   if (isUnexplained && entry.ref.file !== null && !isInspected(args)) await printVariables(terminal, opened);
-  // A run without a digest met a limit of the machine, such as that of an endless loop.
+  // A digest mismatch suggests nondeterminism only if no known difference explains it. A repro has no digest if its run
+  // hit a limit of the machine, as an endless loop does.
   if (isSame || differences.length > 0 || repro.digest === null) return exitOfVerdict(result.verdict);
   if (isInspected(args)) {
     terminal.err("The digest differs. An expression that the debugger evaluated may have changed the run.\n");

@@ -1,4 +1,4 @@
-/** `seedbed report`: the HTML report of a repro, a seed or a stored campaign. */
+/** `seedbed report`: writes the HTML report of a repro, a seed or a stored campaign. */
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { optimizeLate } from "../../runtime/processes/spawn.ts";
@@ -17,9 +17,9 @@ export type ReportArguments = Omit<TracedArguments, "target"> & {
   readonly json: boolean;
   readonly out?: string | undefined;
   readonly open: boolean;
-  /** --no-explain: false. */
+  /** False if `--no-explain` was given, which omits the explanation of the failure from the report. */
   readonly explain?: boolean | undefined;
-  /** --around: an event that has to be in the page of a long run. */
+  /** `--around`: the number of an event that the report must include when a long run does not fit in the page. */
   readonly around?: string | undefined;
 };
 

@@ -1,4 +1,4 @@
-/** `seedbed run`: one seed, told as it happens. */
+/** `seedbed run`: runs one seed and prints its progress and result. */
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 
 export function runCommand(args: SeedArguments): Promise<number> {

@@ -1,4 +1,4 @@
-/** `seedbed show`: what led to a failure, or the records that are asked for, in the terminal. */
+/** `seedbed show`: prints the trace records that led to a failure, or the records that the flags select. */
 import { showLines } from "../report/show.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { recordWhole } from "../../explain/explain-run.ts";

@@ -29,7 +29,7 @@ export type ShrinkArguments = {
   readonly color?: boolean | undefined;
 };
 
-/** The same codes as `replay`. */
+/** The exit code for each result of shrinking. The codes have the same meanings as those of `seedbed replay`. */
 const EXIT_OF: { readonly [kind in ShrinkResult["kind"]]: number } = {
   shrunk: EXIT.failed,
   held: EXIT.held,

@@ -4,16 +4,16 @@ import { CORE_SYSTEMS, coreReporter } from "../report/core-summary.ts";
 import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
-/** Each scenario gets these seeds. */
+/** The default seeds of each scenario: an exact range, or a count if the user gives `--base`. */
 const SEEDS = { range: "1..8", count: "8" };
 const BASE = "seedbed";
 
-/** Takes the flags of `campaign`, and differs only in its defaults. */
+/** Runs `seedbed start`, which takes the flags of `campaign` but has its own defaults and summary. */
 export async function startCommand(given: CampaignArguments): Promise<number> {
   if (given.lastFailed) return campaignCommand(given);
   const isCore = given.scenarios.length === 0 && !given.all && given.grep === undefined;
   const hasSeeds = given.seed.length > 0 || (given.seeds ?? given.until) !== undefined;
-  // Exact seeds leave out the corpus, so that a clone and an installed package make the same runs.
+  // An exact range of seeds skips the corpus, so that a clone and an installed package execute the same runs.
   const usual = given.base === undefined ? SEEDS.range : SEEDS.count;
   const seeds = isCore && !hasSeeds ? usual : given.seeds;
   const isExact = given.seed.length > 0 || seeds?.includes("..") === true;
@@ -23,7 +23,8 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
     seeds,
     base: given.base ?? (isExact || given.resume !== undefined ? undefined : BASE),
   };
-  // These flags change the output, or make runs that a seed alone does not repeat.
+  // Any of these flags selects the ordinary campaign output: they change the output, or produce runs that a seed alone
+  // does not reproduce.
   const special = [
     ...args.set,
     args.reporter,

@@ -1,4 +1,7 @@
-/** `seedbed tla check`: explores every state of a specification with TLC's semantics, or walks through it at random. */
+/**
+ * `seedbed tla check`: explores every state of a specification with TLC's semantics, or takes random walks through its
+ * states.
+ */
 import * as fs from "node:fs";
 import { reportLines, toJson } from "../report/tla/check.ts";
 import { UsageError } from "../../runtime/command/errors.ts";

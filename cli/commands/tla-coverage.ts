@@ -1,4 +1,4 @@
-/** `seedbed tla coverage`: how often a check took each action. */
+/** `seedbed tla coverage`: model-checks a specification, and prints how often each action was taken. */
 import { coverageLines, reportLines, toJson } from "../report/tla/check.ts";
 import { exitCodeOf } from "../../tla/runner/engine.ts";
 import { findModel } from "../../tla/runner/model-files.ts";

@@ -1,4 +1,6 @@
-/** `seedbed tla cross-check`: the same model by the engine and by TLC, compared. */
+/**
+ * `seedbed tla cross-check`: checks the same model with Seedbed's model checker and with TLC, and compares the results.
+ */
 import * as fs from "node:fs";
 import { reportLines, toJson } from "../report/tla/check.ts";
 import { differenceLines } from "../report/tla/cross-check.ts";
@@ -49,7 +51,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
   return comparison.agrees === null ? EXIT.unknown : comparison.agrees ? EXIT.held : EXIT.failed;
 }
 
-/** Null if the user ended it. Throws UsageError where there is no java. */
+/** Runs TLC on the model. Returns null if the user interrupted it. Throws UsageError if Java cannot be started. */
 async function askTlc(files: ModelFiles, jar: string, limits: TlcLimits): Promise<TlcResult | null> {
   let isInterrupted = false;
   let stop: () => void = () => {};

@@ -1,6 +1,5 @@
 /**
- * `seedbed tla validate`: one run again, with every step of its protocol judged by the scenario's specification and
- * nothing else.
+ * `seedbed tla validate`: replays one run, and checks every protocol step against the scenario's specification only.
  */
 import type { Cataloged } from "../../campaign/catalog.ts";
 import { counted } from "../report/style.ts";

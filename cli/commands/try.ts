@@ -39,11 +39,17 @@ export type TryArguments = PrepareArguments &
   };
 
 const SEEDS = "30";
-/** Enough for the few operations that a failure of a service usually needs. `seedbed shrink` goes further. */
+/**
+ * Time limit for shrinking. It is enough for the few operations that a service's failure usually needs; `seedbed
+ * shrink` can continue from there.
+ */
 const SHRINK_BUDGET = "20s";
-/** The first failure says enough; what is found after it is for a campaign. */
+/** `seedbed try` stops at the first failure. Finding further failures is left to a campaign. */
 const FAILURES_MAX = "1";
-/** The check that --durable asks for. Its failure is looked for and explained before any other. */
+/**
+ * The name of the property that `--durable` adds. Its violations are searched for and explained before any other
+ * failure.
+ */
 const DURABLE = "remembers";
 
 export function tryCommand(args: TryArguments): Promise<number> {
@@ -51,7 +57,10 @@ export function tryCommand(args: TryArguments): Promise<number> {
   return tryOnce(args, makeTerminal(args), new EngineChoice(args.engine), false);
 }
 
-/** `isRepeated`: an earlier campaign had to leave its engine. */
+/**
+ * Prepares the scenario, and runs its episodes and then random faults. `isRepeated` is true if an earlier attempt had
+ * to fall back to another Postgres engine.
+ */
 async function tryOnce(
   args: TryArguments,
   terminal: Terminal,
@@ -77,7 +86,7 @@ async function tryOnce(
   const isAbandoned = (): boolean => refusal !== null;
   const systematic = { ...shared, exhaustive: args.exhaustive };
   const { exitCode: ofEpisodes, report } = await runEpisodes(systematic, terminal, { endsAt }, isAbandoned);
-  // --durable asks for a check that only random faults have.
+  // With --durable, continue even if the episodes failed, because only runs with random faults check durability.
   if (refusal === null && (ofEpisodes === EXIT.interrupted || (ofEpisodes === EXIT.failed && !args.durable))) {
     const go = terminal.command(`campaign ${shellPath(scenario)}`);
     for (const line of accountLines(report?.account)) terminal.out(`${line}\n`);
@@ -131,7 +140,10 @@ async function tryOnce(
   return code;
 }
 
-/** Progress, and one line at the end: the failure that follows says more than a table. */
+/**
+ * Returns a reporter that shows progress and a short summary instead of the campaign's tables, because the explanation
+ * of the failure follows.
+ */
 function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boolean): Reporter {
   const progress = progressReporter(terminal);
   return {
@@ -160,10 +172,13 @@ function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boo
 
 type Repro = Pick<ShrunkFailure, "file" | "kind">;
 
-/** A lost write first, then what was shrunk. A failure that the budget did not reach keeps its original repro. */
+/**
+ * Returns one repro for each kind of failure: lost writes first, then the shrunk repros. A failure that was not shrunk
+ * within the budget keeps its original repro.
+ */
 function reprosOf(kinds: readonly FailureKind[], shrunk: readonly ShrunkFailure[]): readonly Repro[] {
   const left = kinds.filter(({ kind }) => !shrunk.some((each) => each.kind === kind));
-  const all = [...shrunk, ...left.map((each) => ({ ...each, file: each.first.repro! }))]; // a kind has a repro
+  const all = [...shrunk, ...left.map((each) => ({ ...each, file: each.first.repro! }))]; // the first run of a kind of failure always has a repro
   return all.toSorted((x, y) => Number(isFailureOf(y, DURABLE)) - Number(isFailureOf(x, DURABLE)));
 }
 

@@ -1,4 +1,4 @@
-/** The entry of the process that runs one crash check for cli/crash-runner.ts. */
+/** The entry point of the child process that runs one crash check for cli/crash-runner.ts. */
 import { type Task, TaskFailure } from "../../run/crash/boot.ts";
 import { checkTasks } from "../../run/crash/check-tasks.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -17,7 +17,8 @@ async function check(job: CrashJob): Promise<CrashMessage> {
     async (host, context) => {
       send({ type: "boot", boot: ++boot });
       if (job.stuck?.boot === boot) throw new TaskFailure(job.stuck.reason);
-      // Later boots belong to shrinking, and could get stuck too. If they pass, the failure stays as it is.
+      // Skip the boots after the stuck boot: they belong to shrinking, and could get stuck too. Skipped boots pass, so
+      // the failure stays unshrunk.
       if (job.stuck === undefined || boot < job.stuck.boot) await task(host, context);
     };
   try {

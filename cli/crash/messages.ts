@@ -2,17 +2,22 @@
 import type { CrashCheckOptions } from "../../run/crash/check-tasks.ts";
 import type { CrashReport } from "../../run/crash/report.ts";
 
-/** A boot that never returned control, by its number among all boots of the check. */
+/**
+ * A boot (one execution of a script) that hung or ran out of memory. `boot` is its number among all boots of the check,
+ * from 1.
+ */
 export type StuckBoot = { readonly boot: number; readonly reason: string };
 
-/** Paths are absolute. */
+/** The crash check that the child process is to run. All paths are absolute. */
 export type CrashJob = {
   readonly script: string;
   readonly verifier: string;
   readonly env: { readonly [name: string]: string };
   readonly files: readonly string[];
   readonly options: CrashCheckOptions;
-  /** Found by an earlier attempt. This attempt does not run that boot, but reports it as the failure. */
+  /**
+   * The boot that got stuck in an earlier attempt. This attempt does not run that boot, but reports it as the failure.
+   */
   readonly stuck?: StuckBoot;
 };
 

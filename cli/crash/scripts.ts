@@ -1,4 +1,7 @@
-/** A script and its verifier, run as guests, as the tasks of a crash check. */
+/**
+ * Turns a script and its verifier into the tasks of a crash check. Both run as guests: unmodified Node programs on a
+ * simulated host.
+ */
 import * as path from "node:path";
 import { type Task, type TaskContext, TaskFailure } from "../../run/crash/boot.ts";
 import type { Tasks } from "../../run/crash/check-tasks.ts";
@@ -10,7 +13,10 @@ import type { CrashJob } from "./messages.ts";
 const LAST_LINES = 8;
 const LAST_CHARACTERS = 1_000;
 
-/** Throws UsageError if a file cannot be loaded. */
+/**
+ * Returns the crash check's tasks: the script as the workload, and the verifier as the recovery. Throws UsageError if a
+ * file cannot be loaded.
+ */
 export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
   const programOf = (entry: string, stdin: string): Program =>
     guest(entry, {
@@ -22,7 +28,7 @@ export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
       files: files.map((file) => path.relative(path.dirname(entry), file).replaceAll(path.sep, "/")),
     });
   const writer = programOf(script, "");
-  // Reports a syntax error before any simulation starts.
+  // Load the verifier once now, so that a syntax error in it is reported before any simulation starts.
   programOf(verifier, "");
   const workload: Task = async (host, context) => {
     let rest = "";
@@ -42,7 +48,7 @@ export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
   return { workload, recovery, names: { workload: "the script", recovery: "the verifier" } };
 }
 
-/** Rejects, with the last output, unless the exit code is 0. */
+/** Runs a program until it exits. Rejects with the program's last lines of output unless the exit code is 0. */
 function runToExit(
   host: Host,
   context: TaskContext,
@@ -63,7 +69,8 @@ function runToExit(
       else reject(new TaskFailure([cause, ...lastLines].join("\n")));
       host.exit(reason);
     };
-    // In an event of its own, so that an error at the top level is an uncaught error of the guest.
+    // Start the program in a separate simulator event, so that an error in its top-level code counts as the program's
+    // uncaught error.
     host.timers.after(0, () => program({ ...host, exit }));
   });
 }

@@ -1,10 +1,15 @@
-/** Follows the events of a run from outside of the simulator. */
+/** Lets the debugger support observe a run's events from outside the simulator. */
 import type { Scenario } from "../../run/scenario.ts";
 
-/** An event, as a breakpoint's condition sees it. The host is null in an event of the scenario itself. */
+/**
+ * The current simulator event, as a breakpoint's condition sees it. `host` is null for an event of the scenario itself.
+ */
 export type Moment = { readonly event: number; readonly host: string | null; readonly timeMs: number };
 
-/** The scenario, calling back just before the handler of each event, and with null when none runs. It changes no digest. */
+/**
+ * Wraps a scenario so that `onEvent` is called just before each event's handler, and with null when no handler is
+ * running. The run's digest does not change.
+ */
 export function withEvents(scenario: Scenario, onEvent: (moment: Moment | null) => void): Scenario {
   const watch: Scenario["watch"] = (control, context, options) => {
     const { world } = control;

@@ -24,7 +24,10 @@ export type InspectFlags = {
   readonly inspectPort?: string | undefined;
 };
 
-/** Executes a run under the debugger. `runnerEntry` is that of a mutant. Throws UsageError. */
+/**
+ * Executes a run under the debugger. `runnerEntry` is the runner module of a patched build (a mutant), if the repro
+ * needs one. Throws UsageError.
+ */
 export type Inspect = (
   scenario: Scenario,
   run: (scenario: Scenario, more?: RunOptions) => Promise<RunOutcome>,
@@ -34,13 +37,16 @@ export type Inspect = (
 const LOOPBACK = "127.0.0.1";
 const PORT = "9229";
 
-/** Call it before the scenario is loaded. Throws UsageError. */
+/**
+ * Validates the debugger flags, and returns the function that executes a run under the debugger. Must be called before
+ * the scenario is loaded. Throws UsageError.
+ */
 export async function prepareInspection(flags: InspectFlags, print: (text: string) => void): Promise<Inspect> {
   const breakAt = breakAtOf(flags.breakAt);
   const { inspectPort = PORT } = flags;
   if (!/^\d{1,5}$/.test(inspectPort) || Number(inspectPort) > 65_535)
     throw new UsageError(`--inspect-port: expected a port, or 0 for any free one, found ${quoted(inspectPort)}.`);
-  // Node or an editor may have opened it already, on any address.
+  // Node or an editor may already have opened the inspector, possibly on an address other than loopback.
   inspector.close();
   await demandFree(Number(inspectPort));
   linkGuestMaps(inlineMapOf);
@@ -52,11 +58,12 @@ export async function prepareInspection(flags: InspectFlags, print: (text: strin
       const scenario = await learnTiming(given);
       const stop = await findStop(probe, { scenario, run, root: fileURLToPath(new URL("..", runnerEntry)) }, breakAt);
       probe.close();
-      // Again, since finding the stop takes seconds.
+      // Check the port again, because finding the event to stop at takes seconds.
       await demandFree(Number(inspectPort));
       if (stop !== null) print(`${stopText(stop)}\n`);
       print("Waiting for a debugger: open chrome://inspect in Chrome, or attach VS Code.\n");
-      // In one call: a quick debugger's request to run would be lost if it came before the wait.
+      // Open the port and wait in one call. Otherwise a fast debugger's request to run could arrive before the wait,
+      // and be lost.
       inspector.open(Number(inspectPort), LOOPBACK, true);
       const session = new inspector.Session();
       session.connect();
@@ -69,7 +76,10 @@ export async function prepareInspection(flags: InspectFlags, print: (text: strin
     });
 }
 
-/** The inspector would report a port that is in use, and then wait all the same. */
+/**
+ * Throws UsageError if the port is in use. Node's inspector would only print a message, and then wait for a debugger
+ * anyway.
+ */
 async function demandFree(port: number): Promise<void> {
   const server = createServer().listen(port, LOOPBACK);
   await once(server, "listening").catch(({ code }: NodeJS.ErrnoException) => {
@@ -91,10 +101,14 @@ function stopText({ event, host, timeMs, remark }: Stop): string {
   return `The run will stop in event ${event}, ${where} at ${timeMs.toFixed(3)} ms.${remark === "" ? "" : ` ${remark}`}`;
 }
 
-/** Keeps `$seedbed` current, and has breakpoints on the stop's entries from the start of its event until one is hit. */
+/**
+ * Returns an event listener that updates the global `$seedbed`. When the event of `stop` begins, the listener sets
+ * breakpoints at `stop.entries`, and removes them when one is hit or the event ends.
+ */
 function eventListener(session: inspector.Session, stop: Stop | null): (moment: Moment | null) => void {
   const now = { event: 0, host: null, timeMs: 0 };
-  // Not configurable, so that a guest that reads it cannot take it for its own (runtime/guests/modules/scope.ts).
+  // The property is not configurable, so that a guest program that reads it cannot claim it as its own global (see
+  // runtime/guests/modules/scope.ts).
   Object.defineProperty(globalThis, "$seedbed", { value: now });
   const breakpoints: string[] = [];
   const clear = (): void => {
@@ -107,7 +121,8 @@ function eventListener(session: inspector.Session, stop: Stop | null): (moment: 
     Object.assign(now, moment ?? { host: null });
     if (pending === null || moment?.event !== pending.event) return;
     post(session, "Debugger.enable");
-    // V8 refuses a second breakpoint at one position, which nested blocks may share.
+    // Ignore errors: V8 refuses a second breakpoint at the same position, and nested blocks may start at the same
+    // position.
     for (const location of pending.entries)
       session.post("Debugger.setBreakpoint", { location }, (error, result) => {
         if (error === null) breakpoints.push(result.breakpointId);

@@ -1,6 +1,6 @@
 /**
- * Finds the code that an event executes, by V8's block counters, and where breakpoints would catch it. Stepping into the
- * event would be too slow: V8 cannot skip the part of Node's library that is in its snapshot.
+ * Uses V8's block coverage to find the code that a simulator event executes, and the breakpoint locations in that code.
+ * Stepping into the event would be too slow, because V8 cannot skip the part of Node's library that is in its snapshot.
  */
 import { type Debugger, type Profiler, Session } from "node:inspector";
 import { SourceMap } from "node:module";
@@ -14,10 +14,16 @@ export type Executed = Moment & { readonly scripts: readonly Profiler.ScriptCove
 
 export type IsWanted = (file: string, isOfGuest: boolean) => boolean;
 
-/** A block is entered at its first position. The others stand in where V8 has merged it with the next. */
+/**
+ * Number of breakpoint locations used at the start of each executed block. The first normally suffices; the others are
+ * fallbacks in case V8 has merged it with the next.
+ */
 const POSITIONS_OF_BLOCK = 4;
 
-/** V8 counts only in code that it compiles after this object is created. */
+/**
+ * Measures which code each simulator event executes. V8 counts only in code that it compiles after the probe is
+ * created.
+ */
 export class Probe {
   readonly #session: Session = new Session();
   readonly #parsed: Map<string, Debugger.ScriptParsedEventDataType> = new Map();
@@ -31,7 +37,10 @@ export class Probe {
     post(this.#session, "Profiler.startPreciseCoverage", { callCount: true, detailed: true });
   }
 
-  /** Executes the run once. The result is in the order of `events`, without those that the run does not have. */
+  /**
+   * Executes the run once, and returns the code coverage of each of `events`, in that order. Omits events that the run
+   * does not have.
+   */
   async executed(
     scenario: Scenario,
     run: (scenario: Scenario) => Promise<unknown>,
@@ -50,7 +59,10 @@ export class Probe {
     return events.flatMap((event) => found.get(event) ?? []);
   }
 
-  /** The beginnings of the executed blocks in wanted files. The event reaches one of them before any other such code. */
+  /**
+   * Returns breakpoint locations at the start of each block that the event executed in a file accepted by `isWanted`.
+   * The event reaches one of these locations before any other code in those files.
+   */
   entries({ scripts }: Executed, isWanted: IsWanted): readonly Debugger.Location[] {
     return scripts.flatMap(({ scriptId, functions }) => {
       const { url = "", sourceMapURL = "" } = this.#parsed.get(scriptId) ?? {};
@@ -87,7 +99,10 @@ export class Probe {
   }
 }
 
-/** Compilers and the loader of guests add code that has no place in the source. */
+/**
+ * Returns a test for whether a location maps to the original source. Compilers and the guest loader add code that does
+ * not.
+ */
 function sourceTest({ map }: Origin): (location: Debugger.Location) => boolean {
   const parsed = map && new SourceMap(map as never);
   return ({ lineNumber, columnNumber = 0 }) => {

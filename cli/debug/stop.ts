@@ -15,19 +15,31 @@ import type { IsWanted, Probe } from "./probe.ts";
 
 export type Replay = {
   readonly scenario: Scenario;
-  /** Executes the replay's input with its options, and with `more`. */
+  /** Executes the replayed run with its input and options. `more` adds or overrides options. */
   readonly run: (scenario: Scenario, more?: RunOptions) => Promise<RunOutcome>;
-  /** The folder with the layers of the Seedbed that runs it. */
+  /**
+   * The root folder of the Seedbed code that executes the run. It is used to distinguish Seedbed's files from the
+   * user's.
+   */
   readonly root: string;
 };
 
-/** `remark` says why it is this event, where that is not obvious. */
+/**
+ * The event in which the debugger stops, with its breakpoint locations. `remark` explains the choice of event, or is
+ * empty if that is obvious.
+ */
 export type Stop = Moment & { readonly entries: readonly Debugger.Location[]; readonly remark: string };
 
-/** How many events around the given one, or among the causes of a violation, are searched for the user's code. */
+/**
+ * Maximum number of events searched for the user's code: at the start of the run, on each side of a given event, or
+ * among the causes of a violation.
+ */
 const NEAR_MAX = 12;
 
-/** Without `breakAt`, the first line of the run; null if there is none. Throws UsageError. */
+/**
+ * Returns where the debugger should stop. If `breakAt` is null, that is the first line of the user's code in the run,
+ * or null if there is none. Throws UsageError.
+ */
 export async function findStop(
   probe: Probe,
   replay: Replay,
@@ -44,7 +56,8 @@ export async function findStop(
     return undefined;
   };
   const steps = Array.from({ length: NEAR_MAX }, (_, i) => i + 1);
-  // Only the boots, which load the programs: the rest may be the endless loop that the user is looking for.
+  // Run only until the hosts have booted and loaded their programs. The rest of the run may contain the endless loop
+  // that the user is debugging.
   if (breakAt === null) return (await search(steps, { untilUs: WORKLOAD_START_US - 1 })) ?? null;
   const outcome = await run(scenario, { isTracing: true });
   if (breakAt === "violation") {
@@ -68,7 +81,10 @@ export async function findStop(
   );
 }
 
-/** The user's own files. Failing that, the packages that guests load, and Seedbed's built-in systems. */
+/**
+ * Returns the filters for the files in which to stop, best first: the user's own files, and then the packages that
+ * guests load and Seedbed's built-in systems.
+ */
 function preferences(root: string): readonly IsWanted[] {
   const nameOf = (file: string): string => path.relative(root, file).split(path.sep).join("/");
   const isOfTool = (file: string): boolean => layerOf(nameOf(file)) !== undefined;
@@ -79,7 +95,10 @@ function preferences(root: string): readonly IsWanted[] {
   ];
 }
 
-/** The events in which to stop for the violation, the best first. */
+/**
+ * Returns the candidate events in which to stop for `--break-at violation`, best first, and a function that explains
+ * the choice of one.
+ */
 function violationIn(
   scenario: Scenario,
   outcome: RunOutcome,
@@ -98,7 +117,8 @@ function violationIn(
     for (let at = last; at >= 0 && chain.length < 8 * NEAR_MAX; at = causal.causes[at]!) chain.push(at);
     return chain;
   };
-  // A client only receives a wrong response. The node that sent it has the state that explains it.
+  // Prefer the node that sent the wrong response to the client that received it, because the node has the state that
+  // explains the response.
   const act = answersBefore(causal, end)[0] ?? end;
   const before = causesOf(act);
   const elsewhere = before.findIndex((at) => trace[at]!.host !== trace[act]!.host);

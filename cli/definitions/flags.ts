@@ -1,4 +1,4 @@
-/** The flags and positional arguments that several commands of the test tool share. */
+/** The flags and positional arguments that several `seedbed` commands share. */
 import {
   enabled,
   type Flag,
@@ -13,10 +13,13 @@ import {
 } from "../../runtime/command/flags.ts";
 import { QUEUE_VARIABLE, queueFromEnvironment } from "../queue-flag.ts";
 
-/** Without a value, `--queue` means the address in the environment. The variable alone starts no queue. */
+/**
+ * Defines the `--queue` flag. Without a value it uses the address in the environment; that variable has no effect
+ * without the flag.
+ */
 export function queue(describe: string): TextFlag {
   const parse = (value: unknown, name: string): string | undefined => {
-    // --no-queue
+    // yargs parses --no-queue as false.
     if (value === false) return undefined;
     return value === "" ? queueFromEnvironment() : oneValue(value, name);
   };
@@ -51,7 +54,7 @@ export const OUTPUT: Readonly<Record<"json" | "quiet" | "verbose", Flag<boolean>
   verbose: toggle("print more detail", "v"),
 };
 
-/** The input of one run. */
+/** The flags that define the input of a single run. */
 export const RUN_INPUT: Readonly<Record<"seed" | "plan" | "strategy", TextFlag> & { set: Flag<string[]> }> = {
   seed: text("the seed of the run"),
   set: SET,
@@ -65,7 +68,10 @@ export const ISOLATION: Flag<boolean> = enabled(
   "run real processes in namespaces (--no-isolation: only in a disposable container)",
 );
 
-/** It has no default, because without either form the rules warn. */
+/**
+ * The `--design-rules` flag. It has no default, because giving neither it nor `--no-design-rules` selects a third
+ * behaviour: violations only warn.
+ */
 export const DESIGN_RULES: Flag<boolean | undefined> = {
   options: {
     type: "boolean",

@@ -3,9 +3,12 @@
 export type Help = {
   /** Command lines without the leading `seedbed`, each with its purpose. */
   readonly examples: { readonly [line: string]: string };
-  /** Below docs/. */
+  /** Path of the command's manual page, relative to docs/. */
   readonly page: string;
-  /** Flags by heading. The rest are listed as options. */
+  /**
+   * Maps each heading of the help text to the names of its flags, separated by spaces. Other flags are listed as
+   * options.
+   */
   readonly groups?: { readonly [heading: string]: string };
 };
 
@@ -25,7 +28,7 @@ const CAMPAIGN_GROUPS = {
 const ONE_RUN = { "Without a repro": "seed set plan strategy" };
 const REAL_PROCESSES = "Real processes, in any language";
 
-/** By the name of a top-level command. */
+/** The additional help of each top-level command, keyed by the command's name. */
 export const HELP: { readonly [command: string]: Help } = {
   start: { examples: { start: "test the core systems" }, page: "guide/first-campaign.md", groups: CAMPAIGN_GROUPS },
   try: {

@@ -9,7 +9,10 @@ import { OTHER, STARTING } from "./setup.ts";
 
 const BY_SUBJECT = [STARTING, RUNNING, DEBUGGING, MORE_CAMPAIGNS, CHECKING, LIVE, SERVING, OTHER];
 
-/** The path from a campaign to the cause of a failure. These leave their groups, and come first. */
+/**
+ * The main commands, which lead from a campaign to the cause of a failure. `--help` lists them first, instead of in
+ * their own groups.
+ */
 const MAIN = ["start", "init", "campaign", "explain", "replay", "report", "keep", "list"];
 
 export const GROUPS: readonly CommandGroup[] = [

@@ -1,4 +1,4 @@
-/** `seedbed live` */
+/** Defines the command `seedbed live` and its flags. */
 import { type CommandGroup, command } from "../../runtime/command/definition.ts";
 import { PLAN, QUIET, RESULTS_FOLDER } from "./flags.ts";
 import { JSON_OUTPUT, list, required, text } from "../../runtime/command/flags.ts";

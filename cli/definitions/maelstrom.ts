@@ -1,4 +1,4 @@
-/** `seedbed maelstrom` */
+/** Defines the command `seedbed maelstrom` and its flags. */
 import { type Command, command } from "../../runtime/command/definition.ts";
 import { enabled, list, text, toggle, zeroOrMore } from "../../runtime/command/flags.ts";
 import { BASE, OUTPUT, PLAN, RESULTS_FOLDER, WORKERS } from "./flags.ts";

@@ -1,4 +1,7 @@
-/** The commands of the systems. Each is defined in systems/<name>/node/command.ts, and loads its code only to run. */
+/**
+ * Collects the commands that run built-in systems as real servers. Each is defined in systems/<name>/node/command.ts,
+ * and imports its system only when it runs.
+ */
 import type { Command, CommandGroup } from "../../runtime/command/definition.ts";
 import * as etcd from "../../systems/etcd/node/command.ts";
 import * as supervisor from "../../systems/supervisor/node/command.ts";
@@ -11,7 +14,10 @@ import * as gateway from "../../systems/gateway/node/command.ts";
 import * as mysql from "../../systems/mysql/node/command.ts";
 import * as organizer from "../../systems/organizer/node/command.ts";
 
-/** `SERVER` becomes `seedbed serve <name>`, and `COMMAND` a command of its own. `npm run layers` adds a new system. */
+/**
+ * The command modules of the systems. A `SERVER` export becomes `seedbed serve <name>`, and a `COMMAND` export a
+ * top-level command. `npm run layers` adds a new system to this list.
+ */
 const SYSTEMS: readonly { readonly SERVER?: Command; readonly COMMAND?: Command }[] = [
   etcd,
   supervisor,

@@ -1,4 +1,7 @@
-/** The commands for a first start, and those about the tool itself. */
+/**
+ * Defines the commands for getting started (`try`, `flows`, `record`, `init`) and those about Seedbed itself (`lesson`,
+ * `bugs`, `doctor`).
+ */
 import { type Command, type CommandGroup, command } from "../../runtime/command/definition.ts";
 import { START } from "./campaigns.ts";
 import { BASE, ISOLATION, QUIET, STRATEGY, WORKERS } from "./flags.ts";
@@ -87,7 +90,7 @@ export const STARTING: CommandGroup = {
   ],
 };
 
-/** yargs implements it. */
+/** The shell completion command. It has no `run` function, because yargs implements it. */
 export const COMPLETION: Command = { name: "completion", summary: "print a completion script for bash or zsh" };
 
 const bugsList = command({

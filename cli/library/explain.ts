@@ -1,4 +1,4 @@
-/** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
+/** Explains a recorded failure. Implements the public function `explainRepro` and the command `seedbed explain`. */
 import * as path from "node:path";
 import { z } from "zod";
 import type { ControlFinding } from "../../campaign/failures/control-findings.ts";
@@ -22,22 +22,25 @@ export type ExplainOptions = ReproOptions & {
   readonly hasAllSteps?: boolean | undefined;
 };
 
-/** The command also writes the story of the whole run. `repro` is the file next to which it belongs. */
+/**
+ * Options that only the `explain` command uses. `writesStory` also writes all steps of the run to a file, next to the
+ * repro file `repro`.
+ */
 export type CommandOptions = ExplainOptions & { readonly writesStory?: boolean; readonly repro?: string };
 
 export type ExplainResult =
   | {
       readonly kind: "explained";
-      /** The measurements, as `seedbed explain --json` prints them. */
+      /** The explanation as data, with the results of its reruns, as `seedbed explain --json` prints it. */
       readonly explanation: Explanation;
       /** The text that `seedbed explain` prints. */
       readonly lines: readonly string[];
     }
   | {
-      /** The run does not fail now, or has no faults and operations to vary. */
+      /** "unexplained" means that the run does not fail now, or has no faults and operations to vary. */
       readonly kind: "unexplained";
       readonly verdict: RunVerdict;
-      /** The same as a sentence. */
+      /** A sentence that says why there is no explanation. */
       readonly reason: string;
     };
 
@@ -53,13 +56,13 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
   return explainAs(shellPath(target), target, options);
 }
 
-/** `name`: how the printed commands refer to the repro. */
+/** Explains the repro file `target`. Suggested commands in the output refer to the repro as `name`. */
 export async function explainAs(name: string, target: string, options: CommandOptions): Promise<ExplainResult> {
   options.signal?.throwIfAborted();
   options.onProgress?.("explaining: running the failure");
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
-  // Only the first violation is explained, so a run that was recorded past it now ends there.
+  // Only the first violation is explained, so stop there even if the recorded run continued past a monitor's violation.
   const { goesOnAfterMonitors: _, ...how } = recordedOptions(opened);
   const isTracing = !runsEpisodes(scenario, opened.repro.input.seed);
   const execute = describing(opened);
@@ -74,13 +77,16 @@ export async function explainAs(name: string, target: string, options: CommandOp
   return explainOutcome({ ...run, controls: controlsOf(target) }, replay, { ...options, repro: target });
 }
 
-/** A campaign keeps each repro in a folder below `failures`. One that has not ended has no report. */
+/**
+ * Returns what the control runs (such as reruns without faults) of the repro's campaign found. A campaign stores each
+ * repro in a subfolder of `failures`. An unfinished campaign has no report, and so no findings.
+ */
 function controlsOf(repro: string): readonly ControlFinding[] {
   const campaign = new StoredCampaign(path.resolve(repro, "../../.."));
   return (campaign.has("config") && campaign.has("report") && campaign.report().controlFindings) || [];
 }
 
-/** `replay` is the command that executes the run again. */
+/** Explains a run that has already been executed. `replay` is the command line that executes the run again. */
 export async function explainOutcome(
   run: ExplainableRun,
   replay: string,
@@ -112,7 +118,10 @@ export async function explainOutcome(
   return { kind: "explained", explanation, lines };
 }
 
-/** An episode fixes its schedule, so there is nothing to measure. `replay` is null for real processes. */
+/**
+ * Presents the findings of a service's episodes as an explanation. An episode has a fixed schedule, so no reruns are
+ * needed. `replay` is the replay command, or null for real processes.
+ */
 function explanationOfFindings(findings: readonly Finding[], replay: string | null): ExplainResult {
   const lines = findings.flatMap((finding, i) => [...(i === 0 ? [] : [""]), ...findingLines(finding)]);
   const story = lines.map((text) => ({ part: "note" as const, text, step: null }));

@@ -1,4 +1,4 @@
-/** Merges the shards of a campaign: `mergeShards` of the package, and the work of `seedbed merge`. */
+/** Merges the shards of a campaign. Implements the public function `mergeShards` and the command `seedbed merge`. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
@@ -31,16 +31,19 @@ export type MergeOptions = {
   readonly isPartial?: boolean | undefined;
   /** A baseline file, or the folder of an earlier campaign. The report then compares kinds of failure and costs. */
   readonly baseline?: string | undefined;
-  /** Fails the campaign if a cost has risen by more than this ratio, such as 1.25. */
+  /**
+   * Fails the campaign if a cost, such as messages or latency, has risen above the baseline by more than this ratio,
+   * such as 1.25.
+   */
   readonly costLimit?: number | undefined;
   /** The file to which the merged campaign's own baseline is written. */
   readonly saveBaseline?: string | undefined;
-  /** Receives what the command would print to stderr. */
+  /** Receives the warnings and notes that `seedbed merge` would print to stderr. */
   readonly onNotice?: ((notice: Notice) => void) | undefined;
 };
 
 export type MergeResult = {
-  /** The absolute path of the merged store. */
+  /** The absolute path of the folder with the merged results. */
   readonly folder: string;
   readonly report: CampaignReport;
   /** The code that the campaign would have exited with: a value of `EXIT`. */
@@ -98,7 +101,10 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   }
 }
 
-/** The runs of a baseline get the options that those of the shards had. */
+/**
+ * Returns the options for the runs that the comparison with a baseline executes. They match the options that the shards
+ * used.
+ */
 function runningOptionsOf({ flags, runMsMax }: CampaignConfig, whole: ChosenRuns, store: Store): ConductedOptions {
   return {
     ...whole,
@@ -116,7 +122,10 @@ function withoutShard({ flags }: CampaignConfig): StoredFlags {
   return others;
 }
 
-/** The base selects runs, so it is compared like a flag. */
+/**
+ * Throws UsageError unless the shard has the configuration of the whole campaign. The seed prefix (`base`) is compared
+ * too, because it determines the runs.
+ */
 function demandPartOf(whole: CampaignConfig, { folder, campaign }: Part, first: string): void {
   const withBase = (one: CampaignConfig): CampaignConfig => ({
     ...one,

@@ -6,7 +6,7 @@ import { isReproFile } from "../input.ts";
 import { type OpenedRepro, openRepro } from "../open-repro.ts";
 import { defaultWorkers } from "../../runtime/processes/capacity.ts";
 
-/** Information that does not stop the work. */
+/** A message for the user that does not stop the operation, such as a warning. */
 export type Notice = {
   /** "differs": the code, the Node version or the repro file has changed since the failure was recorded. */
   readonly kind: "differs" | "info";
@@ -19,11 +19,11 @@ export type ReproOptions = {
   readonly scenarioFile?: string | undefined;
   /** The number of worker processes. Default: one per core, within a container's limits. It changes no result. */
   readonly workers?: number | undefined;
-  /** Stops the work. */
+  /** Aborting this signal stops the operation. */
   readonly signal?: AbortSignal | undefined;
-  /** Receives what the command would print to stderr. */
+  /** Receives the warnings and notes that the corresponding command would print to stderr. */
   readonly onNotice?: ((notice: Notice) => void) | undefined;
-  /** Receives a line of text, many times a second, that says how far shrinking or explaining has come. */
+  /** Called many times a second with a line of text that describes the progress of shrinking or explaining. */
   readonly onProgress?: ((text: string) => void) | undefined;
 };
 

@@ -1,4 +1,7 @@
-/** Writes the HTML report of a run or a campaign: `writeReport` of the package, and the work of `seedbed report`. */
+/**
+ * Writes the HTML report of a run or a campaign. Implements the public function `writeReport` and the command `seedbed
+ * report`.
+ */
 import * as path from "node:path";
 import { z } from "zod";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
@@ -31,18 +34,21 @@ import {
   workersOf,
 } from "./options.ts";
 
-/** The report of a campaign is made from its stored files, and refuses `out`, `aroundEvent` and `scenarioFile`. */
+/**
+ * Options of `writeReport`. For a campaign, whose report is built from its stored files, `out`, `aroundEvent` and
+ * `scenarioFile` are rejected.
+ */
 export type ReportOptions = ReproOptions & {
   /** The file to write. Default: report.html next to the repro. */
   readonly out?: string | undefined;
   /** Include the explanation of a failure, if it takes at most 30 seconds. Default: true. */
   readonly hasExplanation?: boolean | undefined;
-  /** The page of a long run shows only part of the trace. This event is always included. */
+  /** The number of an event that the report must include. The report of a long run shows only part of the trace. */
   readonly aroundEvent?: number | undefined;
 };
 
 export type ReportResult = {
-  /** The page that was written. */
+  /** The path of the HTML file that was written. */
   readonly file: string;
   /** The verdict of the run or the campaign. */
   readonly verdict: RunVerdict;
@@ -51,7 +57,7 @@ export type ReportResult = {
   readonly seed?: string;
 };
 
-/** `isPlain`: a failing run whose trace has no contents. */
+/** A run with its trace. `isPlain` is true for a failing run whose trace omits the contents of messages. */
 type Traced = TracedRun & { readonly isPlain?: boolean };
 type Parts = {
   readonly shown: RunOutcome;
@@ -66,7 +72,7 @@ const OPTIONS = {
   aroundEvent: z.int().min(0).optional(),
 };
 
-/** An explanation runs a few hundred schedules. */
+/** Time limit for the explanation in a report. Explaining a failure takes a few hundred reruns. */
 const EXPLAIN_MS_MAX = 30_000;
 
 export async function writeReport(target: string, options: ReportOptions = {}): Promise<ReportResult> {
@@ -78,7 +84,7 @@ export async function writeReport(target: string, options: ReportOptions = {}): 
   return writeRunReport(await traceRepro(target, options), file, options);
 }
 
-/** Writes the page of a run that has been executed with a trace. */
+/** Writes the HTML report of a run that has already been executed with a trace. */
 export async function writeRunReport(traced: Traced, file: string, options: ReportOptions): Promise<ReportResult> {
   const { outcome, replay } = traced;
   const { scenario, seed, verdict } = outcome.result;
@@ -102,7 +108,10 @@ async function fromOwnRuns(traced: TracedRun, options: ReportOptions): Promise<P
   return { shown: outcome, comparison, explanation };
 }
 
-/** Each run of guests is costly, so the page makes do with those of the explanation. */
+/**
+ * Builds the parts of the report from the reruns that the explanation makes anyway, because additional runs of guest
+ * programs are expensive.
+ */
 async function fromExplanation(traced: TracedRun, options: ReportOptions): Promise<Parts> {
   const { plan, choices } = traced.outcome.result.input;
   const variants: Variant[] = [];
@@ -126,7 +135,10 @@ async function writeCampaignReport(folder: string, options: ReportOptions): Prom
   };
 }
 
-/** Relative if it is below the working folder: the page of a campaign is often read on another machine. */
+/**
+ * Returns a relative path if the file is inside the working directory, because a campaign's report is often read on
+ * another machine.
+ */
 function portablePath(file: string): string {
   const relative = path.relative(process.cwd(), file);
   return relative.startsWith("..") ? file : relative;
@@ -171,7 +183,10 @@ async function traceRepro(target: string, options: ReportOptions): Promise<Trace
   };
 }
 
-/** Null when there is nothing to explain, or when it takes too long and the run is not that of a service. */
+/**
+ * Returns the explanation for the report, or null if there is nothing to explain. If explaining takes too long, returns
+ * just the steps for a service's run, and null for any other run.
+ */
 async function explanationOf(
   run: TracedRun,
   options: ReproOptions,

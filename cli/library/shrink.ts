@@ -1,4 +1,4 @@
-/** Shrinks a recorded failure: `shrinkRepro` of the package, and the work of `seedbed shrink`. */
+/** Shrinks a recorded failure. Implements the public function `shrinkRepro` and the command `seedbed shrink`. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
@@ -34,29 +34,35 @@ import { recordedAs } from "../../campaign/workers/job.ts";
 export type ShrinkOptions = ReproOptions & {
   /** The file to write. Default: shrunk.json next to the repro. */
   readonly out?: string | undefined;
-  /** Stop after this many attempts. Unlike a time limit, it gives the same result on every machine. Default: none. */
+  /**
+   * Stop shrinking after this many attempts. Unlike a time limit, this gives the same result on every machine. Default:
+   * none.
+   */
   readonly attemptsMax?: number | undefined;
-  /** Stop after this many milliseconds. Default: none. */
+  /** Stop shrinking after this many milliseconds. Default: none. */
   readonly timeLimitMs?: number | undefined;
 };
 
 export type ShrinkResult =
   | {
       readonly kind: "shrunk";
-      /** The file that was written. */
+      /** The path of the shrunk repro file that was written. */
       readonly file: string;
-      /** Its content. `repro.shrunk` has the size before and after, and whether a limit ended the search. */
+      /**
+       * The content of the written file. `repro.shrunk` has the size before and after shrinking, and whether a limit
+       * ended the search.
+       */
       readonly repro: Repro & { readonly shrunk: ShrinkRecord };
-      /** The smallest failing run, with its history and evidence. */
+      /** The smallest failing run that shrinking found, with its history and evidence. */
       readonly details: FailureDetails;
     }
   | {
       /**
-       * Nothing was written. "held": the run passes now. "unknown": it gave no verdict, or has nothing to remove.
-       * "another": a different property fails. "diverged": the run is not deterministic.
+       * Why the failure was not shrunk; no file was written. "held": the run passes now. "unknown": it gave no verdict,
+       * or has nothing to remove. "another": a different property fails. "diverged": the run is not deterministic.
        */
       readonly kind: "held" | "unknown" | "another" | "diverged";
-      /** The same as a sentence. */
+      /** A sentence that says why the failure was not shrunk. */
       readonly reason: string;
     };
 
@@ -80,9 +86,9 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   demandSimulated(entry.scenario, { Shrinking: true });
   demandInput(entry.scenario, recorded.input, reproPlaces(target));
   const file = options.out ?? new StoredFailure(path.dirname(target)).path("shrunk");
-  // Checked now, because the search may take minutes.
+  // Check now that the output file is writable, because shrinking may take minutes.
   writing(file, () => demandWritable(file));
-  // A file may be saved during the search.
+  // Hash the source files now, because the user may edit them while shrinking runs.
   const provenance = new Provenance();
   provenance.sources(entry.ref.file);
   const untilMs = performance.now() + (timeLimitMs ?? Infinity);
@@ -117,7 +123,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   }
 }
 
-/** Runs the repro as it was recorded, and returns how smaller candidates are run. */
+/** Runs the repro as it was recorded. Returns the result, and the options with which to run smaller candidates. */
 async function reproduced(
   laboratory: Laboratory,
   { repro, entry, differences }: OpenedRepro,
@@ -129,7 +135,8 @@ async function reproduced(
     unhashed(repro.sources).length === 0;
   if (repro.bug === undefined || repro.shrunk !== undefined)
     return { found: await reproduce(laboratory, as, repro, isAsRecorded), as };
-  // A run of a catalogued bug was recorded past its first monitor violation. The shrunk run ends at that violation.
+  // The run of a catalogued bug was recorded past its first monitor violation, so reproduce that first. Shrinking then
+  // uses runs that end at the violation.
   const whole = await reproduce(laboratory, { ...as, goesOnAfterMonitors: true }, repro, isAsRecorded);
   return { found: whole.kind === "failing" ? await reproduce(laboratory, as, repro, false, false) : whole, as };
 }
@@ -140,7 +147,7 @@ function demandWritable(file: string): void {
     throw new UsageError(`${file} cannot be written: it is a folder. Choose another file with --out.`);
 }
 
-/** Turns an error of the file system into a UsageError. */
+/** Runs `action`, which writes `file`, and turns a file system error into a UsageError. */
 function writing(file: string, action: () => void): void {
   try {
     action();

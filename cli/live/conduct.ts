@@ -1,4 +1,7 @@
-/** The process of `seedbed live` inside its namespaces: it runs the target, keeps the results and prints the verdict. */
+/**
+ * The part of `seedbed live` that runs inside the isolated namespaces: it tests the target, stores the results and
+ * prints the verdict.
+ */
 import { requireIsolation, startedMs } from "../../run/live/isolation.ts";
 import { findProgram } from "../../run/live/programs.ts";
 import { LiveRun, strayError } from "../../run/live/run.ts";
@@ -27,7 +30,8 @@ export async function conductLive(args: LiveArguments, scratch: string): Promise
     if (error instanceof ScenarioError) throw new UsageError(`${args.target}: ${runErrorOf(error)!.lines.join("\n")}`);
     throw error;
   } finally {
-    // The target's sockets and timers would keep this process alive. The caller sets the exit code first.
+    // Exit once the output is flushed, because the target's sockets and timers would keep this process alive.
+    // `setImmediate` lets the caller set the exit code first.
     setImmediate(() => process.stderr.write("", () => process.stdout.write("", () => process.exit())));
   }
 }

@@ -1,4 +1,4 @@
-/** The folder in which a live run is kept. */
+/** Manages the folder that stores the results of a `seedbed live` run. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -11,7 +11,10 @@ export class LiveFolder {
   readonly path: string;
   #eventsWritten = 0;
 
-  /** Throws UsageError. An earlier run is never overwritten, because it cannot be produced again. */
+  /**
+   * Creates the results folder. Throws UsageError if it is unusable or not empty: a live run cannot be reproduced, so
+   * earlier results are never overwritten.
+   */
   constructor(out: string | undefined, name: string) {
     const stamp = new Date().toISOString().replace(/[-:]|\..*/g, "");
     try {
@@ -33,7 +36,7 @@ export class LiveFolder {
     writeOut(this.file(name), `${JSON.stringify(value, null, 2)}\n`);
   }
 
-  /** Appends the events that are new since the last call. */
+  /** Appends to history.jsonl the history events that are new since the last call. */
   saveHistory(history: readonly HistoryEvent[]): void {
     const lines = history.slice(this.#eventsWritten).map((event) => `${JSON.stringify(event)}\n`);
     fs.appendFileSync(this.file("history.jsonl"), lines.join(""));

@@ -1,4 +1,4 @@
-/** A live run as text and as JSON. */
+/** Formats the result of a `seedbed live` run as text and as JSON. */
 import type { Where } from "../../nemesis/kinds/record.ts";
 import type { Fault } from "../../nemesis/plan.ts";
 import type { LiveInput } from "../../run/live/input.ts";
@@ -16,7 +16,7 @@ export type LiveSummary = {
   readonly outcome: LiveOutcome;
   readonly folder: string;
   readonly again: string;
-  /** From the start of the command to the start of the workload. */
+  /** Real time from the start of the command to the start of the workload. */
   readonly readyMs: number;
   readonly isInterrupted: boolean;
 };

@@ -1,4 +1,4 @@
-/** From the arguments of `seedbed live` to the input of its run. */
+/** Converts the arguments of `seedbed live` into the input of its run. */
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { loadUserFile } from "../../campaign/load-file.ts";
@@ -27,7 +27,10 @@ export type LiveArguments = {
   readonly color?: boolean | undefined;
 };
 
-/** Throws UsageError, or ScenarioError if a function of the target fails. */
+/**
+ * Loads the target and resolves the run's input from the flags. Throws UsageError, or ScenarioError if one of the
+ * target's functions throws.
+ */
 export async function liveInputOf(args: LiveArguments): Promise<LiveInput> {
   if (args.plan !== undefined && args.faults !== undefined)
     throw new UsageError("--faults selects the kinds of a generated plan, so it cannot be combined with --plan.");
@@ -56,7 +59,7 @@ async function loadTarget(name: string): Promise<LiveTarget> {
     throw new UsageError(`${quoted(name)} is neither a built-in target nor a file. ${next}`);
   }
   const exported = (await loadUserFile(name))["default"];
-  // A file that was compiled to CommonJS has its default export one level down.
+  // A module that was compiled to CommonJS has its default export nested in another `default` property.
   const definition = (exported as { readonly default?: unknown } | undefined)?.default ?? exported;
   if (definition === undefined)
     throw new UsageError(`${name} has no default export. Write: export default target({ … }) (docs/services/live.md).`);
@@ -67,7 +70,7 @@ async function loadTarget(name: string): Promise<LiveTarget> {
   }
 }
 
-/** The command that runs the same operations and plan again. */
+/** Returns the `seedbed live` command that runs the same operations and fault plan again. */
 export function commandAgain(args: LiveArguments, input: LiveInput, planFile: string): string {
   const { workload, seed, durationUs } = input;
   const time = durationUs % 1_000_000 === 0 ? `${durationUs / 1_000_000}s` : `${durationUs / 1000}ms`;

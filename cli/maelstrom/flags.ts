@@ -10,7 +10,7 @@ export type TestFlags = {
   readonly node: readonly string[];
   readonly nodes?: string | undefined;
   readonly nodeCount?: string | undefined;
-  /** The arguments of the node: these words, and what follows `--`. */
+  /** Positional arguments that are passed to the node program, before the arguments that follow `--`. */
   readonly words: readonly string[];
   readonly "--"?: readonly string[] | undefined;
 };
@@ -36,7 +36,10 @@ function microseconds(expected: string, unitUs: number, minUs: number): Notation
 
 const SECONDS = microseconds("seconds above 0", 1_000_000, 1);
 
-/** For each field: its flag, and how to read it. `testOf` checks the values. */
+/**
+ * Maps each field of the Maelstrom definition to its flag and the parser of its value. `testOf` validates the parsed
+ * values.
+ */
 const FLAGS: { readonly [field: string]: readonly [string, Notation<unknown>] } = {
   workload: ["workload", WORD],
   concurrency: ["concurrency", { ...WORD, parse: (text) => INTEGER.parse(text) ?? text }],
@@ -55,7 +58,10 @@ const FLAGS: { readonly [field: string]: readonly [string, Notation<unknown>] } 
   maxMessages: ["max-messages", INTEGER],
 };
 
-/** Throws UsageError that names the flag. Maelstrom accepts a flag that has no effect, so that only gets a notice. */
+/**
+ * Builds the Maelstrom test definition from the flags. Throws a UsageError that names an invalid flag. A flag without
+ * effect only causes a notice, because Maelstrom accepts it too.
+ */
 export function definitionOf(flags: TestFlags, notice: (message: string) => void): FileDefinition {
   flags.words.forEach(refuseDash);
   if (flags.bin === undefined)
@@ -88,7 +94,10 @@ export function definitionOf(flags: TestFlags, notice: (message: string) => void
   return definition;
 }
 
-/** Web pages turn hyphens into dashes. Maelstrom gives such a flag to the node, and runs another test than was meant. */
+/**
+ * Throws UsageError for a flag that starts with a typographic dash, as when it is copied from a web page. Maelstrom
+ * would pass it to the node program, and run a different test than intended.
+ */
 function refuseDash(word: string): void {
   const [dashes] = /^[\p{Dash}]+(?=\p{L})/u.exec(word) ?? [];
   if (dashes === undefined) return;

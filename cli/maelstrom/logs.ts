@@ -1,4 +1,4 @@
-/** Each node's log and the messages of one run, from its trace. */
+/** Extracts each node's log, and the messages sent and received, from the trace of a Maelstrom run. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { TraceRecord } from "../../sim/trace.ts";
@@ -17,7 +17,7 @@ export function writeNodeLogs(folder: string, nodes: readonly string[], trace: r
   for (const [node, lines] of logs) fs.writeFileSync(path.join(folder, `${node}.log`), lines.join(""));
 }
 
-/** The lines that the flags ask for. The trace must have the contents of messages. */
+/** Yields the log lines that the `--log-*` flags select. The trace must include the contents of messages. */
 export function* logLines(trace: readonly TraceRecord[], flags: LogFlags): Generator<string> {
   const contents = new Map<string, unknown>();
   for (const record of trace) {

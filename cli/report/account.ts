@@ -1,9 +1,12 @@
-/** The account of routes as text. */
+/** Formats a service's route report as text: which routes were tested, and why the others were not. */
 import type { Account, RouteCoverage } from "../../run/service.ts";
 import { gapRecordsOf, gapText } from "../../run/episodes/episodes.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 
-/** Of more routes, those with the same reason share a line. The other reports list them all. */
+/**
+ * If more routes than this were not tested, routes with the same reason share one line. The other report formats list
+ * every route.
+ */
 const ROUTES_SHOWN_MAX = 12;
 
 export function accountLines(account: Account | undefined, shownMax: number = ROUTES_SHOWN_MAX): string[] {
@@ -12,7 +15,10 @@ export function accountLines(account: Account | undefined, shownMax: number = RO
   return [...routes, ...remarkLines(account)].map(escapeControls);
 }
 
-/** The write routes, the read routes, the jobs, and the ports that no flow reaches. */
+/**
+ * Splits the route report into titled sections: write routes, read routes, jobs, and ports that no flow reaches. Omits
+ * empty sections.
+ */
 export function sectionsOf(account: Account): { title: string; routes: RouteCoverage[] }[] {
   const kindOf = ({ route, isWrite }: RouteCoverage): string =>
     ({ JOB: "jobs", PORT: "other ports" })[route.split(" ")[0]!] ?? (isWrite ? "write routes" : "read routes");

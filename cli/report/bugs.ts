@@ -1,4 +1,7 @@
-/** What a hunt came to: which bugs were found, after how many seeds, and by whom. */
+/**
+ * Formats the output of `seedbed bugs`: the bug catalogue, and which bugs were found, after how many seeds and by which
+ * check.
+ */
 import type { Bug } from "../../scenarios/bug.ts";
 import type { HuntJudge, HuntResult } from "../../campaign/bugs/hunt.ts";
 import type { KeptHunt } from "../../campaign/bugs/keep.ts";
@@ -8,12 +11,12 @@ export function huntLines(results: readonly HuntResult[], by: HuntJudge): string
   return by === "specification" ? describeBySpecification(results) : describe(results);
 }
 
-/** The bug catalogue: titles, how hard each bug is to find, and the scenario that finds it. */
+/** Returns the bug catalogue as a table: each bug's title, how hard it is to find, and the scenario that finds it. */
 export function catalogueLines(bugs: readonly Bug[]): string[] {
   return table(bugs.map((bug) => [`${bug.id}  ${bug.title}`, bug.difficulty, bug.scenario]));
 }
 
-/** One bug in the document of --json. */
+/** Returns the search results of one bug, as `seedbed bugs run --json` prints them. */
 export function huntJson(result: KeptHunt): unknown {
   return {
     id: result.id,
@@ -33,7 +36,10 @@ export function huntJson(result: KeptHunt): unknown {
   };
 }
 
-/** The action that the first failing run of each start was at, and the guard that was false. */
+/**
+ * Returns the table for `--by specification`. For each bug it lists the TLA+ actions at which the first failing runs
+ * mismatched, and the location of the false guard.
+ */
 function describeBySpecification(results: readonly HuntResult[]): string[] {
   const head = ["bug", "caught", "median seeds", "max seeds", "action, location of its first false conjunct"];
   const rows = results.map((result) => {

@@ -1,6 +1,6 @@
 /**
- * `npm run build`: compiles the package into the given folder. It adds what the sources make only when it is needed,
- * and makes the code quicker. `npm run check` has checked the types.
+ * `npm run build`: compiles the package into the given folder, precomputes the files that a clone generates on demand,
+ * and optimizes the code. It does not check types; `npm run check` does.
  */
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -16,7 +16,8 @@ import { BUILT_COMMIT, toolCommit } from "../../runtime/sources/commit.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 
-// The compiler and esbuild are Go programs. By default, the compiler spends almost half of its time collecting garbage.
+// Make Go's garbage collector run less often. The TypeScript compiler and esbuild are Go programs, and by default the
+// compiler spends almost half of its time collecting garbage.
 process.env["GOGC"] ??= "400";
 
 fs.mkdirSync(process.argv[2]!, { recursive: true });
@@ -37,7 +38,10 @@ fs.writeFileSync(path.join(dist, BUILT_HASHES), JSON.stringify(hashLayers(dist))
 const commit = await toolCommit();
 if (commit !== null) fs.writeFileSync(path.join(dist, BUILT_COMMIT), commit);
 
-/** As in a bundle: guests and programs that import the package load the unbundled files. */
+/**
+ * Rewrites the object spreads of a compiled file to a faster form, as the bundler does. Guests and programs that import
+ * the package load these unbundled files.
+ */
 async function quicken(file: string): Promise<void> {
   const text = fs.readFileSync(file, "utf8");
   if (!text.includes("...")) return;
@@ -45,7 +49,9 @@ async function quicken(file: string): Promise<void> {
   quickenSpreads(file);
 }
 
-/** The command line and its workers run from dist/bundle. */
+/**
+ * Bundles the command line and its workers into dist/bundle, and replaces cli/main.js by a stub that loads the bundle.
+ */
 async function bundleCommand(): Promise<void> {
   const main = path.join(dist, "cli", "main.js");
   fs.renameSync(main, path.join(dist, "cli", "start.js"));
@@ -62,7 +68,10 @@ async function bundleCommand(): Promise<void> {
   fs.writeFileSync(path.join(outdir, "LICENSES.txt"), licences.join("\n\n"));
 }
 
-/** A package without a licence file has the text at the end of its README. */
+/**
+ * Returns the licence text of a bundled package: its licence file, or else the licence section at the end of its
+ * README.
+ */
 function licenceOf(folder: string): string {
   const name = fs.readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
   const text = fs.readFileSync(path.join(folder, name ?? "README.md"), "utf8");

@@ -1,12 +1,15 @@
-/** How far a campaign is, and how long it will still take. */
+/** Tracks a campaign's progress and estimates its remaining time. */
 import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import { isKnown } from "../../campaign/failures/kinds.ts";
 import { counted, grouped } from "./style.ts";
 
-/** Fewer runs say little, and the first are several times slower than the rest. */
+/**
+ * Minimum number of finished seeds before the remaining time is estimated. The first runs are several times slower than
+ * the rest.
+ */
 const SEEDS_MIN = 20;
 const RECENT_MAX = 200;
-/** A campaign that would take longer is meant to be stopped. */
+/** No remaining time is shown from this duration on, because such a campaign is meant to be stopped by the user. */
 const DAY_MS = 86_400_000;
 
 export class CampaignProgress {
@@ -20,7 +23,7 @@ export class CampaignProgress {
   #failed = 0;
   #seeds = 0;
   #seedsMs = 0;
-  /** The times of the newer half of the seeds. */
+  /** Real durations of the most recent half of the seeds' runs, at most `RECENT_MAX` of them. */
   readonly #recentMs: number[] = [];
 
   constructor(timeLimitMs: number = Number.POSITIVE_INFINITY) {
@@ -66,7 +69,7 @@ export class CampaignProgress {
     return leftMs >= DAY_MS ? [] : [`${leftMs < limitMs ? "about" : "at most"} ${Math.ceil(leftMs / 1000)} s left`];
   }
 
-  /** The work that is left, at the pace of the work so far. Infinite while it is not sound. */
+  /** Estimates the remaining time from the speed so far. Returns Infinity while there is too little data. */
   #estimateMs(elapsedMs: number): number {
     const { nearRuns, nearRunsMax, wallMs } = this.#search;
     if (this.#seeds < SEEDS_MIN || this.#seedsMs === 0 || (nearRuns === 0 && nearRunsMax > 0)) return Infinity;

@@ -1,12 +1,15 @@
-/** The verdict on a recorded history, as text. */
+/** Formats the verdict of `seedbed check` on a recorded history as text. */
 import type { ChalkInstance } from "chalk";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { counted } from "./style.ts";
 
-/** A history that was judged, as --json prints it. */
+/** The result of checking one history file, as `--json` prints it. */
 export type CheckedHistory = {
   readonly file: string;
-  /** Format and model are empty, unless the user named them, when the check ran out of memory. */
+  /**
+   * The history's file format. If the check ran out of memory, `format` and `model` are empty unless the user specified
+   * them.
+   */
   readonly format: string;
   readonly model: string;
   readonly verdict: Verdict["kind"];

@@ -1,14 +1,17 @@
-/** Checkers know a client by its process number, which changes after an `info`. Everything printed names its host. */
+/**
+ * Translates the process numbers in checkers' output to the names of client hosts. A client's process number changes
+ * after each `info` outcome, but its host does not.
+ */
 import { contextOf } from "../../run/resolve.ts";
 import type { RunResult } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Settings } from "../../run/settings.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 
-/** The host of a process. */
+/** Looks up the name of the client host for a history's process number. */
 export type ClientNames = Pick<ReadonlyMap<number, string>, "get">;
 
-/** The host on which each process ran. */
+/** Maps each process number of the history to the client host that ran it, according to the trace. */
 export function clientsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, string> {
   const found = new Map<number, string>();
   for (const { action, host, data } of trace)
@@ -16,7 +19,10 @@ export function clientsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, st
   return found;
 }
 
-/** The same without a trace: the numbers of a client's processes differ by the number of clients (run/clients/workload.ts). */
+/**
+ * Maps process numbers to client hosts without a trace. A client's process numbers differ by multiples of the number of
+ * clients (run/clients/workload.ts).
+ */
 export function clientsIn(
   { nodeNames, nodesAreClients }: Pick<Scenario, "nodeNames" | "nodesAreClients">,
   { input }: { readonly input?: Pick<RunResult["input"], "settings"> },
@@ -27,7 +33,10 @@ export function clientsIn(
   return { get: (process) => clients[process % clients.length] };
 }
 
-/** Replaces "process 1" by "client c2", also in a list. In a table, the column keeps its width. */
+/**
+ * Replaces process numbers by client names, such as "process 1" by "client c2", also in lists of processes. A padded
+ * table column keeps its width.
+ */
 export function withClientNames(text: string, clients: ClientNames | undefined): string {
   const nameOf = (process: string): string | undefined => clients?.get(Number(process));
   return text

@@ -2,7 +2,7 @@
 import type { CodeCoverage, CoveredCount, FileFigures } from "../../campaign/coverage/summary.ts";
 import { counted, grouped, table } from "./style.ts";
 
-/** Without --verbose, a file's list of lines is cut after this many entries. */
+/** Without `--verbose`, at most this many uncovered line ranges and branches are listed for a file. */
 const PLACES_SHOWN_MAX = 8;
 
 export function codeCoverageLines(coverage: CodeCoverage | undefined, isVerbose: boolean): string[] {
@@ -37,14 +37,16 @@ function cut(places: readonly string[], isVerbose: boolean): string {
   return `${places.slice(0, PLACES_SHOWN_MAX).join(" ")} +${places.length - PLACES_SHOWN_MAX} more`;
 }
 
-/** With its final slash; empty if there is none. */
+/**
+ * Returns the longest folder prefix that all files share, with its trailing slash, or an empty string if there is none.
+ */
 function commonFolder(files: readonly string[]): string {
   let folder = (files[0] ?? "").replace(/[^/]*$/, "");
   while (!files.every((file) => file.startsWith(folder))) folder = folder.replace(/[^/]*\/$/, "");
   return folder;
 }
 
-/** Rounded down, so that 100% means all. */
+/** Formats coverage as a percentage. It rounds down, so that 100% means that everything is covered. */
 function percent({ covered, total }: CoveredCount): string {
   return total === 0 ? "-" : `${(Math.floor((covered * 1000) / total) / 10).toFixed(1)}%`;
 }

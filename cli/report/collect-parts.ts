@@ -1,4 +1,4 @@
-/** Faults, checkers and formats as `list` shows them, out of the code itself: this loads every checker. */
+/** Collects the fault kinds, checkers and history formats that `seedbed list` shows. This loads every checker. */
 import { CHECKERS } from "../../checkers/check.ts";
 import { FORMATS } from "../../checkers/formats/read-history.ts";
 import { PLAN_KINDS, familyOf, harmOf } from "../../nemesis/kinds/registry.ts";

@@ -1,9 +1,9 @@
 /**
- * A failing run next to the nearest one that holds: the same seed without one of its faults or, where it fails without
- * any single one, without the last few. Of those that hold, the nearest is the one that goes the same way for longest.
+ * Compares a failing run with the most similar passing run: the same seed without one of its faults or, if removing no
+ * single fault helps, without the last few. The most similar run is the one whose trace matches for longest.
  *
- * What belongs to one message or one tie is drawn by its own address, so taking a fault away moves nothing before the
- * fault makes a difference: there they part.
+ * The random draws for each message and each tie are independent of other draws. Removing a fault therefore changes
+ * nothing before that fault has an effect, which is where the two traces diverge.
  */
 import type { Fault } from "../../nemesis/index.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
@@ -13,26 +13,32 @@ import { formatTraceData, type TraceRecord } from "../../sim/trace.ts";
 import { planWithout } from "../../nemesis/execute/scripted.ts";
 
 export type Comparison = {
-  /** The faults that the other run does not have. */
+  /** The faults that were removed to obtain the passing run. */
   readonly faults: readonly Fault[];
-  /** Likewise the choices that lose or delay a message. */
+  /** The choices that lose or delay a message and were removed to obtain the passing run. */
   readonly fates: readonly Choice[];
-  /** The run that holds. */
+  /** The similar run that passes. */
   readonly holding: RunOutcome;
-  /** In each trace, the records of hosts from where they part; the faults themselves are left out. */
+  /**
+   * The first records after the traces diverge: `here` in the failing run, `there` in the passing run. Records of the
+   * faults themselves are omitted.
+   */
   readonly here: readonly TraceRecord[];
   readonly there: readonly TraceRecord[];
 };
 
-/** `same`: for how many records the two runs agree. */
+/** A comparison with its score: `same` is the number of leading trace records on which the two runs agree. */
 type Measured = Comparison & { readonly same: number };
 export type Variant = Pick<Comparison, "faults" | "fates" | "holding">;
 
-/** Each question costs a run: of long runs fewer are asked. */
+/** The budget of events for all reruns of one comparison, so that a long run gets fewer reruns. */
 const EVENTS_MAX = 2_000_000;
 const RECORDS_SHOWN = 8;
 
-/** Null: no run that was tried holds. `run` must record traces. */
+/**
+ * Reruns a failing run with faults removed, and compares it with the most similar rerun that passes. Returns null if no
+ * rerun passes. `run` must record traces.
+ */
 export async function nearestHolding(
   failing: RunOutcome,
   run: (input: RunInput) => Promise<RunOutcome>,
@@ -59,7 +65,10 @@ export async function nearestHolding(
   return best;
 }
 
-/** The nearest of runs that were made already. Null if none holds. */
+/**
+ * Compares a failing run with the most similar passing run among reruns that were already executed. Returns null if no
+ * rerun passes.
+ */
 export function nearestOf(failing: RunOutcome, variants: readonly Variant[]): Comparison | null {
   return variants.flatMap((each) => compared(failing, each) ?? []).sort((x, y) => y.same - x.same)[0] ?? null;
 }
@@ -74,8 +83,8 @@ function compared(failing: RunOutcome, variant: Variant): Measured | null {
 }
 
 /**
- * Nothing fails, and what failed before is valid now. A small run may hold and be unknown all the same: it did too little
- * to prove a system.
+ * True if the rerun does not fail, and every property that the failing run violated is now valid. The rerun's overall
+ * verdict may be unknown, because a small run can test too little.
  */
 function isMended(failing: RunOutcome, { result }: RunOutcome): boolean {
   const broken = failing.result.properties.filter(({ verdict }) => verdict === "invalid");
@@ -83,12 +92,15 @@ function isMended(failing: RunOutcome, { result }: RunOutcome): boolean {
   return result.verdict !== "failed" && broken.every(({ name }) => verdicts.get(name) === "valid");
 }
 
-/** Those that wait for a trigger that never came struck last. */
+/** Returns the time at which a fault started, for sorting. A fault whose trigger never fired sorts last. */
 function startOf({ struck, atUs }: Fault): number {
   return struck?.timeUs ?? atUs ?? Number.MAX_SAFE_INTEGER;
 }
 
-/** Strikes and heals differ, of course. */
+/**
+ * True if a record belongs to a host. Other records, such as the start and end of faults, are not compared, because
+ * they differ by construction.
+ */
 function isOfHost({ host }: TraceRecord): boolean {
   return host !== null;
 }
@@ -99,7 +111,7 @@ function sameLength(first: readonly TraceRecord[], second: readonly TraceRecord[
   return i;
 }
 
-/** Numbers of events differ by those of the fault. */
+/** True if two trace records are equal except for their event numbers, which shift when a fault is removed. */
 export function isSame(left: TraceRecord, right: TraceRecord): boolean {
   return (
     left.timeUs === right.timeUs &&
@@ -109,7 +121,7 @@ export function isSame(left: TraceRecord, right: TraceRecord): boolean {
   );
 }
 
-/** Without the code that sent: in two builds the same thing happens on different lines. */
+/** Formats a record's data without the source location that sent the message, which may differ between two builds. */
 function dataOf(record: TraceRecord): string {
   return formatTraceData({ ...record, data: { ...record.data, code: undefined } });
 }

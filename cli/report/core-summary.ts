@@ -16,7 +16,7 @@ import { isSeed } from "../../campaign/runs/run-name.ts";
 type CoreSystem = {
   readonly name: string;
   readonly scenarios: readonly string[];
-  /** Properties to name in its row, if its runs have checked them. */
+  /** Properties to show as examples in the system's row of the summary, if its runs checked them. */
   readonly examples: readonly string[];
 };
 
@@ -38,8 +38,9 @@ const LEGEND = [
 ];
 
 /**
- * A campaign that does not pass gets the usual summary, which names each scenario. `folder` is that of --out. Only a
- * user who has chosen the seeds needs the remarks that exact seeds leave out the corpus and aimed runs.
+ * Returns the reporter of `seedbed start`. A campaign that does not pass gets the usual summary, which names each
+ * scenario. `folder` is the value of `--out`. The remarks that exact seeds skip the corpus and aimed runs are printed
+ * only if the user chose the seeds (`hasOwnSeeds`).
  */
 export function coreReporter(terminal: Terminal, folder: string | undefined, hasOwnSeeds = false): Reporter {
   const progress = progressReporter(terminal);
@@ -80,7 +81,10 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
   };
 }
 
-/** The runs that were executed twice, and those that were compared with a specification. */
+/**
+ * Returns the summary lines that count the runs repeated to check determinism, and the runs compared with a TLA+
+ * specification.
+ */
 function executedAgain({ determinism: { checked }, scenarios }: CampaignReport): string[] {
   const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
   return [
@@ -91,7 +95,10 @@ function executedAgain({ determinism: { checked }, scenarios }: CampaignReport):
   ];
 }
 
-/** A run of `stack` under faults that its seed alone repeats. */
+/**
+ * True if a run is suitable for the suggested replay command: a run of `stack` in which a fault had an effect, and
+ * which its seed alone reproduces.
+ */
 function isSample({ scenario, faults, ...run }: RunLine): boolean {
   return scenario === "stack" && isSeed(run) && effectiveFaults({ faults }) > 0;
 }

@@ -1,4 +1,4 @@
-/** The corpus as text: what `keep` did, the list of entries, and what they did in a campaign. */
+/** Formats the corpus as text: the result of `keep`, the list of entries, and the entries' results in a campaign. */
 import * as path from "node:path";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { KeptFailure, ListedEntry } from "../../campaign/corpus/edit.ts";
@@ -10,7 +10,7 @@ import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 import { counted, grouped } from "./style.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
 
-/** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+/** Turns a subcommand into the full command that the user should type, such as "list" into "npx seedbed list". */
 type Command = (words: string) => string;
 type Report = Pick<CampaignReport, "corpus" | "stopped" | "failureKinds" | "vacuous">;
 
@@ -55,7 +55,10 @@ export function entryLines(entry: ListedEntry): string[] {
   ];
 }
 
-/** How many entries ran, or why they did not. Nothing for the report of an earlier release. */
+/**
+ * Returns the summary line that says how many corpus entries ran, or why they did not. Returns no line for a report of
+ * an earlier release, which lacks this data.
+ */
 export function corpusLine({ corpus, stopped }: Report): string[] {
   if (corpus === undefined) return [];
   const { entries, known, nearRuns, unknownRuns, skipped, refused, inOtherShards } = corpus;
@@ -72,7 +75,7 @@ export function corpusLine({ corpus, stopped }: Report): string[] {
   return [`corpus: ${parts.length === 0 ? none : parts.join("; ")}`];
 }
 
-/** The entries that need the reader's attention, each in one line with what to do. */
+/** Returns one line for each corpus entry that needs the user's attention, with the suggested action. */
 export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Report, command: Command): string[] {
   const { cut = 0, failed = [], gone = [], unconfirmed = [], suspended = [], refused = [] } = corpus ?? {};
   const keep = ({ repro = "", known = "" }: Repair): string =>

@@ -1,4 +1,7 @@
-/** The costs of a run, and their comparison with a baseline, in words. */
+/**
+ * Formats the costs of a run (such as messages, syncs and latency), and a campaign's comparison of costs with a
+ * baseline.
+ */
 import { costNamed } from "../../run/costs/kinds.ts";
 import type { Counts } from "../../run/result.ts";
 import { counted, grouped, table } from "./style.ts";
@@ -21,7 +24,10 @@ const STATUS_TEXTS: { readonly [Status in Outlier["status"]]: string } = {
   noise: "this cost varies widely between runs",
 };
 
-/** What rose, what fell, what rose in single seeds, and what was not compared. */
+/**
+ * Returns the summary lines that compare costs with the baseline: which costs rose or fell, which rose only for single
+ * seeds, and what was not compared.
+ */
 export function costLines({ costs }: Report): string[] {
   if (costs === undefined) return [];
   const { baseline, limit, scenarios, rows, outliers = [], notes = [] } = costs;
@@ -29,7 +35,8 @@ export function costLines({ costs }: Report): string[] {
   const risen = ["more", "new"].flatMap((wanted) => rows.filter(({ change }) => change === wanted));
   const fallen = rows.filter(({ change }) => change === "less");
   const changes = [risen, fallen].filter(({ length }) => length > 0).map((some) => changesText(some, limit));
-  // Each scenario with a confirmed rise has a line. Rises that may be chance have one only if there is no other rise.
+  // For rises in single seeds, print one line for each scenario with a confirmed rise. A rise that may be chance is
+  // printed only if none is confirmed.
   const confirmed = outliers.filter(
     (each) => each === outliers.find((it) => it.change && it.scenario === each.scenario),
   );
@@ -51,15 +58,15 @@ function outlierText({ scenario, cost, seed, ratio, before, status }: Outlier): 
     : `${rise}, which may be chance: ${STATUS_TEXTS[status]}`;
 }
 
-/** Why the limit has failed the campaign; null if it has not. */
+/** Says how many costs exceeded `--cost-limit`, which fails the campaign. Returns null if none did. */
 export function limitText({ costs }: Report): string | null {
   const over = rowsOverLimit(costs);
   return over.length === 0 ? null : `${counted(over.length, "cost")} rose above the limit of ${costs?.limit}`;
 }
 
 /**
- * Names the largest change of each scenario. Of the others, one comes later if a larger one has the same kind or subject,
- * because that often has the same cause.
+ * Lists the largest cost change of each scenario, and further changes if there is room. A change ranks lower if a
+ * larger one has the same kind or subject, because the two often have the same cause.
  */
 function changesText(rows: readonly CostRow[], limit: number | undefined): string {
   const groupsOf = ({ scenario, cost }: CostRow): string[] =>
@@ -86,7 +93,7 @@ const listed = (shown: readonly string[], { length }: readonly unknown[]): strin
 
 const HEADS = ["scenario", "cost", "before", "after", "ratio", "seeds", "change"];
 
-/** The first row has the headings. */
+/** Returns the table that compares costs with the baseline, changed costs first. The first row has the headings. */
 export function costTable({
   rows,
   outliers = [],
@@ -100,7 +107,8 @@ export function costTable({
     const name = `${costText(cost)}${costNamed(cost)?.isPerOperation ? " per operation" : ""}`;
     const word = isOverLimit(row, limit) ? "above the limit" : change || status;
     const remark = word ? `${word}${row.isExempt ? ", exempt" : ""}: seed ${seed}` : "";
-    // A ratio to zero is finite only by its floor, so the table has the plain means instead.
+    // If either value is zero, show the arithmetic means and no ratio. Such a ratio is finite only because values are
+    // raised to a minimum.
     const values =
       row.before === 0 || row.after === 0
         ? [valueText(cost, row.before), valueText(cost, row.after), "-"]

@@ -1,4 +1,4 @@
-/** The episodes of a campaign or a run: their findings, and what they covered. */
+/** Formats the episodes of a service's campaign or run as text: their findings, and what they covered. */
 import type { ChalkInstance } from "chalk";
 import type { CampaignFinding } from "../../campaign/summary/episodes.ts";
 import { type EpisodeReport, type Finding, findingLines, type Gap, gapRecordsOf } from "../../run/episodes/episodes.ts";
@@ -8,7 +8,7 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 
 export type EpisodeWish = {
   readonly style: ChalkInstance;
-  /** The command that replays a finding of a campaign. */
+  /** Returns the command that replays a finding of a campaign's episodes. */
   readonly replay?: (finding: CampaignFinding) => string;
 };
 
@@ -33,7 +33,10 @@ function oneFinding(finding: Finding | CampaignFinding, { style, replay }: Episo
   return [style.red.bold(title), ...lines, ...command];
 }
 
-/** For a single run, which has no account of routes. */
+/**
+ * Returns the remarks on what the episodes of a single run left untested. A campaign has these remarks in its route
+ * report.
+ */
 export function episodeRemarks(report: EpisodeReport): string[] {
   return remarkLines({ gaps: [], gapRecords: gapsOf(report), leftOut: report.leftOut ?? [], warnings: report.notes });
 }
@@ -48,7 +51,7 @@ function gapsOf(report: EpisodeReport): Gap[] {
   return [...gapRecordsOf(report), ...routes];
 }
 
-/** Only real processes have episodes without events. */
+/** True if the campaign tested real processes, which is the only case with episodes but no simulator events. */
 export function isRealTime({ totals, scenarios }: CampaignReport): boolean {
   return totals.events === 0 && scenarios.some(({ episodes }) => episodes !== undefined);
 }

@@ -1,4 +1,7 @@
-/** An explanation as the terminal shows it: the violated property with its proof, and the story below it. */
+/**
+ * Formats the output of `seedbed explain`: the violated property with its proof, followed by the steps that led to the
+ * violation.
+ */
 import type { Explanation, StoryLine } from "../../explain/reruns/explain.ts";
 import type { Operation } from "../../checkers/history.ts";
 import { readable } from "../../checkers/marked-values.ts";
@@ -16,21 +19,23 @@ const WIDTH_MAX = 100;
 const LINES_OF_ONE_MAX = 6;
 const TIME_WIDTH = 14;
 
-/** The line above the first one of a part. */
+/** The headings that are printed above the parts of an explanation. */
 export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
   step: "Steps that led to it:",
   end: "At the end of the run:",
 };
 
-/** `outcome`: the run that is explained. */
+/** Returns the lines that `seedbed explain` prints. `outcome` is the run that is explained. */
 export function explanationLines({ story = [], wrong }: Explanation, outcome: RunOutcome): readonly string[] {
   const failed = failedIn(outcome);
-  // Of the whole history, as in the campaign. A check may name another anomaly in a beginning of it.
+  // Use the evidence for the whole history, as the campaign does. A checker may name a different anomaly for a prefix
+  // of the history.
   const { evidence } = failed;
   const eventWidth = `#${outcome.result.events}`.length;
   const clients = clientsOf(outcome.trace);
   const first = sentenceOf(wrong?.evidence ?? evidence);
-  // A beginning of the history may word the same operations differently.
+  // Mention the evidence for a prefix of the history only if it involves other operations, since it may merely word the
+  // same ones differently.
   const isOther = wrong?.evidence.proof.some(({ call }) => !evidence.proof.some((each) => each.call === call));
   const earlier =
     first === sentenceOf(evidence) || !isOther
@@ -48,13 +53,16 @@ export function explanationLines({ story = [], wrong }: Explanation, outcome: Ru
   ];
 }
 
-/** A long operation has a paragraph, in which its lists keep their ends. */
+/**
+ * Formats one operation of a proof. An operation too long for one line is wrapped, and its lists are abbreviated but
+ * keep their ends.
+ */
 function operationParagraph(operation: Operation, clients: ClientNames, values: readonly string[]): readonly string[] {
   const line = `  ${withClientNames(operationLines([operation], 1)[0]!.trimStart(), clients)}`;
   if (line.length <= WIDTH_MAX) return [line];
   const { process, f, key, input, output, isPending, callUs, returnUs } = operation;
   const textOf = (value: unknown): string => brief(readable(value)!, WIDTH_MAX + WIDTH_MAX / 2, values);
-  // The result of a transaction repeats its steps.
+  // Omit the input of a completed transaction, because its result repeats the same steps.
   const isRepeated = f === "txn" && !isPending;
   const what = [
     f,
@@ -66,16 +74,21 @@ function operationParagraph(operation: Operation, clients: ClientNames, values: 
   return paragraph("  ", withClientNames(`process ${process} ${what.filter(Boolean).join(" ")}, ${when}`, clients));
 }
 
-/** The last line of an explanation. `replay`: the command that runs the failure again. */
+/**
+ * Returns the last line of an explanation, which suggests a debugger command. `replay` is the command that runs the
+ * failure again.
+ */
 export function debugLine({ story = [] }: Explanation, replay: string, evidence?: Evidence): string {
   const steps = story.flatMap(({ step }) => step ?? []);
-  // Without a violating step, one at a moment that the violation names, which may be rounded to milliseconds.
+  // If no step is marked as the violation, fall back to a step at a time that the violation's message mentions. That
+  // time may be rounded to milliseconds.
   const named = [...(evidence?.lines[0] ?? "").matchAll(/\bat ([\d.]+) ms/g)].map(([, at]) => Number(at) * 1000);
   const own = steps.filter(({ mark }) => mark !== "fault");
   const last =
     own.findLast(({ timeUs }) => timeUs === evidence?.timeUs) ??
     own.findLast(({ timeUs }) => named.some((us) => Math.abs(us - timeUs) <= 500));
-  // A violation that is known only by its time has no record at which to stop.
+  // `--break-at violation` cannot find a violation that is known only by its time, so use the event's number in that
+  // case.
   const isTimed = evidence?.timeUs !== undefined && evidence.designRule === undefined;
   const marked = steps.find(({ mark }) => mark.includes("violation"));
   const violation = marked && (isTimed ? marked.event : "violation");
@@ -88,7 +101,7 @@ function printed({ part, text, step }: StoryLine, story: readonly StoryLine[], e
   const lead = `${ms(step.timeUs).padStart(TIME_WIDTH)}  ${`#${step.event}`.padEnd(eventWidth)}  `;
   const indent = " ".repeat(lead.length + 2);
   const lines = paragraph(lead, text);
-  // A stack that an earlier step has too is not repeated.
+  // If an earlier step has the same call stack, refer to that step instead of repeating the stack.
   const first = step.calls && story.find((line) => `${line.step?.calls}` === `${step.calls}`)?.step;
   const same = first === step ? undefined : first;
   const verb = step.isSent === true ? "sent" : "called";
@@ -105,15 +118,21 @@ function printed({ part, text, step }: StoryLine, story: readonly StoryLine[], e
   return [...(marked.length <= WIDTH_MAX ? lines.with(-1, marked) : [...lines, indent + tail]), ...calls];
 }
 
-/** The first line says it, but for an uncaught error: that stands in front of its stack. */
+/**
+ * Returns the evidence as one sentence: its first line and, for an uncaught error, the line just before the stack
+ * trace.
+ */
 function sentenceOf({ lines }: Evidence): string {
   const frame = lines.findIndex((line) => /^\s*at /.test(line));
   return [lines[0], ...(frame > 1 ? [lines[frame - 1]] : [])].join(" ");
 }
 
-/** Lines after the first are indented by two more columns than the text behind `lead`. */
+/**
+ * Wraps `text` after the prefix `lead`, and truncates it to a few lines. Continuation lines are indented two columns
+ * further than the text's start.
+ */
 function paragraph(lead: string, text: string): readonly string[] {
-  // A list that no line can hold may break at its commas.
+  // Add spaces after the commas of a word that is too long for one line, so that it can be wrapped there.
   const spaced = (word: string): string =>
     lead.length + 2 + word.length > WIDTH_MAX ? word.replaceAll(",", ", ") : word;
   const lines = wrapped(

@@ -1,4 +1,7 @@
-/** One block for each kind of failure: its smallest run, how often the kind occurred, and the command that explains it. */
+/**
+ * Formats one block of output for each kind of failure: its smallest run, how often the kind occurred, and the command
+ * that explains it.
+ */
 import * as path from "node:path";
 import type { ChalkInstance } from "chalk";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
@@ -21,29 +24,35 @@ import { hasNoFault } from "../../campaign/failures/control-findings.ts";
 import { Executor } from "../../campaign/workers/executor.ts";
 import { recordedAs } from "../../campaign/workers/job.ts";
 
-/** The smallest run of a group of kinds. `run` is null if the campaign kept nothing but its result line. */
+/**
+ * The smallest run that shows a group of kinds of failure. `run` is null if the campaign stored only that run's result
+ * line.
+ */
 export type Example = {
   readonly kinds: KindGroup;
   readonly run: FailedRun | null;
   readonly record?: ShrinkRecord;
-  /** Why there is no record. */
+  /** Why the run was not shrunk. It is shown if there is no shrink `record`. */
   readonly unshrunk: string;
 };
 
 export type BlockWish = {
   readonly style: ChalkInstance;
-  /** Failures have numbers only if commands can find them by those. */
+  /** True if failures are printed with numbers, which is only the case if later commands can look them up by number. */
   readonly isNumbered: boolean;
-  /** The commands at the end of a block, with their labels. */
+  /** Returns the labelled commands (such as replay and explain) that end the block of a kind of failure. */
   readonly nextOf: (kind: FailureKindReport) => readonly string[];
 };
 
-/** For a check whose every failure is a kind of its own. */
+/** Maximum number of failure blocks in the output. It matters for a check whose every failure is a different kind. */
 const BLOCKS_MAX = 20;
 const KIND_LINES_MAX = 3;
 const KIND_WIDTH_MAX = 100;
 
-/** `shrinking` is null after a merge. Then the folder has shrunk repros, which are run for their evidence. */
+/**
+ * Returns the example run for each group of kinds of failure. `shrinking` is null after a merge; the stored shrunk
+ * repros are then rerun to obtain their evidence.
+ */
 export async function examplesOf(
   report: CampaignReport,
   refs: readonly ScenarioRef[],
@@ -54,7 +63,7 @@ export async function examplesOf(
   for (const kinds of groups) {
     const [{ scenario: name, repro, kind }] = kinds;
     const failure = repro === null ? null : new StoredFailure(path.dirname(repro));
-    const ref = refs.find((each) => each.name === name)!; // the report is of these scenarios
+    const ref = refs.find((each) => each.name === name)!; // every scenario of the report is in `refs`
     const scenario = await loadScenario(ref);
     const smallest =
       shrinking === null
@@ -94,7 +103,10 @@ function storedRun(failure: StoredFailure | null): FailedRun | null {
   });
 }
 
-/** A damaged file must not cost a campaign its verdict. The report's own description then takes its place. */
+/**
+ * Returns the result of `read`, or null if the stored file is missing or damaged. The caller then falls back to the
+ * report's description, so that the campaign still prints its verdict.
+ */
 function readable<T>(read: () => T | undefined): T | null {
   try {
     return read() ?? null;
@@ -104,7 +116,7 @@ function readable<T>(read: () => T | undefined): T | null {
   }
 }
 
-/** Each block is followed by an empty line. */
+/** Returns the blocks of all example failures, each followed by an empty line. */
 export function blockLines(report: CampaignReport, examples: readonly Example[], wish: BlockWish): string[] {
   const more = kindGroups(report).length - examples.length;
   const rest = more <= 0 ? [] : [`and ${counted(more, "more kind")} of failure, in report.json`, ""];

@@ -1,4 +1,7 @@
-/** A failure in at most 15 lines: the seed, the property, what proves it, the faults before it, and what to do next. */
+/**
+ * Formats a failure in at most 15 lines: the seed, the violated property, its evidence, the preceding faults, and the
+ * next command to run.
+ */
 import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
@@ -25,28 +28,28 @@ const PROOF_MAX = 6;
 const FAULTS_MAX = 4;
 const SENTENCES_WITH_PROOF = 4;
 
-/** What describes a run that did not hold. */
+/** The data needed to print a run that failed or has an unknown verdict. */
 export type FailedRun = RunOrigin & {
   readonly result: Pick<RunResult, "scenario" | "seed" | "verdict" | "properties" | "episodes"> & {
     readonly input?: Pick<RunResult["input"], "settings" | "plan" | "choices">;
   };
-  /** Null if they are not known. */
+  /** The kind and time span of each injected fault, or null if they are not known. */
   readonly faultWindows: readonly FaultWindow[] | null;
-  /** The evidence of each property. */
+  /** The verdict of each property, with its evidence. */
   readonly verdicts: readonly { readonly name: string; readonly verdict: Verdict }[];
   readonly clients?: ClientNames;
 };
 
 export type FailureText = FailedRun & {
   readonly result: RunResult;
-  /** The command that runs it again, or what `label` says. */
+  /** The command suggested at the end. It replays the run, unless `label` names another purpose. */
   readonly replay: string;
   readonly label?: string;
-  /** The run was against real servers: its time is real, and it has no digest. */
+  /** True if the run tested real servers, in which case its time is real and it has no digest. */
   readonly isLive?: boolean;
 };
 
-/** One run, with its size and digest. */
+/** Formats a single failed run, ending with its operation counts, its digest and the suggested command. */
 export function formatFailure(failure: FailureText, style: ChalkInstance): string[] {
   const { result, isLive = false, label = isLive ? "run the plan again" : "replay" } = failure;
   const { ok, fail, info } = result.operations;
@@ -61,7 +64,9 @@ export function formatFailure(failure: FailureText, style: ChalkInstance): strin
     : failureLines(failure, ending, style);
 }
 
-/** The evidence is cut so that the lines of `ending` fit whole. */
+/**
+ * Formats a failure, followed by the lines of `ending`. The evidence is truncated to leave room for all of those lines.
+ */
 export function failureLines(failure: FailedRun, ending: readonly string[], style: ChalkInstance): string[] {
   const { result, faultWindows } = failure;
   const [first, ...others] = result.properties.filter(({ verdict }) => verdict === "invalid");
@@ -80,13 +85,14 @@ export function failureLines(failure: FailedRun, ending: readonly string[], styl
     .slice(0, Math.min(NOTE_LINES_MAX, room - REASON_LINES_MIN));
   const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
   const shown = atMost(reasons, room - notes.length, (more) => `… ${more} more lines in verdict.json`);
-  // A note that questions the whole failure precedes it.
+  // If the reason starts with a note, that note casts doubt on the whole failure, so print the notes first.
   const lines = isNote(decidingOf(result)?.reason ?? "") ? [...notes, ...shown] : [...shown, ...notes];
   return [...head, ...lines.map((line) => cut(`    ${line}`)), ...tail];
 }
 
 /**
- * What the first property that failed has to say: its leading sentences, then the operations that prove it, in order.
+ * Returns the evidence of the first property that is invalid (or else unknown): its first sentences, and then the
+ * operations that prove the violation.
  */
 function reasonsOf({ result, verdicts }: FailedRun): string[] {
   const property = decidingOf(result);
@@ -95,7 +101,8 @@ function reasonsOf({ result, verdicts }: FailedRun): string[] {
   if (findings.length > 0) return findings.map(({ title }) => title);
   const evidence = verdicts.find(({ name }) => name === property.name)?.verdict;
   const lines = property.reason.split("\n").filter((line) => !isNote(line));
-  // What makes a run unknown often ends with advice, and the first sentence of a violation with the difference.
+  // Wrap these lines instead of truncating them: an unknown verdict's reason often ends with advice, and a violation's
+  // first sentence with the difference.
   if (property.verdict === "unknown") return lines.flatMap(whole);
   const { proof = [], differences = [] } = evidence?.kind === "invalid" ? evidence.evidence : {};
   const head = [
@@ -119,7 +126,10 @@ function decidingOf({ properties }: FailedRun["result"]): PropertyResult | undef
   );
 }
 
-/** What Seedbed refused in a run that did not hold, and the names that did not resolve. */
+/**
+ * Returns the notes of a run that did not pass, which list what the simulator denied its programs: add-ons, APIs, and
+ * names that did not resolve.
+ */
 export function noteLines(result: FailedRun["result"]): string[] {
   return (decidingOf(result)?.reason.split("\n") ?? []).filter(isNote);
 }
@@ -128,17 +138,20 @@ function isNote(line: string): boolean {
   return line.startsWith(NOTE);
 }
 
-/** Breaks a line at spaces, so that none of it is cut. */
+/** Wraps a line at spaces, so that it fits the output width without being truncated. */
 function whole(line: string): string[] {
   return wrapped("", line, WIDTH_MAX - 4);
 }
 
-/** The last line counts those that are left out. */
+/** Limits `lines` to `max` lines. If some are omitted, the last line is `rest` of their number. */
 function atMost(lines: readonly string[], max: number, rest: (more: number) => string): readonly string[] {
   return lines.length > max ? [...lines.slice(0, max - 1), rest(lines.length - max + 1)] : lines;
 }
 
-/** The last ones where there are too many: with them it became wrong. */
+/**
+ * Formats the operations of a proof. If there are too many, keeps the last ones, because those make the history
+ * invalid.
+ */
 export function operationLines(proof: readonly Operation[], linesMax: number): readonly string[] {
   return proof.slice(-linesMax).map((operation) => `  ${describeOperation(operation)}`);
 }
@@ -148,7 +161,8 @@ function describeOperation(operation: Operation): string {
   const what = [f, key, input === null ? null : show(input)]
     .filter((word) => word !== null && word !== undefined)
     .join(" ");
-  // A write is often answered with nothing; a read of nothing says so.
+  // Print "ok" for an operation with an input that returned nothing or that same input, as writes do. A read that
+  // returned nothing shows null.
   const isDone = input !== null && (output === input || output === null);
   const answer = isPending ? "(outcome unknown)" : isDone ? "ok" : `-> ${show(output)}`;
   const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
@@ -159,7 +173,10 @@ function cut(line: string): string {
   return line.length > WIDTH_MAX ? `${line.slice(0, WIDTH_MAX - 1)}…` : line;
 }
 
-/** The last fault of each kind that has broken something, and then the last faults of any kind; in their order. */
+/**
+ * Selects the faults to print, in their original order. It prefers the last fault of each disruptive kind that had an
+ * effect, and then the most recent faults.
+ */
 function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
   const effective = faults.filter(({ isIdle }) => !isIdle).reverse();
   const breaking = effective.filter(
@@ -172,7 +189,8 @@ function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
 /** Names the main faults that began before the violation, and counts the others. */
 function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): string {
   const { plan, choices = [] } = failure.result.input ?? {};
-  // A window has no links. The injected faults of the plan have them, in the same order.
+  // Fault windows do not name network links, so take the links from the plan's injected faults, which are in the same
+  // order.
   const injected = plan?.faults.filter(({ struck }) => struck !== undefined) ?? [];
   const violationUs = provenAtUs(failure);
   const before = windows

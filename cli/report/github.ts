@@ -1,9 +1,9 @@
 /**
- * What GitHub shows of a campaign: annotations at the commit, and the summary of the job.
+ * Formats a campaign for GitHub Actions: annotations on the commit, and the job summary.
  *
- * GitHub keeps the first 10 errors and the first 10 warnings of a step, 4096 characters of each, and a summary of 1 MiB;
- * what is beyond that is lost without a word, or with the whole summary. So an annotation stands for a kind of failure,
- * not for a run, and the last one says how many more there are.
+ * GitHub keeps the first 10 errors and the first 10 warnings of a step, and 4096 characters of each; it silently drops
+ * the rest. It drops a summary above 1 MiB entirely. An annotation therefore represents a kind of failure rather than a
+ * run, and the last annotation says how many more there are.
  */
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
@@ -20,11 +20,11 @@ import { gapRemarks } from "./untested.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
 
 export type GithubWish = {
-  /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+  /** Turns a subcommand into the full command that the user should type, such as "list" into "npx seedbed list". */
   readonly command: (words: string) => string;
-  /** Where a scenario stands in the repository; null for one of the tool. */
+  /** Returns the file and line at which a scenario is defined in the repository, or null for a built-in scenario. */
   readonly placeOf: (scenario: string) => ScenarioPlace | null;
-  /** The failure that the run with this repro was shrunk to, in full; null where it was not. */
+  /** Returns the full text of the shrunk failure for a repro, or null if it is not available. */
   readonly smallestOf: (repro: string | null) => readonly string[] | null;
   readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
 };
@@ -37,14 +37,19 @@ const KINDS_SHOWN_MAX = 50;
 const COSTS_SHOWN_MAX = 300;
 const REASON_MAX = 300;
 
-/** A failure of each kind, as GitHub and a person need it. */
+/**
+ * The content of one annotation or summary section, usually a kind of failure. `place` is null if it refers to no file.
+ */
 type Finding = {
   readonly title: string;
   readonly lines: readonly string[];
   readonly place: ScenarioPlace | null;
 };
 
-/** Commands for the runner, one a line, in the order of the report: the same with any number of workers. */
+/**
+ * Returns the annotations as GitHub workflow commands, one per line. They follow the report's order, which does not
+ * depend on the number of workers.
+ */
 export function githubAnnotations(report: CampaignReport, wish: GithubWish): string[] {
   const warnings = concernsOf(report, wish).map((text) => finding("seedbed", text));
   return [...annotations("error", errorsOf(report, wish)), ...annotations("warning", warnings)];
@@ -67,7 +72,10 @@ function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
   ];
 }
 
-/** Markdown: a table, each kind of failure at its smallest with the command that replays it, what was not looked at. */
+/**
+ * Returns the job summary in Markdown: a table of scenarios, what was left untested, and each kind of failure with its
+ * smallest run and replay command.
+ */
 export function githubSummary(report: CampaignReport, wish: GithubWish): string {
   const shown = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const rows = shown.map(({ name, runs, corpusRuns, failed, unknown, events }) =>
@@ -118,7 +126,7 @@ function kindRows(report: CampaignReport, { replayCommand }: GithubWish): string
   return rows.length === 0 ? [] : [[...head, ...rows].join("\n")];
 }
 
-/** It is folded unless a cost has changed. */
+/** Returns the table of costs as a collapsible section, which is initially open only if a cost has changed. */
 function costRows({ costs }: CampaignReport): string[] {
   if (costs?.rows[0] === undefined) return [];
   const [head = "", ...rows] = costTable(costs).map(({ cells }) => cells.map(plainMarkdown).join(" | "));
@@ -131,7 +139,10 @@ function costRows({ costs }: CampaignReport): string[] {
   ];
 }
 
-/** What a green check would hide. */
+/**
+ * Returns the warnings that a passing job would otherwise hide, such as unknown verdicts, skipped runs and what was
+ * left untested.
+ */
 function concernsOf(report: CampaignReport, { command }: GithubWish): string[] {
   const unknowns = report.scenarios.flatMap(({ name, unknowns: reasons }) => [
     ...reasons
@@ -175,7 +186,10 @@ function annotation(level: string, { title, lines, place }: Finding): string {
   return `::${level} ${at}title=${property(title)}::${data(cut(lines.map(printable)))}`;
 }
 
-/** The last line, which replays the failure, stays; lines before it go. */
+/**
+ * Joins the lines and truncates them to GitHub's limit for a message. The last line, which has the replay command, is
+ * kept.
+ */
 function cut(lines: readonly string[]): string {
   const text = lines.join("\n");
   if (text.length <= MESSAGE_MAX) return text;
@@ -187,7 +201,7 @@ function data(text: string): string {
   return text.replace(/%/g, "%25").replace(/\r/g, "%0D").replace(/\n/g, "%0A");
 }
 
-/** In a property a colon or a comma would end it. */
+/** Escapes a property value of a workflow command, in which a colon or a comma would end the value. */
 function property(text: string): string {
   return data(printable(text)).replace(/:/g, "%3A").replace(/,/g, "%2C");
 }
@@ -196,14 +210,14 @@ function tableRow(cells: string): string {
   return `| ${cells} |`;
 }
 
-/** Text of the code under test is text, whatever it holds. */
+/** Escapes Markdown syntax, so that text from the code under test is shown literally. */
 function plainMarkdown(text: string): string {
   return printable(text)
     .replace(/\s+/g, " ")
     .replace(/[\\`*_<>[\]#|&]/g, "\\$&");
 }
 
-/** The fence is longer than any in the text. */
+/** Wraps the lines in a Markdown code block whose fence is longer than any run of backticks in them. */
 function fenced(lines: readonly string[]): string {
   const text = printable(lines.join("\n"));
   const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length));
@@ -211,9 +225,10 @@ function fenced(lines: readonly string[]): string {
   return `${fence}text\n${text}\n${fence}`;
 }
 
-/** As many findings as fit, and how many do not. */
+/** Joins `head` with as many findings as fit in the summary's size limit, and says how many were omitted. */
 function withinBytes(head: readonly string[], findings: readonly string[]): string {
-  // The last line, and what other commands of the step have to say.
+  // Use only half of GitHub's limit, to leave room for the closing line and for other commands that write to the same
+  // step's summary.
   const most = SUMMARY_BYTES_MAX / 2;
   const parts = [...head];
   let bytes = Buffer.byteLength(head.join("\n\n"));

@@ -1,9 +1,11 @@
 /**
- * JUnit XML: a suite for each scenario; a case for each run that failed (a failure) or is unknown (an error), one
- * for all that held, one for all that were not run, and one for the known failures (skipped). Its output is the table
- * of kinds. A last suite has the reasons why the runs together are unknown.
- * The numbers of suites are those of their cases, as CI servers add them up; how many runs stand behind them is a
- * property. junit.xsd says what may be in it.
+ * Formats a campaign as JUnit XML, following junit.xsd. Each scenario is a suite. It has a case for each failed run (a
+ * failure) and each unknown run (an error), one case for all passing runs, and one skipped case each for runs not
+ * executed and for known failures. Its output is the table of kinds of failure. A further suite has the reasons why the
+ * campaign as a whole is unknown.
+ *
+ * A suite's counts are those of its cases, because CI servers add them up. The number of runs is a property of the
+ * suite.
  */
 import * as path from "node:path";
 import type { FailureReport, ScenarioReport } from "../../campaign/summary/aggregate.ts";
@@ -24,7 +26,7 @@ export function formatJunit(report: CampaignReport): string {
   const others = [...report.scenarios.flatMap(accountSuite), vacuousSuite(report.vacuous ?? []), ...costSuite(report)];
   const sum = (pick: (counts: Counts) => number): number =>
     [...suites, ...others].reduce((all, { counts }) => all + pick(counts), 0);
-  // Jenkins has no place for what was skipped in all: junit.xsd.
+  // The root element has no `skipped` attribute, because Jenkins's schema (junit.xsd) does not allow one.
   const all = `tests="${sum(({ tests }) => tests)}" failures="${sum(({ failures }) => failures)}" errors="${sum(({ errors }) => errors)}"`;
   return (
     '<?xml version="1.0" encoding="UTF-8"?>\n' +
@@ -33,7 +35,10 @@ export function formatJunit(report: CampaignReport): string {
   );
 }
 
-/** A case for each route. One that was not tested is skipped; if that decides the verdict, the last suite has the error. */
+/**
+ * Returns the suite for a service's route report, with a case for each route. An untested route is skipped; if that
+ * makes the verdict unknown, the suite "campaign" has the error.
+ */
 function accountSuite({ name, account }: ScenarioReport): { counts: Counts; text: string }[] {
   if (account === undefined) return [];
   const title = escapeAttribute(`${name} coverage`);
@@ -118,7 +123,10 @@ function runCase(scenario: string, tag: "failure" | "error", found: FailureRepor
   );
 }
 
-/** Relative to the working folder: an absolute path of the CI server is of no use to whoever downloads the results. */
+/**
+ * Appends the repro's path to the reason. The path is relative, because an absolute path on the CI server is useless in
+ * downloaded results.
+ */
 function withPath(reason: string, repro: string | null): string {
   return repro === null ? reason : `${reason}\n${path.relative(process.cwd(), repro)}`;
 }
@@ -127,7 +135,10 @@ function seconds(ms: number): string {
   return (ms / 1000).toFixed(3);
 }
 
-/** CI servers show this text in logs and pages. The first replacement is for what XML 1.0 does not allow at all. */
+/**
+ * Escapes text for XML. It also removes control characters and replaces characters that XML 1.0 forbids, since CI
+ * servers show this text in logs and pages.
+ */
 function escapeText(text: string): string {
   return printable(text)
     .replace(/[^\t\n\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu, "\uFFFD")
@@ -137,7 +148,7 @@ function escapeText(text: string): string {
     .replace(/"/g, "&quot;");
 }
 
-/** A parser would turn a literal tab or line feed in an attribute into a space. */
+/** Escapes an XML attribute value, including tabs and line feeds, which a parser would otherwise turn into spaces. */
 function escapeAttribute(text: string): string {
   return escapeText(text).replace(/\t/g, "&#9;").replace(/\n/g, "&#10;");
 }

@@ -1,4 +1,4 @@
-/** The kinds of failure of a campaign as a table, and how they compare with a baseline (docs/campaigns/ci.md). */
+/** Formats a campaign's kinds of failure as a table, and their comparison with a baseline (docs/campaigns/ci.md). */
 import type { FailureReport } from "../../campaign/summary/aggregate.ts";
 import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
 import type { StoredReport } from "../../campaign/store/stored-campaign.ts";
@@ -7,13 +7,16 @@ import type { AbsentKind } from "../../campaign/summary/campaign-report.ts";
 
 type Report = Pick<StoredReport, "failureKinds" | "scenarios" | "baseline">;
 
-/** `failures`: the runs of this kind that the report lists. It lists no known ones. */
+/** A kind of failure with the report's failed runs of that kind. `failures` is empty for a known failure. */
 export type Kind = FailureKindReport & { readonly failures: readonly FailureReport[] };
 
 const KINDS_SHOWN_MAX = 50;
 const MARKS_SHOWN_MAX = 20;
 
-/** The report of an earlier release has no kinds. There a signature, or else the property, stands for one. */
+/**
+ * Returns the kinds of failure in a report. A report of an earlier release has none, so its failures are grouped by
+ * signature, or else by property.
+ */
 export function failureKinds(report: Report): Kind[] {
   const kindsOf = ({ kinds, signature, property }: FailureReport): readonly string[] =>
     kinds ?? [signature ?? property];
@@ -25,7 +28,7 @@ export function failureKinds(report: Report): Kind[] {
         .map((each) => ({ ...each, failures: each.known === undefined ? withKind(each.kind) : [] }));
     return [...new Set(failures.flatMap(kindsOf))].map((kind) => {
       const own = withKind(kind);
-      const { property, seed, reason, repro } = own[0]!; // the kind is that of a failure
+      const { property, seed, reason, repro } = own[0]!; // `own` is not empty, because the kind came from one of these failures
       const counts = { count: own.length, corpusCount: 0, share: own.length / (runs + corpusRuns) };
       return { scenario: name, kind, property, ...counts, seed, reason, repro, failures: own };
     });
@@ -37,7 +40,10 @@ export function shareText(share: number): string {
   return `${perCent < 0.1 ? "<0.1" : perCent.toFixed(perCent < 10 ? 1 : 0)}%`;
 }
 
-/** Whether the kind is known, and whether the baseline had it. */
+/**
+ * Returns short remarks on a kind of failure: its status against the baseline, whether it is known, whether its share
+ * rose, and why it is not tolerated.
+ */
 export function remarksOf(kind: FailureKindReport): string[] {
   const { known, status, isRegression, knownWithFaults, share, shareAtKeep, shareInBaseline } = kind;
   const rise = (from: number | undefined, where: string): string[] =>
@@ -54,7 +60,10 @@ export function remarksOf(kind: FailureKindReport): string[] {
   ];
 }
 
-/** Each kind has a row, and below it its remarks and the command that replays its example. */
+/**
+ * Returns a table with a row for each kind of failure, followed by its remarks and the command that replays its
+ * example.
+ */
 export function kindTable(
   kinds: readonly FailureKindReport[],
   replayOf: (kind: FailureKindReport) => string,
@@ -78,11 +87,14 @@ export function kindTable(
   ];
 }
 
-/** What the baseline had, and this campaign does not. */
+/**
+ * Returns the lines that compare kinds of failure with the baseline, and list the kinds and marks that only the
+ * baseline had.
+ */
 export function baselineLines({ baseline, failureKinds: kinds = [] }: Report): string[] {
   if (baseline === undefined) return [];
   const { folder, isBySignature, otherFlags, absentKinds, lostMarks } = baseline;
-  // A kind has two rows if only some of its runs are excused.
+  // Count distinct kinds, because a kind has two rows if only some of its runs are tolerated.
   const counts = ["new", "persisting", "gone", "not seen"].map((name) => {
     const rows = [...kinds, ...absentKinds].filter(({ status }) => status === name);
     return `${new Set(rows.map(({ scenario, kind }) => `${scenario} ${kind}`)).size} ${name}`;

@@ -1,11 +1,17 @@
-/** A run may violate several properties. Its stored kind decides which of them every command describes. */
+/**
+ * Decides which property commands describe first when a run violates several: the property of the run's stored kind of
+ * failure.
+ */
 import { isKindOf } from "../../campaign/failures/kinds.ts";
 import { isDeparture } from "../../checkers/verdict.ts";
 import type { PropertyResult, RunOutcome } from "../../run/result.ts";
 
 type Judged = Pick<RunOutcome, "verdicts"> & { readonly result: { readonly properties: readonly PropertyResult[] } };
 
-/** Puts the property of `kind` first. If that holds now, or without a kind, a monitor leads, as in campaign/failures/signature.ts. */
+/**
+ * Reorders a run's properties so that the violated property of `kind` comes first. If there is none, a monitor's
+ * violation comes first, as in campaign/failures/signature.ts.
+ */
 export function leadingWith<Run extends Judged>(run: Run, kind?: string): Run {
   const { properties } = run.result;
   const broken = properties.filter(({ verdict }) => verdict === "invalid");

@@ -1,6 +1,6 @@
 /**
- * What `list` shows besides scenarios. The package has it written in a file: to load every checker for its summary takes
- * longer than all else that the command does.
+ * Provides the fault kinds, checkers and formats that `seedbed list` shows. The installed package has them precomputed
+ * in a file, because loading every checker would take longer than the rest of the command.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -12,7 +12,7 @@ export type ListParts = {
   readonly formats: readonly string[];
 };
 
-/** Written by `npm run build`, next to the compiled form of this file. */
+/** The precomputed lists, which `npm run build` writes next to the compiled form of this file. */
 const BUILT = path.join(path.dirname(fileURLToPath(import.meta.url)), "list-parts.json");
 
 export async function listParts(): Promise<ListParts> {

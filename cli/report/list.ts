@@ -1,4 +1,4 @@
-/** What there is to choose from: scenarios, faults, checkers, formats. */
+/** Formats the output of `seedbed list`: the built-in scenarios, fault kinds, checkers and history formats. */
 import type { ChalkInstance } from "chalk";
 import type { ListParts } from "./list-parts.ts";
 import { table } from "./style.ts";

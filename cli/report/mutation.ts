@@ -9,10 +9,13 @@ import { counted, grouped, table } from "./style.ts";
 
 type Progress = { readonly onEvent: (event: MutationEvent) => void; readonly end: () => void };
 
-/** Without --verbose, a longer side of a diff is cut. */
+/** Without `--verbose`, the removed and the added lines of a mutant's diff are each truncated to about this many. */
 const DIFF_LINES_MAX = 8;
 
-/** Announces the test. A terminal also gets a status line, which `end` removes. */
+/**
+ * Prints the start of a mutation test, and returns the handler that prints its progress. On a terminal it also shows a
+ * status line, which `end` removes.
+ */
 export function mutationProgress(
   { mutants, total, texts, choice }: Prepared,
   folder: string,

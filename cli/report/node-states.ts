@@ -1,4 +1,7 @@
-/** Where each node of a stopped run stands: what it last observed and logged, and what of its disk is durable. */
+/**
+ * Describes each node of a run stopped by `replay --until`: its latest observations and log lines, and how much of each
+ * file is durable.
+ */
 import type { Recording, Report } from "../../explain/reruns/recording.ts";
 import type { NodeState } from "../../run/result.ts";
 import type { PlainData } from "../../sim/host.ts";
@@ -8,9 +11,11 @@ import { describeRecord } from "../../explain/trace/describe.ts";
 import { withCommas, wrapped } from "./style.ts";
 
 export type NodeReport = NodeState & {
-  /** Since its last boot: the fields that it last observed, by what it observed them of. */
+  /**
+   * The latest fields of each observation that the node published since its last boot, keyed by the observation's name.
+   */
   readonly observed: { readonly [kind: string]: Observation };
-  /** The last lines that it logged or printed, the latest last, over all boots. */
+  /** The last lines that the node logged or printed, oldest first, including those of earlier boots. */
   readonly logged: readonly LoggedLine[];
 };
 
@@ -20,7 +25,7 @@ type LoggedLine = { readonly timeUs: number; readonly text: string };
 const LINES_LOGGED_MAX = 3;
 const WIDTH_MAX = 80;
 
-/** Of a run that was given a time to stop. */
+/** Returns a report for each node of a run that was stopped at a given virtual time. */
 export function nodeReports({ outcome: { trace, nodes = [] }, reports }: Recording): readonly NodeReport[] {
   return nodes.map((node) => {
     const own = trace.filter(({ host }) => host === node.name);
@@ -38,20 +43,26 @@ export function nodeReports({ outcome: { trace, nodes = [] }, reports }: Recordi
   });
 }
 
-/** A record has what changed since the one before, and the first after a boot has everything. */
+/**
+ * Accumulates a host's observations since its last boot. Each record has only the fields that changed, except that the
+ * first after a boot has all.
+ */
 function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
   let observed: Record<string, Observation> = {};
   for (const { action, timeUs, data } of records) {
     if (action === "host.boot") observed = {};
     if (action !== "host.observe") continue;
-    const { observed: kind, ...fields } = data!; // every observation has its kind
+    const { observed: kind, ...fields } = data!; // every observation record has data that names its kind
     const name = String(kind);
     observed[name] = { timeUs, fields: { ...observed[name]?.fields, ...fields } };
   }
   return observed;
 }
 
-/** A trace has only numbers, texts and truth values. Lists and nested objects, such as a configuration, are added as text. */
+/**
+ * Adds the observations' lists and nested objects, such as a configuration, as text. The trace itself records only
+ * numbers, strings and booleans.
+ */
 function withNested(observed: NodeReport["observed"], reports: readonly Report[]): NodeReport["observed"] {
   return Object.fromEntries(
     Object.entries(observed).map(([kind, { timeUs, fields }]) => {
@@ -62,11 +73,11 @@ function withNested(observed: NodeReport["observed"], reports: readonly Report[]
   );
 }
 
-/** At most 80 columns wide, but for the path of a file and for a single value that is longer. */
+/** Formats the node reports in at most 80 columns. Only a long file path or a single long value can exceed that. */
 export function nodeLines(reports: readonly NodeReport[]): readonly string[] {
   return reports.flatMap(({ name, state, incarnation, observed, logged, files }) => {
     const seen = Object.entries(observed).flatMap(([kind, { timeUs, fields }]) => {
-      // Many records name their own host, and what is null would fill lines.
+      // Omit null fields, and fields that merely repeat the host's own name.
       const shown = Object.entries(fields).filter(([, value]) => value !== null && value !== name);
       return listLines(
         `${kind} at ${ms(timeUs)}:`,
@@ -98,7 +109,7 @@ function section(title: string, lines: readonly string[]): readonly string[] {
 
 const MARGIN = 12;
 
-/** The words behind the head, on as many lines as they need. */
+/** Formats `head` followed by a comma-separated list, wrapped onto as many lines as needed. */
 function listLines(head: string, words: readonly string[]): readonly string[] {
   return wrapped("", [head, ...withCommas(words)], WIDTH_MAX - MARGIN, "  ");
 }

@@ -1,4 +1,4 @@
-/** The lines of a campaign's summary about the runs that it left out. */
+/** Formats the lines of a campaign's summary about runs that were not executed. */
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { REPEATED_ERRORS_MIN } from "../../campaign/failures/repeated-error.ts";
 import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
@@ -13,9 +13,13 @@ const STOPPED_BY = {
   shards: "merged without all shards",
 };
 
-/** What was asked for and not run; nothing when all was. */
+/**
+ * Returns the lines that say which requested runs were not executed, and why. Returns none if the campaign ran to its
+ * end.
+ */
 export function notRunLines({ stopped, scenarios, totals, verdict, seeds, setAside }: CampaignReport): string[] {
-  // What --until leaves out was not wanted, unless it was asked for by name.
+  // Runs that --until skipped need no mention, unless the user requested them explicitly, which makes the verdict
+  // unknown.
   if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
   if (totals.notRun === 0)
     return stopped === "novelty" || !seeds.startsWith("until ")
@@ -40,7 +44,10 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds, setAsi
   ];
 }
 
-/** The shards that a merge lacks, and what the choice of seeds left out, with the flag that includes it. */
+/**
+ * Returns the lines about shards missing from a merge, and about runs that the choice of seeds excluded, with the flag
+ * that would include them.
+ */
 export function skippedLines(
   report: Pick<CampaignReport, "aimedSkipped" | "endedByDefaultSeeds" | "missingShards">,
 ): string[] {

@@ -1,26 +1,34 @@
-/** Shows on stderr that slow work goes on: one line that is redrawn on a terminal, and a line now and then elsewhere. */
+/**
+ * Shows the progress of slow work on stderr: one line that is redrawn on a terminal, or an occasional new line in a
+ * log.
+ */
 import { runAs } from "../../runtime/guards/kit.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import type { Terminal } from "./reporters.ts";
 
-/** A function is called with the time so far, in milliseconds, whenever the line is drawn. */
+/**
+ * The text of a progress line, or a function that computes it from the elapsed milliseconds whenever the line is drawn.
+ */
 type ProgressText = string | ((elapsedMs: number) => string);
 
 export type ProgressPrinter = {
   readonly show: (text: ProgressText) => void;
-  /** Call before anything else is printed. */
+  /** Erases the progress line. Call it before printing anything else. */
   readonly clear: () => void;
-  /** Nothing is drawn until the next `show`. */
+  /** Erases the progress line, and stops redrawing it until the next `show`. */
   readonly stop: () => void;
 };
 
 type Screen = Pick<Terminal, "isQuiet" | "isLive" | "status" | "err">;
 
 const REDRAW_MS = 200;
-/** In a log, work that ends sooner than `first` leaves no line. */
+/** When stderr is not a terminal: the delay before the first progress line, and the interval between later lines. */
 const LOG_MS = { first: 3_000, every: 10_000 };
 
-/** The line has the time so far, and is drawn again while one step lasts. */
+/**
+ * Creates a progress printer. Its line includes the elapsed time, and is redrawn periodically even if the text does not
+ * change.
+ */
 export function progressPrinter(
   { isQuiet, isLive, status, err }: Screen,
   nowMs: () => number = () => performance.now(),
@@ -48,7 +56,8 @@ export function progressPrinter(
       if (isQuiet) return;
       text = given;
       draw();
-      // The timer may fire in the middle of a run in this process, and must stay outside of it.
+      // The timer may fire during a simulated run in this process, so `runAs(null, …)` keeps the callback outside of
+      // any simulated host.
       timer ??= setInterval(() => runAs(null, draw), REDRAW_MS).unref();
     },
     clear,
@@ -60,7 +69,7 @@ export function progressPrinter(
   };
 }
 
-/** Shows the present step of `work`. It begins with the first step. */
+/** Runs `work` with a progress line, which appears when `work` first calls `show` and is removed when it ends. */
 export async function withProgress<T>(
   terminal: Screen,
   work: (show: (text: string) => void, clear: () => void) => Promise<T>,

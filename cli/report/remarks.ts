@@ -1,4 +1,4 @@
-/** For each kind of remark: whether it earns a line in a campaign's summary, and its sentence. */
+/** Decides which remarks about a scenario get a line in a campaign's summary, and words them. */
 import { runLabel } from "../../campaign/runs/run-name.ts";
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { RemarkReport } from "../../campaign/summary/remarks.ts";
@@ -7,7 +7,10 @@ import { counted } from "./style.ts";
 
 type Report = Pick<ScenarioReport, "name" | "failed" | "events" | "remarks">;
 
-/** Returns null to leave the remark to report.json. `alike` are the scenario's remarks of the same kind. */
+/**
+ * Returns the summary line for a remark, or null if it belongs only in report.json. `alike` are the scenario's remarks
+ * of the same kind.
+ */
 type Wording = (remark: RemarkReport, report: Report, alike: readonly RemarkReport[]) => string | null;
 
 const SHOWN_MAX = 8;
@@ -19,7 +22,7 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
       : `untested: liveness in ${counted(runs, "run")} of ${name}, where ${subject} only threw expected errors after healing (${remedy})`,
   "busy-timer": ({ subject, events, remedy }, report) =>
     events * 2 > report.events ? `note: ${subject} caused most events of ${report.name} (${remedy})` : null,
-  // The failure's own block shows a single message.
+  // A single atRest() message needs no line here, because the failure's own block shows it.
   "at-rest": (remark, { name }, alike) =>
     alike.length > 1
       ? `note: atRest() of ${name} said in ${counted(remark.runs, "run")} (${runLabel(remark)}): ${remark.subject}`
@@ -30,7 +33,10 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
       : null,
 };
 
-/** A kind that a later release has added gets no line. */
+/**
+ * Returns the summary lines for a scenario's remarks. Remarks of an unknown kind, written by a later release, are
+ * skipped.
+ */
 export function remarkLines(report: Report): string[] {
   const { remarks = [] } = report;
   const lines = Object.entries(WORDINGS).flatMap(([kind, wording]) => {

@@ -1,4 +1,4 @@
-/** A replay as text: whether the run came to what was recorded, and what that says. */
+/** Prints the result of a replay, and whether it matches the recorded run. */
 import type { Plan } from "../../nemesis/plan.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import { printStory, printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
@@ -7,7 +7,7 @@ import type { Terminal } from "./reporters.ts";
 export type ReplayText = Pick<RunText, "outcome" | "scenario" | "next"> & {
   readonly recordedDigest: string | null;
   readonly recordedPlan?: Plan | undefined;
-  /** What the run came to and the recorded one did not, a sentence each. */
+  /** How the replay's verdict and violated property differ from the recorded run, one difference per entry. */
   readonly changed: readonly string[];
   readonly notices: readonly string[];
 };
@@ -26,9 +26,9 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
     `  ${result.scenario}: the run no longer fails.`,
   );
   const recorded = result.digest === recordedDigest ? " = recorded" : `, recorded ${recordedDigest ?? "none"}`;
-  // A run that was stopped in an endless loop has no digest.
+  // Skip the line if neither run has a digest, as when a run was stopped in an endless loop.
   if ((result.digest ?? recordedDigest) !== null) terminal.out(`digest ${result.digest ?? "none"}${recorded}\n`);
-  // That it does not fail any more is said already.
+  // If the replay passed, skip the changes, because the verdict line already says that it no longer fails.
   for (const each of [
     ...(result.verdict === "held" ? [] : changed),
     ...shownWarnings(result, terminal, text.recordedPlan),
@@ -44,7 +44,10 @@ export function variablesText(names: readonly string[]): string {
   return `the test read the environment variable${names.length === 1 ? "" : "s"} ${shown}, and a repro stores no values`;
 }
 
-/** Another digest though nothing is known to differ. `unhashed`: code that nobody could compare. */
+/**
+ * Returns the message for a replay whose digest differs although no change is known. `unhashed` names code whose
+ * changes cannot be detected, and `tellsEdits` is true if the repro's format records manual edits.
+ */
 export function divergenceText(unhashed: readonly string[], tellsEdits: boolean): string {
   if (unhashed.length === 0 && tellsEdits)
     return "The digest differs although the sources, input, Seedbed version and Node version are the same: this run is not deterministic, or depends on an environment variable or a file. Use --verify-determinism to find the first difference.";

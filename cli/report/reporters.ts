@@ -1,4 +1,4 @@
-/** Reporters: what a campaign tells while it runs and when it is over. Progress goes to stderr, results to stdout. */
+/** The reporters, which print a campaign's progress to stderr and its results to stdout. */
 import type { ChalkInstance } from "chalk";
 import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
@@ -14,39 +14,42 @@ export type ReporterName = (typeof REPORTERS)[number];
 export type Terminal = {
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
-  /** Replaces the current line of stderr; an empty text clears it. Only where `isLive`. */
+  /** Replaces the current line of stderr; an empty text clears it. Use it only if `isLive` is true. */
   readonly status: (text: string) => void;
   readonly style: ChalkInstance;
-  /** stderr is a terminal that a status line may be redrawn on. */
+  /** True if stderr is a terminal, on which a status line can be redrawn. */
   readonly isLive: boolean;
   readonly isQuiet: boolean;
   readonly isVerbose: boolean;
-  /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+  /** Turns a subcommand into the full command that the user should type, such as "list" into "npx seedbed list". */
   readonly command: (words: string) => string;
-  /** It prints a round of `--watch` that new processes have yet to confirm. */
+  /** True while printing a round of `--watch` whose pass has not yet been confirmed in fresh processes. */
   readonly isUnconfirmed?: boolean;
-  /** The command that replays a repro file. */
+  /** Returns the command that replays a run: from its repro file, or from its scenario and seed if `repro` is null. */
   readonly replayCommand: (repro: string | null, scenario: string, seed: string, origin?: Origin) => string;
 };
 
-/** The first run is about to start. */
+/** The event that reporters receive just before a campaign's first run starts. */
 type Started = { readonly type: "started"; readonly isSimulated: boolean };
 
 export type Reporter = {
   onEvent(event: CampaignEvent | Started): void;
-  /** The runs have ended. */
+  /** Called when the campaign's runs have ended, before failures are shrunk. */
   onEnd(report: CampaignReport): void;
-  /** Shrinking has ended too. Nothing is printed after this. */
+  /** Called last, after shrinking has ended, to print the summary. */
   onSummary?(report: CampaignReport, wish: SummaryWish): void;
 };
 
-/** For a check whose every failure is a kind of its own. */
+/**
+ * Maximum number of kinds of failure announced while a campaign runs. It matters for a check whose every failure is a
+ * different kind.
+ */
 const ANNOUNCED_MAX = 20;
 
 /**
- * The reporters of these names. Beside `json` the others speak on stderr: the document is alone on stdout. `junit` and
- * `html` say nothing: files in the store are theirs, junit.xml in every campaign. `github` speaks when failures have
- * been made small (github.ts).
+ * Creates the named reporters. With `json`, the others print to stderr, so that stdout has only the JSON document.
+ * `junit`, `html` and `github` print nothing here: junit.xml is written for every campaign, and the other two are
+ * produced after shrinking (cli/campaign-end.ts).
  */
 export function makeReporters(names: readonly ReporterName[], terminal: Terminal, timeLimitMs?: number): Reporter[] {
   const beside = names.includes("json") ? { ...terminal, out: terminal.err } : terminal;
@@ -66,7 +69,7 @@ export function makeReporters(names: readonly ReporterName[], terminal: Terminal
   return names.map((name) => make[name]());
 }
 
-/** Prints how far the runs are, and no summary. */
+/** Returns a reporter that prints a campaign's progress, but no summary. */
 export function progressReporter(terminal: Terminal, timeLimitMs?: number): Reporter {
   let printer: ReturnType<typeof progressPrinter> | undefined;
   const announce = announcer(terminal, () => printer?.clear());
@@ -81,7 +84,7 @@ export function progressReporter(terminal: Terminal, timeLimitMs?: number): Repo
           `${(isKnown(line) ? "known" : line.verdict).padEnd(8)} ${line.scenario} ${line.seed} ${line.digest ?? "-"} ${line.wallMs.toFixed(0)} ms\n`,
         );
       }
-      // Real processes show their phases instead.
+      // Runs against real processes show their own phases instead of this progress line.
       if (event.type === "started") isSimulated = event.isSimulated;
       if (event.type === "run" || event.type === "search") progress.add(event);
       printer ??= progressPrinter(terminal);
@@ -92,7 +95,7 @@ export function progressReporter(terminal: Terminal, timeLimitMs?: number): Repo
   };
 }
 
-/** One character a run. */
+/** Returns a reporter that prints one character for each run. */
 function dotReporter(terminal: Terminal): Reporter {
   let column = 0;
   const endLine = (): void => {
@@ -112,7 +115,10 @@ function dotReporter(terminal: Terminal): Reporter {
   };
 }
 
-/** Prints each new kind of failure in one line, and divergences and notices. It calls `before` first. */
+/**
+ * Returns an event handler that prints notices, nondeterminism, and one line for each new kind of failure. It calls
+ * `before` ahead of each message.
+ */
 function announcer({ err, style, isQuiet }: Terminal, before: () => void): Reporter["onEvent"] {
   const announced = new Set<string>();
   const print = (text: string): void => {
@@ -125,7 +131,8 @@ function announcer({ err, style, isQuiet }: Terminal, before: () => void): Repor
       print(
         `${style.red.bold("NONDETERMINISM")}  ${event.scenario}  ${runLabel(event)}: two executions differ.\n${event.difference}`,
       );
-    // The findings of episodes are grouped by their cause, and not by kind.
+    // Runs with findings of episodes are not announced, because those findings are grouped by cause rather than by kind
+    // of failure.
     if (event.type !== "run" || isQuiet || (event.line.episodes?.findings.length ?? 0) > 0) return;
     const { line } = event;
     for (const kind of kindsOfLine(line)) {

@@ -1,7 +1,4 @@
-/**
- * One run as text: its settings, operations and faults in their order of time, its verdict, and what a reader should
- * know besides.
- */
+/** Prints a single run: its settings, its operations and faults in order of time, its verdict, and its warnings. */
 import type { Plan } from "../../nemesis/plan.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";
@@ -18,11 +15,14 @@ import { shownSettings } from "../../run/definition/corrections.ts";
 export type RunText = {
   readonly outcome: RunOutcome;
   readonly scenario: Scenario;
-  /** What a failure is called, and its last line. */
+  /** For a failure, the suggested command on its last line, and whether the run is labelled as a repro. */
   readonly next: Pick<FailureText, "replay" | "label" | "isRepro">;
 };
 
-/** `hasStory`: with every operation and fault, and the size of the run. */
+/**
+ * Prints a run's verdict and warnings. With `hasStory` it also prints every operation and fault, and the number of
+ * events.
+ */
 export function printRun(
   terminal: Terminal,
   text: RunText & { readonly wallMs: number; readonly warnings: readonly string[]; readonly hasStory: boolean },
@@ -45,7 +45,7 @@ export function printRun(
   if (hasStory) terminal.err(`${counted(result.events, "event")} in ${wallMs.toFixed(0)} ms\n`);
 }
 
-/** "held" and what there is to say of it, or the failure. */
+/** Prints the failure, or for a passing run the word "held" followed by the text `held`. */
 export function printVerdict(terminal: Terminal, { outcome, scenario, next }: RunText, held: string): void {
   const { result } = outcome;
   for (const line of result.episodes === undefined
@@ -58,12 +58,16 @@ export function printVerdict(terminal: Terminal, { outcome, scenario, next }: Ru
       terminal.out(`${line}\n`);
 }
 
-/** With the 15 lines of a failure and what differs from the repro, a replay stays within 30 lines. */
+/**
+ * Maximum number of warning lines. With the 15 lines of a failure and the differences from the repro, a replay's output
+ * then stays within 30 lines.
+ */
 const SHOWN_MAX = 6;
 
 /**
- * The warnings of a replay. Faults that did nothing do not weaken a failure, so those need --verbose. Otherwise they
- * share one line, except for those of the `recorded` run, without which it may hold for the wrong reason.
+ * Returns the warnings to print for a replay. For a failed run, faults without an effect are mentioned only with
+ * `--verbose`. For other runs they share one line, except that each fault that was injected in the `recorded` plan but
+ * not now gets its own, because the run may pass only for that reason.
  */
 export function shownWarnings(
   result: RunResult,
@@ -90,7 +94,7 @@ function notInjectedText({ index, kind, reason }: RunResult["unstruck"][number])
 const WARNINGS_MAX = 10;
 
 /**
- * What a reader should know besides the verdict: faults that showed nothing or never struck, and what clients threw.
+ * Returns a run's warnings, such as faults that had no effect or were never injected, and errors that clients threw.
  */
 export function warningsOf(result: RunResult): string[] {
   const warnings = [...(result.warnings ?? []), ...(result.specification?.warnings ?? [])];
@@ -99,7 +103,8 @@ export function warningsOf(result: RunResult): string[] {
       warnings.push(`${kind} was injected ${counted(injected, "time")} and had no observable effect`);
   }
   const { planned, thrown } = result;
-  // A storm waits for rare points in each of its rounds, so many of its triggers never fire.
+  // Skip the faults of a storm's layers. A storm waits for rare trigger points in each round, so many of its triggers
+  // never fire.
   const unstruck = result.unstruck.filter(({ index }) => result.input.plan?.faults[index]?.layer === undefined);
   warnings.push(...unstruck.slice(0, WARNINGS_MAX).map(notInjectedText));
   if (unstruck.length > WARNINGS_MAX)
@@ -119,18 +124,15 @@ export function warningsOf(result: RunResult): string[] {
   return [...warnings, ...limitWarnings(result.marks)];
 }
 
-/** Event by event. */
+/** Prints every record of a run's trace. */
 export function printTrace(terminal: Terminal, outcome: RunOutcome): void {
   for (const record of outcome.trace) terminal.out(`${formatTraceRecord(record)}\n`);
 }
 
-/**
- * Settings first, so that they are on the screen before anything else is; then operations and faults in their order of
- * time.
- */
+/** Prints a run's settings, and then its operations, faults and program output in order of time. */
 export function printStory(terminal: Terminal, outcome: RunOutcome, scenario: Scenario): void {
   const { result, history, prints, faultWindows } = outcome;
-  // Hundreds of episodes print the same lines.
+  // Skip this for a service's episodes unless verbose, because hundreds of episodes would print the same lines.
   if (result.episodes !== undefined && !terminal.isVerbose) return;
   const shown = shownSettings(result.input.settings, scenario.settings);
   const settings = Object.entries(shown).map(([name, value]) => `${name}=${value}`);

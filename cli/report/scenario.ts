@@ -62,7 +62,10 @@ export function faultKindLines({ style }: Terminal, kinds: readonly FaultKind[] 
   return section(style.bold("Fault kinds (each also takes atUs or when; ? marks an optional field)"), rows);
 }
 
-/** A scenario may draw its transport, and then declares message types that only its runs with datagrams reach. */
+/**
+ * Formats the trigger names of one type. Message types get a note, because a scenario that picks its transport at
+ * random reaches them only in its runs with datagrams.
+ */
 function triggerRow(on: string, names: readonly string[]): Row {
   const hasTypes = on === "message" && names.some((name) => name !== "stream");
   const note = hasTypes ? ' (types of datagrams; all data on a connection has the type "stream")' : "";
@@ -120,7 +123,9 @@ function valuesText(setting: Setting): string {
   }
 }
 
-/** Wraps each text at spaces, and omits rows without one. */
+/**
+ * Formats a titled section of labelled rows. Long texts are wrapped at spaces, and rows with an empty text are omitted.
+ */
 function section(title: string, rows: readonly Row[]): string[] {
   const width = Math.max(0, ...rows.map(([label]) => label.length));
   const line = new RegExp(`\\S.{0,${Math.max(40, WIDTH_MAX - width - 5)}}(?=\\s|$)|\\S+`, "g");

@@ -1,6 +1,6 @@
 /**
- * A run as lines to read in a terminal: the records that were asked for, or what led to the answers that prove the
- * failure, or to the violation.
+ * Formats the output of `seedbed show` and `seedbed diff`: the selected trace records, or the causes of the violation
+ * or of the responses that prove it.
  */
 import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
@@ -13,19 +13,22 @@ import { causesOf, chainOf } from "../../explain/trace/causes.ts";
 import { formatRecord } from "../../explain/trace/describe.ts";
 
 export type ShowFilter = {
-  /** The number of an event: what led to it, and what happened just before and after. */
+  /** The number of an event. Its causes, and the records just before and after it, are shown. */
   readonly around?: number;
   readonly hosts: readonly string[];
-  /** Types of messages. */
+  /** The message types to show. Empty means all records. */
   readonly types: readonly string[];
-  /** Parts of the world: client, net, disk, host, nemesis; or single actions, such as log and observe. */
+  /**
+   * The kinds of record to show: a component (client, net, disk, host, nemesis) or a single action, such as log or
+   * observe. Empty means all.
+   */
   readonly only: readonly string[];
 };
 
 const AROUND = 8;
 const ABOUT_MAX = 24;
 
-/** Null: nothing in the run fits. */
+/** Returns the lines that `seedbed show` prints, or null if no record matches the filter. */
 export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly string[] | null {
   const { trace } = outcome;
   const causes = causesOf(trace);
@@ -60,7 +63,10 @@ export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly str
   ]);
 }
 
-/** For a violation without a record of its own: the last records before it that have its values, or else of its hosts. */
+/**
+ * Handles a violation without a trace record of its own: returns the last earlier records that mention its values or,
+ * if it names none, that belong to its hosts.
+ */
 function linesAbout(outcome: RunOutcome): readonly string[] {
   const { name, evidence } = failedIn(outcome);
   const { values, hosts, until } = focusOf(evidence, outcome.trace, null);
@@ -79,7 +85,7 @@ function linesAbout(outcome: RunOutcome): readonly string[] {
   ];
 }
 
-/** The records of the answers to the operations that prove the failure, in order. */
+/** Returns the trace indexes of the completions of the operations that prove the failure, in order. */
 export function answersOf({ trace, verdicts }: RunOutcome): number[] {
   const proof = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
   return indexes(trace).filter((i) => {
@@ -106,8 +112,8 @@ function indexes(trace: readonly TraceRecord[]): number[] {
 }
 
 /**
- * The first record in which two runs differ, with what came before it, and what each did next. Null when they are
- * equal.
+ * Formats the first record at which two traces differ, with the preceding records and the next records of each trace.
+ * Returns null if the traces are equal.
  */
 export function diffLines(first: readonly TraceRecord[], second: readonly TraceRecord[]): readonly string[] | null {
   const isSameAt = (i: number): boolean => {

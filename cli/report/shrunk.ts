@@ -1,10 +1,10 @@
-/** What a shrinker left, and why it left nothing. */
+/** Formats the progress and the result of shrinking a failure. */
 import type { InputSize, ShrinkRecord } from "../../campaign/failures/repro.ts";
 import type { FailureKind } from "../../campaign/failures/kinds.ts";
 import type { ShrinkProgress } from "../../campaign/shrink/shrink.ts";
 import { counted } from "./style.ts";
 
-/** How much was taken away. */
+/** Returns the lines that give the run's size before and after shrinking. */
 export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecord): readonly string[] {
   const more = isComplete ? "" : "; stopped at a limit, so it may shrink further";
   return [
@@ -13,13 +13,13 @@ export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecor
   ];
 }
 
-/** `kind`: in a campaign, the failure that is being shrunk. */
+/** Returns the progress line for shrinking. In a campaign, `kind` is the kind of failure that is being shrunk. */
 export function shrinkingText({ attempts, size }: ShrinkProgress, kind?: FailureKind): string {
   const what = kind === undefined ? "" : ` ${kind.first.scenario}`;
   return `shrinking${what}: ${describeParts(size)} after ${counted(attempts, "attempt")}`;
 }
 
-/** "1 fault, 2 message faults, 3 operations" */
+/** Describes the size of a run's input, such as "1 fault, 2 message faults, 3 operations". */
 function describeParts({ faults, messages, operations }: InputSize): string {
   return [
     ...(faults === 0 && messages !== undefined ? [] : [counted(faults, "fault")]),

@@ -12,7 +12,7 @@ import { runLabel } from "../../campaign/runs/run-name.ts";
 const WIDTH_MAX = 80;
 const OPERATIONS_LEGEND = "(ops: client operations; fail = had no effect, info = outcome unknown)";
 
-/** `scenarios`: those that had a run. */
+/** Returns the statistics lines of a campaign. `scenarios` are the scenarios that had at least one run. */
 export function statisticsLines(
   report: CampaignReport,
   scenarios: readonly ScenarioReport[],
@@ -33,7 +33,10 @@ export function statisticsLines(
 
 const UNREACHED_SHOWN_MAX = 5;
 
-/** Where the campaign is blind, and a run to begin with: it came to the place and found the condition false. */
+/**
+ * Lists the `sometimes` conditions that no run satisfied, each with an example run that evaluated the condition and
+ * found it false.
+ */
 export function unreachedLines({ unreached }: CampaignReport): string[] {
   const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, distance, ...run }) => {
     const which = distance === undefined ? "first" : `closest (distance ${distance})`;
@@ -43,7 +46,10 @@ export function unreachedLines({ unreached }: CampaignReport): string[] {
   return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;
 }
 
-/** Runs against their specification, and the actions that the runs said nothing about. */
+/**
+ * Returns the lines about a scenario's validation against its TLA+ specification, including the actions that occurred
+ * in no run.
+ */
 function specificationLines({ name, specification }: ScenarioReport, style: ChalkInstance): string[] {
   if (specification === undefined) return [];
   const { module, runs, mismatches, steps, neverMatched } = specification;
@@ -68,7 +74,10 @@ function scenarioTable(scenarios: readonly ScenarioReport[]): string[] {
   return table([head, ...rows]);
 }
 
-/** Every kind with how often it struck and how often that made a difference, over all scenarios, by name. */
+/**
+ * Returns, for each fault kind in alphabetical order, how many faults were injected and how many had an effect, summed
+ * over the scenarios.
+ */
 export function faultCounts(
   scenarios: readonly ScenarioReport[],
 ): Map<string, { injected: number; effective: number }> {
@@ -109,7 +118,7 @@ export const MISS_REASONS: { readonly [code in MissCode]: string } = {
   "over-budget": "they would have exceeded the damage budget",
 };
 
-/** How many faults were planned, and why some of them were not injected. */
+/** Returns the lines that say how many of a scenario's planned faults were not injected, and why. */
 function planLines({ name, plans: { faults, unstruck } }: ScenarioReport): string[] {
   const codes = Object.entries(unstruck).sort(([, x], [, y]) => y - x);
   if (codes.length === 0) return [];
@@ -120,7 +129,10 @@ function planLines({ name, plans: { faults, unstruck } }: ScenarioReport): strin
   ];
 }
 
-/** Whether the runs were worth their time; only for scenarios with enough runs to speak of a median. */
+/**
+ * Describes how much a scenario's median run tested. Returns nothing for fewer than five runs, whose median says
+ * little.
+ */
 function floorLines(scenario: ScenarioReport): string[] {
   if (scenario.runs < 5) return [];
   const { floors, name } = scenario;

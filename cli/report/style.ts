@@ -1,6 +1,6 @@
 /**
- * Colours and widths of terminal output. The rule: --color/--no-color, then NO_COLOR, then FORCE_COLOR, then whether it
- * is a terminal.
+ * Colours, wrapping and tables for terminal output. Colour is decided by `--color` or `--no-color`, then NO_COLOR, then
+ * FORCE_COLOR, and then whether the output is a terminal.
  */
 import { Chalk, type ChalkInstance } from "chalk";
 import { grouped } from "../../runtime/text/numbers.ts";
@@ -9,7 +9,9 @@ export { counted, grouped } from "../../runtime/text/numbers.ts";
 
 export type ColorWish = boolean | undefined;
 
-/** chalk itself does not know NO_COLOR, so its level is set here. */
+/**
+ * Creates the chalk instance for terminal output. Its colour level is set explicitly, because chalk ignores NO_COLOR.
+ */
 export function makeStyle(wish: ColorWish, isTerminal: boolean, env: NodeJS.ProcessEnv): ChalkInstance {
   return new Chalk({ level: isColored(wish, isTerminal, env) ? 1 : 0 });
 }
@@ -22,7 +24,7 @@ function isColored(wish: ColorWish, isTerminal: boolean, env: NodeJS.ProcessEnv)
   return isTerminal && env["TERM"] !== "dumb";
 }
 
-/** 12345678 as "12.3 M". */
+/** Formats a large number briefly, such as 12345678 as "12.3 M". */
 export function compact(value: number): string {
   if (value >= 1e9) return `${(value / 1e9).toFixed(1)} G`;
   if (value >= 1e6) return `${(value / 1e6).toFixed(1)} M`;
@@ -31,8 +33,8 @@ export function compact(value: number): string {
 }
 
 /**
- * `lead` and the words, separated by spaces, on as many lines as they need. Later lines begin with `indent`. A word
- * that is too wide stays whole.
+ * Joins `lead` and the words, wrapping them at `width`. Continuation lines begin with `indent`. A word that is too wide
+ * is not split.
  */
 export function wrapped(lead: string, words: string | readonly string[], width: number, indent = ""): string[] {
   const [first = "", ...rest] = typeof words === "string" ? words.split(" ") : words;
@@ -45,12 +47,15 @@ export function wrapped(lead: string, words: string | readonly string[], width: 
   return lines;
 }
 
-/** A comma after each item but the last, for `wrapped`. */
+/** Appends a comma to each item but the last, so that `wrapped` can format the items as a list. */
 export function withCommas(items: readonly string[]): string[] {
   return items.map((item, i) => (i === items.length - 1 ? item : `${item},`));
 }
 
-/** Columns padded to their widest cell; the first to the left, the others to the right. */
+/**
+ * Formats rows as a table, with each column padded to its widest cell. The first column is aligned left, and the others
+ * right.
+ */
 export function table(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];
   for (const row of rows) {

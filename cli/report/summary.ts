@@ -1,6 +1,7 @@
 /**
- * What a campaign prints at its end: a block for each kind of failure, what was tested and checked, what was not, and
- * the verdict. A pass has at most eight lines, and one more for each further scenario (tests/output).
+ * Formats the summary at the end of a campaign: a block for each kind of failure, what was tested and checked, what was
+ * not, and the verdict. A passing summary has at most eight lines, plus one for each further scenario (see
+ * tests/output).
  */
 import type { ChalkInstance } from "chalk";
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
@@ -29,17 +30,17 @@ import { uncalledLine } from "./uncalled.ts";
 
 export type SummaryWish = {
   readonly isVerbose: boolean;
-  /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
+  /** Turns a subcommand into the full command that the user should type, such as "list" into "npx seedbed list". */
   readonly command: (words: string) => string;
   readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
   readonly isUnconfirmed?: boolean | undefined;
-  /** The blocks of the failures (failure-blocks.ts). */
+  /** The formatted lines that describe each kind of failure (see failure-blocks.ts). */
   readonly blocks?: readonly string[];
   /** The properties that held in at least one run. */
   readonly checked?: readonly string[];
-  /** The user chose the faults, and must learn why one was not injected. */
+  /** True if the user supplied the fault plan. The summary then says why a planned fault was not injected. */
   readonly isPlanGiven?: boolean;
-  /** Where the results are, if the reader needs to know. */
+  /** Lines that say where the results are stored, if the user needs to know. */
   readonly places?: readonly string[];
 };
 
@@ -48,7 +49,7 @@ const IDLE_SCENARIOS_MAX = 3;
 
 export function formatSummary(report: CampaignReport, style: ChalkInstance, wish: SummaryWish): string[] {
   const { isVerbose, replayCommand, blocks = [], places = [] } = wish;
-  // An interrupted campaign says of the others that they were not run.
+  // Leave out scenarios without a run. An interrupted campaign reports those separately as not run.
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const lines = isVerbose ? [...statisticsLines(report, scenarios, style), ""] : [];
   if (blocks.length > 0) lines.push("", ...blocks);
@@ -59,7 +60,8 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     if (account !== undefined && scenarios.length > 1) lines.push(`routes of ${name}:`);
     lines.push(...accountLines(account));
   }
-  // A pass has one line for each subject. Any other campaign has more to act on.
+  // A passing summary joins the lines on each subject into one. Other summaries keep them separate, because the user
+  // has to act on them.
   const isBrief = report.verdict === "held" && !isVerbose;
   const together = (some: readonly string[]): readonly string[] => (isBrief ? oneLine(some) : some);
   const { entries = 0, skipped, inOtherShards } = report.corpus ?? {};
@@ -81,7 +83,10 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   ];
 }
 
-/** Everything that was left out, skipped or tested little: in one line after that of the notes, unless verbose. */
+/**
+ * Returns the lines about everything that was skipped, left untested or tested too little. Unless verbose, the notes
+ * are joined into one line, and most of the rest into another.
+ */
 export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryWish): readonly string[] {
   const { scenarios, unreached } = report;
   const gaps = [
@@ -109,7 +114,7 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
   return [...departureLines(scenarios), ...shown];
 }
 
-/** One line for each design rule, however many scenarios departed from it. */
+/** Returns one warning for each violated design rule, however many scenarios violated it. */
 function departureLines(scenarios: readonly ScenarioReport[]): string[] {
   const all = scenarios.flatMap(({ warnings = [] }) => warnings.filter((line) => placeIn(line) !== undefined));
   const lines = [...new Map(all.map((line) => [placeIn(line), `warning: ${line}`])).values()];
@@ -118,7 +123,10 @@ function departureLines(scenarios: readonly ScenarioReport[]): string[] {
     : [...lines, "  If you did not intend that, --design-rules gives a failure to explain."];
 }
 
-/** A field that a codec cannot carry is often in every type of message, and one example is enough. */
+/**
+ * Keeps only one warning about each message field. A field that a codec cannot encode often occurs in every message
+ * type, and one example is enough.
+ */
 function briefWarnings(warnings: readonly string[]): string[] {
   const subjects = warnings.map((line) => /: (message\S+) is /.exec(line)?.[1] ?? line);
   const firsts = warnings.filter((_, i) => subjects.indexOf(subjects[i]!) === i);
@@ -126,7 +134,7 @@ function briefWarnings(warnings: readonly string[]): string[] {
   return more === 0 ? firsts : [...firsts, `${counted(more, "similar warning")} (see --verbose)`];
 }
 
-/** Joins lines, and leaves out a label, such as "untested:", that the line before has too. */
+/** Joins lines into one, omitting a label such as "untested:" if the previous line has the same label. */
 function oneLine(lines: readonly string[]): string[] {
   const labelOf = (line = ""): string => /^[^:\n]+: /.exec(line)?.[0] ?? "";
   const parts = lines.map((line, i) =>
@@ -145,7 +153,7 @@ function testedLine(scenario: ScenarioReport): string {
     ...(baselineRuns === undefined ? [] : [`${grouped(baselineRuns)} of the baseline`]),
   ];
   const added = purposes.length === 0 ? "" : ` (${purposes.join(", ")})`;
-  // A few large runs can make up most of the sum.
+  // Also show the median run's count if a few large runs account for most of the operations.
   const { completedMedian } = scenario.floors;
   const isSkewed = runs >= 5 && operations.ok > 3 * Math.max(1, completedMedian) * (runs + corpusRuns);
   const median = isSkewed ? ` (${grouped(completedMedian)} in the median run)` : "";
@@ -162,12 +170,15 @@ function testedLine(scenario: ScenarioReport): string {
   ].join(", ")}`;
 }
 
-/** The kinds that had an effect, the most frequent first. */
+/**
+ * Returns the summary line that lists the fault kinds with an effect, most frequent first, and then the kinds without
+ * one.
+ */
 function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
   const kinds = [...faultCounts(scenarios)].sort(([, x], [, y]) => y.effective - x.effective);
   const named = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? [] : `${grouped(effective)} ${kind}`));
   const idle = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? kind : []));
-  // The effect of a kind in one scenario says nothing about another.
+  // Also list, for each scenario, the fault kinds that had an effect only in other scenarios.
   const ofOne = scenarios
     .map(({ name, faults }) => ({
       name,
@@ -186,7 +197,7 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
 
 function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [], isVerbose }: SummaryWish): string[] {
   const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
-  // A name with a dot is a detail of a protocol.
+  // List property names with a dot last, because they check details of a protocol.
   const plainFirst = checked.toSorted((x, y) => Number(x.includes(".")) - Number(y.includes(".")));
   const parts = [
     ...(checked.length === 0 ? [] : [isVerbose ? checked.join(", ") : fitted(plainFirst, "properties")]),
@@ -196,7 +207,7 @@ function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [],
   return parts.length === 0 ? [] : [`checked: ${parts.join("; ")}`];
 }
 
-/** As many as fit into most of a line, and the number of the others. */
+/** Joins as many items as fit in most of a line, and says how many more there are. */
 function fitted(items: readonly string[], plural: string): string {
   let count = items.length;
   while (count > 1 && items.slice(0, count).join(", ").length > WIDTH_MAX - 30) count--;
@@ -219,7 +230,7 @@ function notInjectedLine({ name, plans: { faults, unstruck } }: ScenarioReport):
     ([code, count]) => `${count}: ${MISS_REASONS[code as MissCode] ?? code}`,
   );
   const count = Object.values(unstruck).reduce((sum, each) => sum + each, 0);
-  // If none was injected, the verdict has the reasons.
+  // If no planned fault was injected at all, the verdict line already gives the reasons.
   return count === 0 || count === faults
     ? []
     : [`${name}: ${count} of ${counted(faults, "planned fault")} not injected (${reasons.join(", ")})`];

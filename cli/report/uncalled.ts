@@ -1,4 +1,6 @@
-/** The line of a pass that names the public functions of packages that were never called. */
+/**
+ * Formats the line of a passing campaign's summary that names the public functions of packages that were never called.
+ */
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { counted } from "./style.ts";
 
@@ -7,7 +9,8 @@ const NAMES_MAX = 16;
 export function uncalledLine(scenarios: readonly Pick<ScenarioReport, "tested">[], isVerbose = false): string[] {
   const all = scenarios.flatMap(({ tested }) => Object.entries(tested?.functions ?? {}));
   const called = all.flatMap(([name, count]) => (count > 0 ? name : []));
-  // The methods of a class that is in use come first, and short names are usually the main ones.
+  // List the methods of classes that were used first, and shorter names before longer ones, since those are usually the
+  // main functions.
   const rank = (name: string): number => {
     const [owner, method = ""] = name.split(/\.(?=\w+$)/);
     const isUsed = called.some((each) => each.startsWith(`${owner}.`));

@@ -8,16 +8,19 @@ import { type Origin, runLabel } from "../../campaign/runs/run-name.ts";
 
 const UNKNOWNS_SHOWN_MAX = 5;
 const REASON_WIDTH_MAX = 300;
-/** The properties whose reasons have advice after their first line. */
+/** The properties whose reason for an unknown verdict has advice after its first line. */
 const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop", "shared-built-in", "linearizable"];
 
-/** Why runs are unknown, each reason once, and where one of them can be looked at. */
+/**
+ * Returns the lines that give each distinct reason for a scenario's unknown runs, with a command that replays an
+ * example.
+ */
 export function unknownLines(
   { name, unknowns: all }: ScenarioReport,
   style: ChalkInstance,
   replayCommand: (repro: string | null, scenario: string, seed: string, origin?: Origin) => string,
 ): string[] {
-  // An entry that cannot run has its own line.
+  // Skip corpus entries that cannot run, because the summary reports them in a separate line.
   const unknowns = all.filter(({ property }) => property !== ENTRY_PROPERTY);
   const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, repro, ...run }) => {
     const [first = "", ...rest] = reason.split("\n");

@@ -14,7 +14,10 @@ export type Remarked = Pick<
   "name" | "runs" | "failed" | "gaps" | "untested" | "never" | "events" | "remarks"
 > & { readonly notRun?: number };
 
-/** The gaps that leave the verdict as it is, the gravest first. Every kind of report prints these lines. */
+/**
+ * Returns the lines about what was left untested without affecting the verdict, most serious first. Every report format
+ * prints these lines.
+ */
 export function gapRemarks(scenarios: readonly Remarked[], hasAll = false): string[] {
   return [
     ...scenarios.flatMap(remarkLines),
@@ -25,7 +28,7 @@ export function gapRemarks(scenarios: readonly Remarked[], hasAll = false): stri
   ];
 }
 
-/** The calls that threw or did not return, and that failed no run. */
+/** Returns the notes about calls that threw or never returned, but did not fail any run. */
 export function noteLines(scenarios: readonly Remarked[], hasAll: boolean): string[] {
   return remarksOf(scenarios, hasAll, true).map((text) => `note: ${text}`);
 }
@@ -38,7 +41,10 @@ function remarksOf(scenarios: readonly Remarked[], hasAll: boolean, areNotes: bo
   });
 }
 
-/** A reason that is expected in some runs is a gap only if most runs have it. With `hasAll`, it is always reported. */
+/**
+ * Returns the "tested little" lines, one for each reason. A reason that is expected in some runs is reported only if
+ * most runs have it, or with `hasAll`.
+ */
 export function untestedLines(scenarios: readonly Remarked[], hasAll = false): string[] {
   const byReason = new Map<string, { runs: number; names: string[] }>();
   for (const { name, untested, runs: all } of scenarios)
@@ -59,7 +65,7 @@ export function untestedLines(scenarios: readonly Remarked[], hasAll = false): s
   return more > 0 ? [...lines.slice(0, REASONS_MAX), `tested little: ${more} more reasons, in report.json`] : lines;
 }
 
-/** One line for each thing that never happened, with the scenarios in which it did not. */
+/** Returns one line for each situation that never occurred, naming the scenarios in which it did not. */
 function neverLines(scenarios: readonly Remarked[]): string[] {
   const linesOf = (label: string, sentencesOf: (scenario: Remarked) => readonly string[]) => {
     const names = new Map<string, string[]>();
@@ -71,7 +77,8 @@ function neverLines(scenarios: readonly Remarked[]): string[] {
       return `${label}: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
     });
   };
-  // A failure ends its run early, and may stop the campaign, so what is left out then says nothing about the test.
+  // A failure ends its run early and may stop the campaign, so what was left untested then says nothing about the
+  // scenario.
   const hasFailed = scenarios.some(({ failed }) => failed > 0);
   const leftOut = ({ failed, notRun = 0, never }: Remarked): readonly string[] =>
     failed > 0 || (hasFailed && notRun > 0) ? [] : (never?.leftOut ?? []);

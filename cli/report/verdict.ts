@@ -1,4 +1,4 @@
-/** The last line of a campaign: its verdict, for an unknown one the reason, and its counts. */
+/** Formats the last line of a campaign: its verdict, the reason if the verdict is unknown, and the run counts. */
 import type { ChalkInstance } from "chalk";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
@@ -10,7 +10,7 @@ import { isRealTime } from "./episodes.ts";
 import { MISS_REASONS } from "./statistics.ts";
 import { counted } from "./style.ts";
 
-/** What happened to runs that are unknown by this property. */
+/** For each property that can make a run's verdict unknown, a phrase that completes "N runs …". */
 const CAUSES: { readonly [property: string]: string } = {
   bounded: "reached a limit of time, memory or events",
   "enough-operations": "completed too few operations",
@@ -19,7 +19,9 @@ const CAUSES: { readonly [property: string]: string } = {
   [ENTRY_PROPERTY]: "of the corpus could not start",
 };
 
-/** Counts the runs as the progress does: with those of the corpus. */
+/**
+ * Formats a campaign's run counts, duration and seeds. Like the progress line, it includes the runs of corpus entries.
+ */
 export function countsLine(report: CampaignReport): string {
   const { totals, scenarios, seeds, base } = report;
   const { failed, unknown, wallMs } = totals;
@@ -30,13 +32,13 @@ export function countsLine(report: CampaignReport): string {
   const counts = [
     `${counted(runs, "run")}, ${failed} failed`,
     ...(known === 0 ? [] : [counted(known, "known failure")]),
-    // Next to known failures, "0 unknown" reads as "no other failures".
+    // Omit "0 unknown" after known failures, where it would be misread as "no other failures".
     ...(known > 0 && unknown === 0 ? [] : [`${unknown} unknown`]),
   ];
   return `${counts.join(", ")} in ${(wallMs / 1000).toFixed(1)} s (${of})`;
 }
 
-/** Why the runs together tested too little, and then the verdict. */
+/** Returns the reasons why the campaign as a whole tested too little, followed by the verdict line. */
 export function verdictLines(report: CampaignReport, style: ChalkInstance, isUnconfirmed: boolean = false): string[] {
   const { verdict, determinism, interrupted } = report;
   const vacuous = (report.vacuous ?? []).map(withoutCodes);
@@ -52,12 +54,12 @@ export function verdictLines(report: CampaignReport, style: ChalkInstance, isUnc
   const line = (reason: string): string => `${head}${style.yellow.bold("unknown")}: ${reason}; ${counts}`;
   const last = vacuous.at(-1);
   if (report.totals.unknown > 0 || last === undefined) return [...reasons, line(causeOf(report))];
-  // Advice keeps its own line, because it may end with a command to copy.
+  // A reason with advice keeps its own line above the verdict, because the advice may end with a command to copy.
   const [brief, advice] = last.split(last.includes("\n") ? /: |\n/ : /\. (?=[A-Z])/);
   return [...(advice === undefined ? reasons.slice(0, -1) : reasons), line(brief!)];
 }
 
-/** The report names by a code why a fault was not injected. */
+/** Replaces the report's codes for why a fault was not injected, such as "no-target", by their descriptions. */
 function withoutCodes(reason: string): string {
   return reason.replace(/(?<=[( ]\d+) ([a-z-]+)(?=[,)])/g, (whole, code: string) =>
     Object.hasOwn(MISS_REASONS, code) ? `: ${MISS_REASONS[code as MissCode]}` : whole,

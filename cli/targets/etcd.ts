@@ -1,4 +1,7 @@
-/** The targets `etcd` and `serve-etcd`: etcd itself and Seedbed's implementation, under the same workloads. */
+/**
+ * The `seedbed live` targets `etcd` and `serve-etcd`: real etcd and Seedbed's implementation of it, tested with the
+ * same workloads.
+ */
 import { type LiveTarget, target } from "../../run/live/index.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 import { isHealthy, leader, memberFlags } from "./etcd/cluster.ts";
@@ -8,9 +11,9 @@ const CLUSTER = {
   isHealthy,
   roles: { leader },
   faults: ["partition", "kill", "pause"],
-  // An election starts after 1 to 2 s.
+  // Faults last long enough for a leader election, which starts after 1 to 2 s.
   faultUs: { min: 2_000_000, max: 7_000_000 },
-  // An operation may take several requests.
+  // The limit for one operation is generous, because an operation may consist of several requests.
   operationUsMax: 40_000_000,
   healthyUsMax: 90_000_000,
 } as const;

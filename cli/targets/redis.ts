@@ -1,4 +1,7 @@
-/** The target `redis`. Replication is asynchronous, so a failover loses writes that the old primary acknowledged. */
+/**
+ * The `seedbed live` target `redis`. Replication is asynchronous, so a failover loses writes that the old primary
+ * acknowledged.
+ */
 import { satisfies } from "../../run/named-checks.ts";
 import { type LiveTarget, type LiveWorkload, target } from "../../run/live/index.ts";
 import { ask, isHealthy, primary, primaryBy, SENTINELS, SERVERS, start } from "./redis/cluster.ts";
@@ -38,7 +41,7 @@ export const redis: LiveTarget = target({
   roles: { primary },
   workloads: { set },
   faults: ["partition", "kill", "pause"],
-  // Long enough for a failover.
+  // Faults last long enough for the Sentinels to perform a failover.
   faultUs: { min: 5_000_000, max: 9_000_000 },
   healthyUsMax: 90_000_000,
 });

@@ -1,4 +1,7 @@
-/** What `try` has chosen for a simulated start, and how to change it. It is printed when the start goes wrong. */
+/**
+ * Describes the entry files and environment variables that `seedbed try` chose, and how to change them. It is printed
+ * when the application does not start properly.
+ */
 import * as path from "node:path";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
@@ -10,7 +13,7 @@ import { hasPort } from "./found.ts";
 
 const NAMES_MAX = 12;
 const FILES_MAX = 3;
-/** These select a configuration, so their values are shown. */
+/** Matches the names of environment variables that select a configuration. Only their values are printed. */
 const STAGE = /^(?:NODE_ENV|APP_ENV|STAGE|ENV|ENVIRONMENT)$/;
 
 export function choiceLines(project: Project, environment: Environment, looked: Looked): string[] {

@@ -1,4 +1,7 @@
-/** Which routes the probe has reached, which it has not, and which fail without any fault, as the user sees it. */
+/**
+ * Computes and formats which routes the probe (the fault-free first run of `seedbed try`) reached, which it did not,
+ * and which fail without any fault.
+ */
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { endsAs } from "../../services/discovery/unsent.ts";
 import { ACCEPTABLE_KINDS } from "../../services/gaps.ts";
@@ -11,11 +14,17 @@ import { counted } from "../report/style.ts";
 export type Failure = Answer & Partial<Pick<Known, "body">> & { readonly isCrash: boolean };
 
 export type Coverage = {
-  /** The status of each write route that works. The episodes decide whether it is tested. */
+  /**
+   * The HTTP status of each write route that worked in the probe. Whether a route counts as tested is decided later, by
+   * its episodes.
+   */
   readonly reached: ReadonlyMap<string, number>;
-  /** The response of each other one, and the handlers that hide their routes. */
+  /**
+   * For each write route that was not reached, the reason, such as its error response. Also lists handlers whose routes
+   * cannot be determined.
+   */
   readonly gaps: ReadonlyMap<string, string>;
-  /** For the scenario. */
+  /** The `routes` field of the generated scenario. */
   readonly routes: NonNullable<Application["routes"]>;
 };
 
@@ -24,13 +33,16 @@ export type Rule = Pick<Application, "needsEvidence" | "acceptGaps">;
 type Probed = Pick<Looked, "spoken" | "replayed" | "unreached">;
 
 const RESPONSE_CHARS_MAX = 90;
-/** More are only counted. */
+/** If there are more read routes than this, they are only counted, not listed. */
 const READS_SHOWN_MAX = 6;
 const FLOWS_SHOWN_MAX = 5;
 const FAILURES_SHOWN_MAX = 5;
 const REFUSAL = /\bGuestError: (.*)/;
 
-/** The rule of a new scenario. Throws UsageError if `--accept-gaps` names an unknown kind. */
+/**
+ * Returns the verdict options of a generated scenario, from the values of `--accept-gaps`. Throws UsageError if a value
+ * is not a known kind of gap.
+ */
 export function ruleOf(flags: readonly string[] = []): Rule {
   const given = flags.flatMap((each) => each.split(","));
   const acceptGaps = ACCEPTABLE_KINDS.filter((kind) => given.includes(kind));
@@ -44,24 +56,27 @@ export function requestsOf({ spoken }: Pick<Looked, "spoken">): readonly Known[]
   return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
 }
 
-/** The routes that are known without asking the application. */
+/** Routes that are known from the project's files, without sending requests to the application. */
 type Listed = {
-  /** The writes in its sources. */
+  /** The write routes that the application's source code declares. */
   readonly declared?: readonly string[];
-  /** The writes that an importer had to leave out. */
+  /** The write routes whose requests could not be imported from the project's request files. */
   readonly omitted?: readonly string[] | undefined;
-  /** Those that the caller adds to the scenario itself. */
+  /** Routes that the caller itself adds to the scenario. */
   readonly documented?: readonly string[];
 };
 
-/** Without flows, the requests that need no other are tested. */
+/**
+ * Computes which write routes the probe reached. If `usesFlows` is false, a route counts as reached if its request
+ * works without an earlier request.
+ */
 export function coverageOf(
   looked: Probed,
   usesFlows: boolean,
   { declared = [], omitted = [], documented = [] }: Listed = {},
 ): Coverage {
   const steps = looked.replayed.flatMap(({ flow }) => flow.steps).filter(isWriteStep);
-  // A test may expect a refusal.
+  // A flow may expect an error status, but only successful steps count as reaching a route.
   const done = steps.filter(({ status }) => status! < 400);
   const alone = requestsOf(looked).filter(({ isAlone, method }) => !usesFlows && isAlone && isWrite(method));
   const reached = new Map([
@@ -83,7 +98,8 @@ export function coverageOf(
     each.speaks === "http" ? Object.entries(each.gaps) : [],
   );
   const supplied = looked.replayed.filter(({ isDiscovered }) => !isDiscovered);
-  // A step that was meant to work shows a route, and why that is not reached. Only a whole list of routes can refute it.
+  // A failed step of a supplied flow shows that its route exists, and why it was not reached. Only if the list of
+  // routes is complete is a 404 or an unsent step taken to mean that there is no such route.
   const isListWhole = hidden.length === 0 && requestsOf(looked).length > 0;
   const failed = supplied
     .flatMap((each) => each.dropped)
@@ -118,7 +134,8 @@ export function coverageOf(
       ([route]) => !reached.has(route),
     ),
   );
-  // A route that only a supplied flow lists closes the gap of the handler that hides it. A guess does not.
+  // A handler whose routes cannot be listed stops counting as a gap once a supplied flow reaches one of them. A guessed
+  // request does not have that effect.
   const sent = supplied.flatMap(({ flow }) => flow.steps.flatMap(namesOf));
   const listed = requestsOf(looked).filter(
     ({ route, isUndeclared, isAccepted }) => !isUndeclared || (isAccepted && !sent.includes(route)),
@@ -134,7 +151,7 @@ export function coverageOf(
   return { reached, gaps, routes };
 }
 
-/** The routes of one port. */
+/** Formats the routes found on one port, each with its response status. */
 export function routeLines(requests: readonly Known[], { reached }: Coverage): string[] {
   const reads = requests.filter(({ method }) => !isWrite(method));
   const isShort = reads.length <= READS_SHOWN_MAX;
@@ -154,7 +171,7 @@ export function routeLines(requests: readonly Known[], { reached }: Coverage): s
   return [...(isShort ? [] : [`  ${working} of ${reads.length} GET routes work`]), ...lines];
 }
 
-/** The flows that lost steps. */
+/** Returns a line for each flow in which some steps failed when it was replayed in a fresh boot. */
 export function flowLines(looked: Probed): string[] {
   const pruned = looked.replayed.filter(({ dropped }) => dropped.length > 0);
   const flows = pruned.slice(0, FLOWS_SHOWN_MAX).map(({ flow, dropped }) => {
@@ -170,10 +187,13 @@ export function flowLines(looked: Probed): string[] {
   ];
 }
 
-/** Crashes, and the 5xx statuses and silences of requests without a guessed part. One for each route. */
+/**
+ * Returns the requests that fail without any fault, one per route: those that crash the program or close the
+ * connection, and those with no guessed part that get a 5xx status or no response.
+ */
 export function failuresOf(looked: Probed): Failure[] {
   const crashes = Object.values(looked.spoken).flatMap((each) => (each.speaks === "http" ? each.crashes : []));
-  // No guess excuses a connection that is closed without a response.
+  // A connection that is closed without a response counts as a failure even if part of the request was guessed.
   const errors = [
     ...requestsOf(looked).filter(
       ({ status, isGuessed, isClosed, isRefused }) => isClosed || ((status ?? 500) >= 500 && !isGuessed && !isRefused),
@@ -188,7 +208,7 @@ export function failuresOf(looked: Probed): Failure[] {
   return all.filter(({ route }, i) => all.findIndex((other) => other.route === route) === i);
 }
 
-/** The request, the response and the log of each. */
+/** Formats the requests that fail without any fault, each with its response and log lines. */
 export function failingLines(failures: readonly Failure[]): string[] {
   const rest = failures.slice(FAILURES_SHOWN_MAX).map(({ route }) => route);
   return [
@@ -205,12 +225,17 @@ export function failingLines(failures: readonly Failure[]): string[] {
   ];
 }
 
-/** What Seedbed cannot run for this request, such as a native add-on. Such a failure is not the service's. */
+/**
+ * Returns the message that says what Seedbed could not simulate for this request, such as a native add-on, or
+ * undefined. Such a failure is not a bug of the service.
+ */
 export function refusalOf({ log = [] }: Answer): string | undefined {
   return REFUSAL.exec(log.join("\n"))?.[1];
 }
 
-/** One line for each cause. */
+/**
+ * Returns one line for each distinct thing that Seedbed could not simulate, with a request that failed because of it.
+ */
 export function refusalLines(looked: Probed): string[] {
   const refusals = [...failuresOf(looked), ...requestsOf(looked)].flatMap((each) => {
     const refusal = refusalOf(each);
@@ -219,7 +244,7 @@ export function refusalLines(looked: Probed): string[] {
   return [...new Map(refusals.toReversed()).values()];
 }
 
-/** The status and the message of a response, on one line. */
+/** Formats the status and the error message of a response on one line. */
 function responseOf({ status, text, isRefused }: Answer): string {
   if (isRefused) return escapeControls(text);
   const messages = [

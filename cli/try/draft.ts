@@ -1,4 +1,4 @@
-/** Turns what the probe has found into the short form of a scenario. */
+/** Turns the results of probing an application into the draft of its generated scenario. */
 import * as path from "node:path";
 import { routeOfStep } from "../../services/flows/flow.ts";
 import {
@@ -18,19 +18,25 @@ import type { Draft } from "./scenario-text.ts";
 
 export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
   Pick<Draft, "env"> & {
-    /** Where the scenario goes, without its extension. */
+    /** The path of the scenario file, without its extension. */
     readonly stem: string;
     readonly isDurable: boolean;
-    /** The file of the flows, if there are any. */
+    /** The path of the flows file, or null if the scenario uses no flows. */
     readonly flows: string | null;
     readonly generatedFlows?: string | undefined;
     readonly coverage: Coverage;
     readonly rule: Rule;
   };
 
-/** A program that keeps its data in files must also survive their errors. */
+/**
+ * The fault kinds for an application without a database server. It keeps its data in files, so it must also survive
+ * disk errors.
+ */
 const KINDS_WITHOUT_SERVERS = [...DEFAULT_FAULTS, "disk-eio", "disk-full", "disk-stall"] as const;
-/** Faults begin at 3 s by default. */
+/**
+ * An application that takes longer than this to start gets an explicit `startup` time, because faults begin at 3 s by
+ * default.
+ */
 const STARTUP_MS_MAX = 2_500;
 
 export function draftOf(looked: Looked, options: DraftOptions): Draft {
@@ -76,7 +82,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
       ...(Object.keys(coverage.routes).length === 0 ? {} : { routes: coverage.routes }),
     },
     env,
-    // If no write works, these are what the user can correct.
+    // If no write route works, list the failed write requests as comments, so that the user can correct them.
     failing: requestsWith(({ isAccepted, method }) => coverage.reached.size === 0 && !isAccepted && method !== "GET"),
     missing: looked.missing,
     remembers:
@@ -86,7 +92,9 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
   };
 }
 
-/** Where two programs have the same route, the first one gets it. */
+/**
+ * Returns the requests that the probe found. If two programs serve the same request, only the first program's is kept.
+ */
 function knownRequests({ hosts, spoken }: Looked): { f: string; known: Known; request: Request }[] {
   const front = Object.keys(hosts).find((name) => "port" in hosts[name]!);
   const all = Object.entries(spoken).flatMap(([to, each]) =>
@@ -107,7 +115,7 @@ function knownRequests({ hosts, spoken }: Looked): { f: string; known: Known; re
 function clientOperations(listed: Looked["operations"]): Draft["failing"] {
   const operations = (listed ?? [{ f: "call" }]) as readonly ({ readonly f: string } & Pick<Request, "value">)[];
   const entries = operations.map(({ f, value }, i) => {
-    // The same operation may be listed with several arguments.
+    // Number the names of repeated operations, because the same operation may be listed with different arguments.
     const name = operations.findIndex((other) => other.f === f) === i ? f : `${f} #${i + 1}`;
     return [name, { ...(name === f ? {} : { f }), ...(value === undefined ? {} : { value }) }];
   });

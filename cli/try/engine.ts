@@ -1,4 +1,4 @@
-/** Which engine `try` uses for Postgres, and what it says about it. */
+/** Chooses the engine that serves as Postgres in `seedbed try`, and describes the choice to the user. */
 import type { PropertyResult } from "../../run/result.ts";
 import type { Looked, PostgresEngine } from "../../services/probe/looked.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
@@ -6,18 +6,18 @@ import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/packages/inst
 import { requirePackages } from "../../runtime/packages/packages.ts";
 import { POSTGRES, SQL_ENGINE } from "../../runtime/engine/undecided.ts";
 
-/** In the order of preference. */
+/** The engines that can serve as Postgres, in order of preference. */
 const ENGINES = ["installed", "seedbed", "pglite"] as const;
 
 const NAMES = { installed: "the installed Postgres", seedbed: "Seedbed's SQL engine", pglite: "PGlite" };
 
 export class EngineChoice {
   #engine: PostgresEngine;
-  /** Why the earlier ones could not serve the application. */
+  /** The reasons why the engines tried earlier could not serve the application. */
   readonly #refusals: string[] = [];
   readonly #isGiven: boolean;
 
-  /** There is no fallback from an engine that the user has named. */
+  /** `given` is the value of `--engine`. An engine that the user has named is never replaced by a fallback. */
   constructor(given: string | undefined) {
     const named = ENGINES.find((engine) => engine === given);
     if (named !== given) throw new UsageError(`--engine must be installed, seedbed or pglite, not ${quoted(given)}.`);
@@ -37,7 +37,10 @@ export class EngineChoice {
     return !this.#isGiven && this.#engine !== "pglite";
   }
 
-  /** Moves on to the next engine. Throws UsageError, with the refusal, if there is none. */
+  /**
+   * Switches to the next Postgres engine, because the current one failed for the reason `refusal`. Throws UsageError if
+   * there is no fallback.
+   */
   fallBack(refusal: string): void {
     if (!this.canFallBack) throw new UsageError(`${refusal}.\nWithout --engine, try goes on with another engine.`);
     this.#refusals.push(refusal);
@@ -54,7 +57,7 @@ export class EngineChoice {
     const advice = installed === null ? [`  A real Postgres has all SQL and its own locks. ${INSTALL_POSTGRES}`] : [];
     if (this.#engine === "installed")
       return [
-        `Postgres is a private server of the installed version ${installed!.version}: transactions overlap, with real locks`, // it has served the probe
+        `Postgres is a private server of the installed version ${installed!.version}: transactions overlap, with real locks`, // not null, because the probe has used it
         "  It has no disk faults. --engine seedbed has them, but less SQL.",
         "  Programs get an ordinary role, so row security applies, unless they log in as postgres.",
       ];
@@ -73,7 +76,7 @@ export class EngineChoice {
   }
 }
 
-/** Why the engine could not serve this run; null if it could. */
+/** Returns why the Postgres engine could not serve a run, or null if it could. */
 export function refusalIn(properties: readonly PropertyResult[]): string | null {
   const refused = properties.find(
     ({ name, verdict }) => [SQL_ENGINE, POSTGRES].includes(name) && verdict === "unknown",

@@ -1,4 +1,4 @@
-/** The episodes of `try`: runs all of them, and prints one finding for each cause. */
+/** The episode phase of `seedbed try`: runs all episodes of the scenario, and prints one finding for each cause. */
 import { type Finding, isSameBug } from "../../run/episodes/episodes.ts";
 import * as path from "node:path";
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
@@ -17,7 +17,10 @@ export const CAMPAIGN_FLAGS: Omit<CampaignArguments, "shrink" | "scenarios"> = {
   ...{ seed: [], set: [], monitors: true, all: false },
 };
 
-/** A scenario without episodes passes. The caller prints the account of routes, which random runs may add to. */
+/**
+ * Runs a scenario's episodes and prints their findings. A scenario without episodes passes. The caller prints the route
+ * report, because runs with random faults may add to it.
+ */
 export async function runEpisodes(
   campaign: Omit<CampaignArguments, "shrink">,
   terminal: Terminal,

@@ -1,6 +1,6 @@
 /**
- * The file `<name>.flows.json`. `try` replaces only the flows that it generated and that are unedited. It never writes
- * to a file that is all the user's: its own flows then go to `<name>.generated.flows.json`.
+ * Manages the file `<name>.flows.json`. `seedbed try` replaces only flows that it generated and that are unedited. If
+ * the file is entirely the user's, generated flows go to `<name>.generated.flows.json` instead.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -16,15 +16,15 @@ const STAMP = /(?:^|, )written by try \(([\da-f]{8})\)$/;
 
 export class FlowsFile {
   readonly file: string;
-  /** Recorded or edited by the user. */
+  /** The flows that the user recorded, wrote or edited. */
   readonly own: readonly Flow[];
-  /** The flows of a file that must stay as it is. */
+  /** The flows of `<name>.flows.json` if that file is entirely the user's and must not be changed. Otherwise empty. */
   readonly #fixed: readonly Flow[];
-  /** The file that is written, and its flows. */
+  /** The path of the file to which generated flows are written. `#all` holds that file's current flows. */
   readonly #target: string;
   readonly #all: readonly Flow[];
 
-  /** Throws UsageError if the file is malformed. */
+  /** Reads the flows of `<stem>.flows.json`. Throws UsageError if the file is malformed. */
   constructor(stem: string) {
     this.file = `${stem}.flows.json`;
     const flowsIn = (file: string): readonly Flow[] => (fs.existsSync(file) ? readFlows(file) : []);
@@ -36,17 +36,23 @@ export class FlowsFile {
     this.own = [...this.#fixed, ...this.#all.filter(isOwn)];
   }
 
-  /** The second file, if these flows need one. */
+  /** Returns the path of the separate file for generated flows, or undefined if `flows` do not need one. */
   generatedFor(flows: readonly Flow[]): string | undefined {
     return this.#fixed.length > 0 && flows.length > this.#fixed.length ? this.#target : undefined;
   }
 
-  /** A flow that was imported and then edited is not imported again. */
+  /**
+   * Returns the imported flows whose names are not among the user's flows, so that an edited import is not imported
+   * again.
+   */
   newAmong(imported: readonly Flow[]): Flow[] {
     return imported.filter(({ name }) => !this.own.some((each) => each.name === name));
   }
 
-  /** What the file is to hold. `replayed` begins with the user's own flows. A flow without a write is left out. */
+  /**
+   * Returns the flows to save: the user's, followed by the generated flows that contain a write. `replayed` must begin
+   * with the user's flows.
+   */
   flowsAfter(replayed: readonly Replayed[]): Flow[] {
     const all = [...this.own];
     for (const { flow } of replayed.slice(this.own.length)) {
@@ -61,7 +67,7 @@ export class FlowsFile {
     return all;
   }
 
-  /** Returns the lines to print. */
+  /** Saves the flows if they have changed, or removes the file if none are left. Returns the lines to print. */
   write(all: readonly Flow[]): string[] {
     const flows = all.slice(this.#fixed.length);
     if (unmatched(flows, this.#all, (flow) => JSON.stringify(flow)).flat().length === 0) return [];

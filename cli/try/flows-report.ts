@@ -12,7 +12,7 @@ export type FlowsReport = {
   readonly scenario: string;
   readonly file: string;
   readonly flows: readonly { readonly name: string; readonly steps: readonly StepReport[] }[];
-  /** Why some flows did not run. */
+  /** The reasons why some flows did not run. Empty if all ran. */
   readonly troubles: readonly string[];
   readonly account: Account;
 };

@@ -1,4 +1,4 @@
-/** What the probe has found, as the user sees it. */
+/** Formats what `seedbed try` found by probing the application: its hosts, ports, routes and start-up problems. */
 import { SERVERS } from "../../servers/kinds.ts";
 import type { Looked, Missing, Spoken } from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/text/duration.ts";
@@ -6,7 +6,10 @@ import { guessAdvice, outsideLines } from "./outside.ts";
 import { type Coverage, requestsOf, routeLines } from "./coverage.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 
-/** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
+/**
+ * Matches the name of an environment variable: a word in capitals that is not an error code such as ENOENT or
+ * ERR_INVALID_URL.
+ */
 const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";
 const REFUSAL = /\bGuestError: (.*)/;
 const ABOUT_VARIABLES = [
@@ -63,7 +66,10 @@ function portLines(port: string, spoken: Spoken | undefined, coverage: Coverage)
   return [`${port}: HTTP`, ...routeLines(spoken.requests, coverage)];
 }
 
-/** Empty if a route other than GET / is known. `flows` and `record` are commands. */
+/**
+ * Returns advice for when the probe found no route other than GET /, and otherwise no lines. `flows` and `record` are
+ * the commands to suggest.
+ */
 export function routelessLines(looked: Looked, flows: string, record: string | null): string[] {
   const requests = requestsOf(looked);
   const isKnown = requests.some(({ route, isUndeclared }) => route !== "GET /" || !isUndeclared);
@@ -79,7 +85,10 @@ export function hasPort({ hosts }: Pick<Looked, "hosts">): boolean {
   return Object.values(hosts).some((host) => "port" in host);
 }
 
-/** Empty if no program has ended, and one listens. */
+/**
+ * Describes why the application did not start. Returns no lines if no program exited and at least one listens on a
+ * port.
+ */
 export function troubleLines(looked: Looked): readonly string[] {
   const { printed } = looked;
   const trouble = looked.trouble ?? (hasPort(looked) ? null : "No program opened a port.");
@@ -96,8 +105,8 @@ export function troubleLines(looked: Looked): readonly string[] {
 }
 
 /**
- * Why the application cannot be tested without a server that is not provided. Empty if it runs and listens without it,
- * and the server is no database or broker: it may only receive telemetry or mail.
+ * Explains that the application needs a server that Seedbed does not provide. Returns no lines if the application
+ * listens anyway and the missing server is not a database or broker, since it may only receive telemetry or mail.
  */
 export function unservedLines(looked: Looked): readonly string[] {
   const { missing, trouble } = looked;

@@ -29,13 +29,16 @@ export type LaunchArguments = {
 
 const UNPRIVILEGED_PORT_MIN = 1024;
 
-/** Throws UsageError with `why` for the first of these flags that is given. */
+/** Throws a UsageError that names the first of these flags that is set, followed by `why`. */
 export function refuseFlags(flags: { readonly [name: string]: unknown }, why: string): void {
   const [name] = Object.entries(flags).find(([, value]) => (Array.isArray(value) ? value.length > 0 : value)) ?? [];
   if (name !== undefined) throw new UsageError(`--${name} ${why}`);
 }
 
-/** Throws UsageError if a flag needs `--start`, as do those in `others`. */
+/**
+ * True if `--start` was given. Without it, throws UsageError if a flag that requires it is set, including any flag in
+ * `others`.
+ */
 export function hasStart(args: LaunchArguments, others: { readonly [name: string]: unknown }): boolean {
   const { start = [], prepare, server, startup, isolation } = args;
   const flags = { prepare, server, startup, "no-isolation": isolation === false, ...others };
@@ -44,7 +47,10 @@ export function hasStart(args: LaunchArguments, others: { readonly [name: string
   return start.length > 0;
 }
 
-/** All installed servers are offered. Those that flags and URLs name come first, which decides DATABASE_URL. */
+/**
+ * Builds the description of how to start the application's real processes. It offers all installed servers. Those named
+ * by flags or URLs come first, because the order decides DATABASE_URL.
+ */
 export function launchOf({
   start = [],
   prepare = [],
@@ -97,7 +103,7 @@ function isReadable(file: string): boolean {
   }
 }
 
-/** The same flags, for another command. */
+/** Formats the flags for real processes again, for use in a suggested command. */
 export function launchText({ start, prepare, server, env, files, startup, isolation }: LaunchArguments): string {
   const flags = Object.entries({ start, prepare, server, env, files, startup }).flatMap(([name, values = []]) =>
     [values].flat().map((value) => shellFlag(`--${name}`, value)),

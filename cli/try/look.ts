@@ -1,15 +1,18 @@
-/** Probes an application in a process of its own, since a program may never give the thread back. */
+/** Probes an application in a child process, because a program under test may block its thread forever. */
 import { spawnSync } from "node:child_process";
 import type { Looked, LookRequest, Refused } from "../../services/probe/looked.ts";
 import { REAL_PROCESSES } from "../../services/project/project.ts";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 
-/** Compiling large programs, and the first start of Postgres, take most of it. */
+/** Default time limit for probing. Compiling large programs and the first start of Postgres take most of this time. */
 const LOOK_MS_MAX = 300_000;
 const OUTPUT_BYTES_MAX = 10_000_000;
 
-/** Throws UsageError for a program that cannot be loaded. `runMsMax` can raise the time limit. */
+/**
+ * Probes the application in a child process. Throws UsageError if a program cannot be loaded or the probe times out.
+ * `runMsMax` can raise the time limit.
+ */
 export function lookAt(request: LookRequest, runMsMax = 0): Looked | Refused {
   const timeout = Math.max(LOOK_MS_MAX, runMsMax);
   const { status, signal, stdout, stderr, error } = spawnSync(
@@ -25,7 +28,8 @@ export function lookAt(request: LookRequest, runMsMax = 0): Looked | Refused {
       `Probing the application without faults took more than ${timeout / 1000} s. If it is large, or the machine is busy, ` +
         "pass a longer --run-timeout to try. Otherwise check it for an infinite loop.",
     );
-  // Ctrl-C reaches the whole process group, but no listener of this process can run while it waits.
+  // Exit if the child was interrupted. Ctrl-C reaches the whole process group, but this process's listeners cannot run
+  // during `spawnSync`.
   if (signal === "SIGINT" || signal === "SIGTERM" || status === EXIT.interrupted) process.exit(EXIT.interrupted);
   if (status === EXIT.usage) throw new UsageError(`${stderr.trimEnd()}\n${REAL_PROCESSES}`);
   if (status !== 0) throw new Error(`Probing the application failed with exit code ${status}: ${stderr}`);
@@ -33,8 +37,8 @@ export function lookAt(request: LookRequest, runMsMax = 0): Looked | Refused {
 }
 
 /**
- * Probes one program on the hosts n1, n2, …, which its replicas and a user's client may rely on. A program that turns out
- * to need servers gets its own name back.
+ * Probes a single program on hosts named n1, n2, …, because its replicas or a user's client may rely on those names. If
+ * the program turns out to need servers, its host gets the program's own name again.
  */
 export function lookAtNumbered(request: LookRequest, runMsMax = 0): Looked | Refused {
   const [name, program] = Object.entries(request.programs)[0]!;

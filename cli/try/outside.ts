@@ -1,4 +1,7 @@
-/** What `try` finds and says about the outside HTTP services of a project. */
+/**
+ * Finds a project's recordings and OpenAPI documents of external HTTP services, and describes how `seedbed try`
+ * responds to calls to them.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Looked, LookRequest } from "../../services/probe/looked.ts";
@@ -38,7 +41,7 @@ export function outsideLines(name: string, outside: Looked["outside"] = {}): rea
   ];
 }
 
-/** What to do if a program fails and has received a guess; null if none has. */
+/** Returns advice to replace the guessed responses of external HTTP services, or null if no response was guessed. */
 export function guessAdvice({ outside = {} }: Looked): string | null {
   const guessed = Object.keys(outside).filter((call) => outside[call] === "guess");
   if (guessed.length === 0) return null;

@@ -1,4 +1,4 @@
-/** The first half of `try`: probes the application, says what it has found, and writes the scenario. */
+/** The first half of `seedbed try`: probes the application, prints what it found, and writes the scenario. */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
@@ -52,27 +52,33 @@ export type PrepareArguments = {
   readonly acceptGaps?: readonly string[];
   readonly durable: boolean;
   readonly runTimeout?: string | undefined;
-  /** For `seedbed flows`, which needs no request that works. */
+  /** True when called by `seedbed flows`, which does not require that any request works. */
   readonly isForFlows?: true;
 };
 
 export type Prepared = {
-  /** Relative to the working directory. */
+  /** The path of the generated scenario, relative to the working directory. */
   readonly scenario: string;
   readonly retention: Looked["retention"];
-  /** A route fails without faults, and no write route works. That has been printed, and nothing is left to test. */
+  /**
+   * True if a route fails without faults and no write route works. The failure has been printed, and nothing is left to
+   * test.
+   */
   readonly isFailing: boolean;
   /** The routes that fail without faults. They have been printed; the exit code must be 1 once the rest is tested. */
   readonly failing: readonly string[];
-  /** The command that records the project's tests, if it has some that have not been recorded. */
+  /** The `seedbed record` command for the project's tests, or null if it has none or they were already recorded. */
   readonly record?: string | null;
-  /** No program has opened a port. */
+  /** True if no program opened a port. */
   readonly isSilent?: boolean;
-  /** No route was found. That has been printed, and nothing is left to test. */
+  /** True if no route was found. That has been printed, and nothing is left to test. */
   readonly isEmpty?: true;
 };
 
-/** `isRepeated`: an earlier campaign had to leave its engine. Throws UsageError if there is nothing to test. */
+/**
+ * Probes the application and writes its scenario. `isRepeated` is true if an earlier attempt had to fall back to
+ * another Postgres engine. Throws UsageError if there is nothing to test.
+ */
 export function prepare(
   args: PrepareArguments,
   terminal: Terminal,
@@ -113,7 +119,7 @@ export function prepare(
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
   const flowsFile = new FlowsFile(stem);
-  // The writes of a flow would pass for lost ones in the check of --durable.
+  // Use no flows with --durable, whose check would mistake their writes for lost writes.
   const usesFlows = given === null && !args.durable;
   const imported: ReturnType<typeof findFlows> = usesFlows
     ? findFlows(project.root, args.flows, environment.placeholders)
@@ -157,7 +163,8 @@ export function prepare(
     say(engine);
     throw new UsageError([...troubleLines(looked), ...advice, ...choices(looked), REAL_PROCESSES].join("\n"));
   }
-  // Named programs that all listen may be a part of a larger project. A client sends what Seedbed cannot name.
+  // If the user named programs and all of them listen, they may be part of a larger project, so search only their
+  // sources for routes. With a user's client, search none, because Seedbed cannot name its requests.
   const isPart = args.programs.length > 0 && Object.keys(programs).every((name) => name in looked.spoken);
   const declared = given === null ? writesIn(sourcesOf(project.root, isPart ? entries : undefined)) : [];
   const coverage = coverageOf(looked, usesFlows, { declared, omitted: imported.omitted });
@@ -171,12 +178,13 @@ export function prepare(
   }
   const keeper = new SecretKeeper(environment.placeholders, flowsFile.own);
   const hidden = mapTexts(flagged, (value, [name]) => keeper.ofVariable(name!, value));
-  // Discovery sends the values of variables, such as an API key.
+  // Remove secrets from the generated flows, because discovery sends the values of environment variables, such as an
+  // API key.
   looked.replayed = looked.replayed.map((each, i) =>
     i < flowsFile.own.length ? each : { ...each, flow: keeper.withoutKnown(each.flow) },
   );
   const flows = flowsFile.flowsAfter(looked.replayed);
-  // The file may give the flow of a job another name.
+  // Returns the name under which a job's flow is saved, which differs if the original name was already taken.
   const saved = (name: string): string =>
     flows.find(({ steps }) => steps === looked.replayed.findLast(({ flow }) => flow.name === name)!.flow.steps)?.name ??
     name;
@@ -262,7 +270,10 @@ export function prepare(
   };
 }
 
-/** The text of a client, if no program speaks HTTP and one listens on a port. */
+/**
+ * Returns the source of a generated TCP or WebSocket client if a program listens on a port but none speaks HTTP.
+ * Otherwise returns null.
+ */
 function generatedClient({ hosts, spoken }: Looked): string | null {
   const [name, first] = Object.entries(spoken)[0] ?? [];
   if (first === undefined || Object.values(spoken).some(({ speaks }) => speaks === "http")) return null;

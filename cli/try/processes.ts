@@ -63,7 +63,8 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   const scenario = `${name}.processes.scenario.mjs`;
   demandUnedited([scenario]);
 
-  // Files of flows are used where they are. All other requests are imported into one of this mode's own.
+  // Existing flows files are referenced where they are. All other requests are imported into a separate flows file for
+  // real processes.
   const generated = new FlowsFile(path.resolve(`${name}.processes`));
   const given = (args.flows ?? []).filter((file) => path.resolve(file) !== generated.file);
   const own =
@@ -71,7 +72,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
       ? given.filter((file) => /flows\.json$/i.test(file))
       : [`${name}.flows.json`].filter(fs.existsSync);
   const others = given.filter((file) => !own.includes(file));
-  // The seeds are real, so the passwords in the requests must stay as they are.
+  // Keep the passwords in the imported requests unchanged, because they must match the application's real seed data.
   const imported =
     given.length > 0 && others.length === 0 ? undefined : findFlows(root, others, new Placeholders(undefined, true));
   const flows = flowsIn(own);

@@ -1,4 +1,4 @@
-/** The text of the scenario that `seedbed try` writes. */
+/** Generates the source code of the scenario that `seedbed try` writes. */
 import { SERVERS } from "../../servers/kinds.ts";
 import { SQL_EXAMPLE } from "../../servers/query.ts";
 import type { Application, Missing } from "../../services/probe/looked.ts";
@@ -8,14 +8,17 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 
 export type Draft = {
-  /** File names are relative to the scenario. */
+  /** The argument of `application()`. Its file names are relative to the scenario file. */
   readonly application: Omit<Application, "checks" | "invariants">;
-  /** The variables of the first program, which the others usually share. */
+  /** The environment variables of the first program, which the other programs usually share. */
   readonly env: { readonly [name: string]: string };
-  /** Requests that failed without faults. They are written as comments. */
+  /** Requests that failed without faults. They are written into the scenario as comments. */
   readonly failing: NonNullable<Application["requests"]>;
   readonly missing: readonly Missing[];
-  /** What is written by one request is read by another. */
+  /**
+   * The options of the `remembers` check for `--durable`: a write request, and the read request that returns its data.
+   * Null if there is no such check.
+   */
   readonly remembers: { readonly write: string; readonly read: string; readonly keeps: "last" | "all" } | null;
 };
 
@@ -104,7 +107,10 @@ export function processesText({ env = {}, routes = {}, ...others }: Processes): 
   ].join("\n");
 }
 
-/** A program's variables, in terms of the shared ones if it has them all. */
+/**
+ * Formats a program's `env` field. It refers to the shared `env` constant if the program has all of the shared
+ * variables.
+ */
 function envMember(own: Draft["env"], shared: Draft["env"]): string {
   const names = Object.keys(shared);
   if (Object.keys(own).length === 0) return "";
@@ -130,7 +136,7 @@ function keyOf(name: string): string {
   return /^[A-Za-z_]\w*$/.test(name) ? name : JSON.stringify(name);
 }
 
-/** A JSON value as a person writes it in JavaScript: { f: "GET /" }. */
+/** Formats a JSON value as a JavaScript literal, without unnecessary quotes around keys: { f: "GET /" }. */
 export function literal(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(literal).join(", ")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);

@@ -1,4 +1,4 @@
-/** What a person reads when a simulation fails in a test: one screen. */
+/** Formats the message of a failed `simulate` test, short enough for one screen. */
 import * as path from "node:path";
 import type { StoredReport } from "../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
@@ -11,7 +11,7 @@ import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
 import { runLabel, type Named } from "../../campaign/runs/run-name.ts";
 
-/** Of the document that `campaign --json` prints, what is told here. */
+/** The fields of the `campaign --json` document that the test's messages use. */
 export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "controlFindings"> & {
   readonly base: string | null;
   readonly determinism: { readonly differed: number };
@@ -28,10 +28,13 @@ export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "c
 
 const LINES_MAX = 13;
 const HEAD_LINES_MAX = 8;
-/** The first line of a step of an explanation. */
+/** Matches the first line of a step in the output of `seedbed explain`. */
 const STEP = /^ *[\d.]+ ms {2}/;
 
-/** What a test that passes must not hide: gaps, known failures, and entries of the corpus that were skipped or need care. */
+/**
+ * Returns the warnings that even a passing test prints: what was left untested, known failures, and corpus entries that
+ * were skipped or need attention.
+ */
 export function warningsOf(document: CampaignDocument): string[] {
   const known = kindTable(document.failureKinds?.filter((each) => each.known !== undefined) ?? [], () => "");
   return [
@@ -48,10 +51,10 @@ export async function failureText(document: CampaignDocument, context: ToolConte
   if (scenario === undefined) return "no run was executed";
   const { failures, unknowns, runs, corpusRuns, failed, notRun } = scenario;
   const kinds = document.failureKinds?.filter(({ known }) => known === undefined) ?? [];
-  // The example of a kind is the run that was shrunk.
+  // Prefer the example run of a kind of failure, because that is the run that was shrunk.
   const failure = kinds[0] ?? failures[0];
   if (failure !== undefined) {
-    // One line each, so that the explanation stays on the screen.
+    // Show at most one control finding, on one line, so that the explanation still fits on the screen.
     const controls = (document.controlFindings ?? [])
       .slice(0, 1)
       .map((each) => controlText(each).replace(/\n +/g, " "));
@@ -74,7 +77,7 @@ export async function failureText(document: CampaignDocument, context: ToolConte
   return `${notRun} explicitly requested runs did not start within the time limit`;
 }
 
-/** The smallest run that fails like the first one, why it does, and how to run it again. */
+/** Returns the explanation of a failure's smallest run, with the commands to replay it and to open its report. */
 async function detailsOf(
   { reason, repro, ...run }: CampaignDocument["scenarios"][0]["failures"][0],
   context: ToolContext,
@@ -84,7 +87,8 @@ async function detailsOf(
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest), "--no-shrink"], context);
-  // A finding of an episode is short, and needs all its lines.
+  // Drop the explanation's debugger hint. An episode's finding is not truncated below, because it is short and needs
+  // all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
   const explanation = run.origin === "episodes" ? text : withinOneScreen(text, smallest, linesMax);
   const told = code === 1 ? explanation : `${runLabel(run)}: ${reason}`;
@@ -96,7 +100,9 @@ async function detailsOf(
   ];
 }
 
-/** Keeps the violation, the faults that it needs and the last steps of an explanation. */
+/**
+ * Truncates an explanation to `linesMax` lines, keeping the violation, the faults that it needs, and the last steps.
+ */
 export function withinOneScreen(explanation: string, repro: string, linesMax: number = LINES_MAX): string {
   const lines = explanation.split("\n");
   if (lines.length <= linesMax) return explanation;

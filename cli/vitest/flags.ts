@@ -1,4 +1,4 @@
-/** The options of a test as flags of a campaign. */
+/** Converts the options of `simulate` to the flags of `seedbed campaign`. */
 import { UsageError } from "../../runtime/command/errors.ts";
 import { gitCommit } from "../../runtime/sources/sources.ts";
 import type { SimulateOptions } from "./simulate.ts";
@@ -7,7 +7,10 @@ import { defaultWorkers } from "../../runtime/processes/capacity.ts";
 
 const SEEDS_DEFAULT = 50;
 
-/** Which runs, for the command line. Throws UsageError for a list without seeds: it would mean new ones. */
+/**
+ * Returns the campaign flags for a test's options. Throws UsageError for an empty list of seeds, which the command
+ * would treat as a request for new seeds.
+ */
 export function flagsOf(
   { seeds = SEEDS_DEFAULT, settings = {}, workers, runTimeoutMs }: SimulateOptions,
   timeLimitMs: number,
@@ -18,9 +21,12 @@ export function flagsOf(
   return [...seedFlags(seeds), ...held, ...timeout, "--time-limit", `${timeLimitMs}ms`, "--workers", String(processes)];
 }
 
-/** The cores for one of vitest's workers, and never more processes than vitest itself may have. */
+/**
+ * Returns the number of processes for one vitest worker: its share of the cores, but at most vitest's own number of
+ * workers.
+ */
 export function shareOf({ cores, maxWorkers }: { readonly cores: number; readonly maxWorkers?: number }): number {
-  // The default of vitest.
+  // Without `maxWorkers`, vitest runs one worker fewer than there are cores.
   const files = maxWorkers || Math.max(1, cores - 1);
   return Math.min(files, Math.ceil(cores / files));
 }

@@ -1,21 +1,21 @@
-/** Where the results of a test are. */
+/** Chooses the folder for the results of a `simulate` test. */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 
-/** As much of a test of vitest as its folder needs: `id` tells apart those of one name. */
+/** Identifies a vitest test. `id` distinguishes tests with the same name. */
 export type TestName = { readonly id: string; readonly name: string };
 
 /**
- * An empty place for the results of a test, under `root`: the same for each of its runs, so that they do not pile up
- * while a person works at it, and never that of another test.
+ * Returns the path for a test's results under `root`, after deleting earlier results there. Each test has its own path,
+ * which it reuses so that results do not accumulate.
  */
 export function freshFolder(root: string, scenario: string, { id, name }: TestName): string {
   const slug = name.replace(/[^\p{L}\p{N}]+/gu, "-").slice(0, 60);
   const own = createHash("sha256").update(id).digest("hex").slice(0, 8);
   const usual = path.join(root, ".seedbed", "tests", `${scenario}-${slug}-${own}`);
   let folder = usual;
-  // A second vitest may be at the same test, or the run before it is still ending: its folder is left alone.
+  // Skip a locked folder: another vitest may be running the same test, or the previous run may still be ending.
   for (let number = 2; fs.existsSync(path.join(folder, "lock")); number++) folder = `${usual}~${number}`;
   fs.rmSync(folder, { recursive: true, force: true });
   return folder;

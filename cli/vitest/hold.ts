@@ -1,4 +1,7 @@
-/** `await expect(scenario).toHoldFor({ seed: "7" })`: one run, in the process of the test. */
+/**
+ * Adds the vitest matcher `await expect(scenario).toHoldFor({ seed: "7" })`, which executes one run in the test's
+ * process.
+ */
 import * as path from "node:path";
 import type {} from "vitest";
 import { run } from "../../run/execute.ts";
@@ -30,7 +33,7 @@ expect.extend({
       throw new UsageError("toHoldFor: the timers are fake (vi.useFakeTimers), and a run needs real ones.");
     const result = await run(scenario, input);
     for (const warning of result.specification?.warnings ?? []) console.warn(printable(warning));
-    // Without `not` it is undefined, whatever its type says.
+    // Without `.not`, `isNot` is undefined at run time, although its type is boolean.
     const isNot = this.isNot === true;
     const isWrong = result.verdict === "unknown" || (result.verdict === "held") === isNot;
     return { pass: isWrong === isNot, message: () => describe(scenario, input, result) };
@@ -44,7 +47,8 @@ function describe(scenario: Scenario, input: RunInput, { verdict, properties }: 
     .map(({ name, reason }) => `${name}: ${reason}`);
   const lines = [`${scenario.name} ${word} with seed ${quoted(input.seed)}`, ...reasons];
   const file = fileOf(scenario);
-  // What else the input holds, the command line would need as files.
+  // Suggest a replay command only if the input is just a seed, because the command line would need any other input as
+  // files.
   if (Object.keys(input).length === 1 && file !== null)
     lines.push(
       "",

@@ -1,4 +1,7 @@
-/** A program: loads the file that it is given as a runner does, and prints the files that this took, as its last line. */
+/**
+ * A helper program that loads the given file as a campaign's runner process does. Its last line of output lists all
+ * loaded files, as JSON.
+ */
 import { Session } from "node:inspector";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { EXIT } from "../../runtime/command/errors.ts";
@@ -13,7 +16,7 @@ try {
   process.exit(EXIT.usage);
 }
 
-// The debugger lists modules and CommonJS alike, whichever loader brought them.
+// Collect the loaded files from the debugger, which lists ES modules and CommonJS modules regardless of their loader.
 const files: string[] = [];
 const session = new Session();
 session.connect();

@@ -1,6 +1,7 @@
 /**
- * Runners load a scenario as Node does, so that the command line replays what a test has found. Where vitest makes other
- * code of it, the test would judge something that its author did not mean: the difference is refused.
+ * Detects whether vitest loads a scenario differently from Node, for example through mocks or aliases. Runner processes
+ * load it as Node does, so that the command line can replay a failure. A difference fails the test, because it would
+ * check code that its author did not intend.
  */
 import { isBuiltin } from "node:module";
 import * as path from "node:path";
@@ -21,7 +22,10 @@ import { isSeed } from "../../campaign/runs/run-name.ts";
 const ADVICE =
   'Runs execute in child processes, which load the scenario without vitest. Use relative imports, "imports" of package.json, or settings of the scenario.';
 
-/** Names a module that the scenario's file has under vitest and not in a runner; null where there is none. */
+/**
+ * Returns a message that names a module that the scenario's file uses under vitest but not in a runner process, or null
+ * if there is none.
+ */
 export async function otherModule(file: string, context: ToolContext): Promise<string | null> {
   const { modules } = workerState();
   const shown = (id: string): string => (path.isAbsolute(id) ? path.relative(context.cwd, id) : id);
@@ -31,15 +35,16 @@ export async function otherModule(file: string, context: ToolContext): Promise<s
   const { code, stdout, stderr } = await runNode([...ownProgram("loaded-files", import.meta.url), file], context);
   if (code !== 0) return `${shown(file)} needs an alias, a global or a plugin of vitest: ${stderr.trim()}\n${ADVICE}`;
   const loaded = new Set((JSON.parse(stdout.slice(stdout.lastIndexOf("\n"))) as string[]).map(unitOf));
-  // JSON is not a script, and so not on the list.
+  // Skip JSON files, because the debugger's list of loaded files contains only scripts.
   const other = imports.find((id) => !isBuiltin(id) && !isOwn(id) && !id.endsWith(".json") && !loaded.has(unitOf(id)));
   if (other === undefined) return null;
   return `${shown(file)} uses ${shown(other)} only by an alias, a condition or a plugin of vitest. ${ADVICE}`;
 }
 
 /**
- * Executes one seed of the campaign in `folder` here, with the code that vitest has made; null where its digest is the
- * same. Guests are left out: their programs never pass through vitest.
+ * Reruns one seed of the campaign in `folder` in this process, with the code as vitest loaded it. Returns a message if
+ * its digest or verdict differs, and otherwise null. Scenarios with guest programs are skipped, because vitest never
+ * loads those.
  */
 export async function otherDigest(
   scenario: Scenario,
@@ -58,13 +63,16 @@ export async function otherDigest(
   return `seed ${quoted(seed)} runs differently under vitest: a plugin, define, a spy or a setup file changes the code of ${quoted(scenario.name)}. ${ADVICE}`;
 }
 
-/** A run from the corpus has an input of its own, which its seed does not determine. */
+/**
+ * Returns the campaign's first run that its seed alone reproduces. A corpus run, for example, has a stored input
+ * instead.
+ */
 function firstSeededResult(campaign: StoredCampaign): RunLine | null {
   for (const { line } of campaign.results()) if (isSeed(line)) return line;
   return null;
 }
 
-/** All that a file imports under vitest, directly or not, but for the inside of Seedbed. */
+/** Returns the file and all its direct and indirect imports under vitest, without following imports inside Seedbed. */
 function importsOf(file: string): string[] {
   const { modules } = workerState();
   const found = new Set([portable(file)]);
@@ -76,7 +84,10 @@ function isOwn(id: string): boolean {
   return id.startsWith(`${portable(toolRoot())}/`);
 }
 
-/** An installed package counts as one: it may have one entry for `import` and another for `require`. */
+/**
+ * Returns the unit by which loaded files are compared: the file, or its whole installed package, which may have
+ * different entry points for `import` and `require`.
+ */
 function unitOf(file: string): string {
   const name = portable(file);
   return packageOf(name) ?? name;

@@ -1,4 +1,4 @@
-/** A campaign as a test. */
+/** `simulate`, which runs a campaign as a vitest test. */
 import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
@@ -32,9 +32,15 @@ export type SimulateOptions = {
 
 const OPTIONS = ["seeds", "settings", "timeLimitMs", "runTimeoutMs", "workers"];
 const TIME_LIMIT_MS = 60_000;
-/** For the runs that are under way at the limit, and to make a failure small and explain it. */
+/**
+ * Extra time in the test's timeout for the runs in progress at the time limit, and for shrinking and explaining a
+ * failure.
+ */
 const AFTERWARDS_MS = 120_000;
-/** To confirm and explain an endless loop takes up to three processor minutes, perhaps on a busy machine. */
+/**
+ * Extra time in the test's timeout for confirming and explaining an endless loop, which takes up to three minutes of
+ * processor time, perhaps on a busy machine.
+ */
 const HANGS_MS = 600_000;
 
 /**
@@ -51,7 +57,7 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
   const unknown = Object.keys(options).filter((option) => !OPTIONS.includes(option));
   if (unknown.length > 0) console.warn(printable(`Unknown options of simulate() are ignored: ${unknown.join(", ")}.`));
   const timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
-  // A run that hangs is tried twice, and must be named before vitest gives up.
+  // The timeout allows for a hanging run to be tried twice, so that it is reported before vitest gives up.
   const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + HANGS_MS + AFTERWARDS_MS;
   test(name, { timeout, retry: 0 }, async ({ signal, task }) => {
     if (vi.isFakeTimers())
@@ -78,13 +84,16 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
   });
 }
 
-/** Workloads have default names, so a campaign could find another scenario of the test file under this one's name. */
+/**
+ * True if the scenario is defined in the test file but not exported. Workloads have default names, so the campaign
+ * could otherwise run another scenario with the same name.
+ */
 function isPrivateToTest(scenario: Scenario, file: string): boolean {
   const exports = file === testFile() ? workerState().modules.get(file)?.exports : undefined;
   return exports !== undefined && !Object.values(exports).flat().includes(scenario);
 }
 
-/** An error that stands where the test is, and says no more than its text. */
+/** Creates a test failure whose message is `text` and whose stack points to the test's call of `simulate`. */
 function failureAt(place: Error, text: string): Error {
   const error = new Error(text);
   error.name = "SimulationFailure";

@@ -1,6 +1,6 @@
 /**
- * The command line as a process of its own. So a campaign in a test is what it is in the terminal, and neither the
- * mocks, the fake timers nor the module loader of the test runner reach into it.
+ * Runs the Seedbed command line in a child process. A campaign in a test then behaves as in a terminal, unaffected by
+ * the test runner's mocks, fake timers and module loader.
  */
 import { spawn } from "node:child_process";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
@@ -13,13 +13,16 @@ export function runTool(words: readonly string[], context: ToolContext): Promise
   return runNode([...ownProgram("../main", import.meta.url), ...words], context);
 }
 
-/** Ends the process, and with it its runners, when the signal fires. */
+/**
+ * Runs Node with these arguments and collects its output. Aborting `signal` terminates the process, and with it its
+ * runner processes.
+ */
 export function runNode(words: readonly string[], { cwd, signal }: ToolContext): Promise<ToolResult> {
-  // A test that was cancelled before it came here.
+  // Start no process if the test has already been cancelled.
   if (signal.aborted) return Promise.resolve({ code: null, stdout: "", stderr: "" });
   const child = spawn(process.execPath, words, {
     cwd,
-    // The channel tells the process when the test runner is gone, however it ended.
+    // The IPC channel lets the child detect that the test runner has exited, for whatever reason.
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     env: { ...process.env, NODE_OPTIONS: "", GITHUB_ACTIONS: "" },
   });

@@ -1,4 +1,7 @@
-/** The vitest of the project whose test is running. Another copy would not know the running test. */
+/**
+ * Loads the copy of vitest that belongs to the running test's project. Another copy would not know about the running
+ * test.
+ */
 import * as path from "node:path";
 import { importPackage, requirePackages } from "../../runtime/packages/packages.ts";
 import { testFile } from "../../runtime/user-code/vitest-worker.ts";

@@ -1,6 +1,7 @@
 /**
- * Finds the edits that concern a campaign. Its processes list what they read (runtime/loader/read-files.mjs), and those
- * paths are polled. Unlike events of the file system, that survives any way of saving, and works on every file system.
+ * Detects edits to the files that a watched campaign depends on. The campaign's processes log the paths that they read
+ * (runtime/loader/read-files.mjs), and those paths are polled. Unlike file system events, polling works with every
+ * editor and file system.
  */
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -12,31 +13,40 @@ import { isProgramPart, type Reading } from "../../runtime/loader/read-files.mjs
 
 export type Change = {
   readonly files: readonly string[];
-  /** No process that has read the earlier files can read the new ones. */
+  /** True if processes that loaded the old files cannot pick up this change, and must be replaced. */
   readonly needsNewProcesses: boolean;
 };
 
 type Watched = {
   readonly file: string;
-  /** "beside": a folder with files of the test. A new file in it may be the one that a build lacks. */
+  /**
+   * How the path was used. "beside" marks a folder that contains files of the test, in which a new file may be the one
+   * that a failed build lacked.
+   */
   readonly how: Reading | "beside";
   stamp: string;
 };
 
 const POLL_MS = 50;
-/** Thousands of files are polled less often, so that it takes at most this share of a core. */
+/** Maximum share of a core that polling may use. With thousands of files, the polling interval grows accordingly. */
 const POLL_SHARE = 0.03;
-/** The machine's state, and the caches of packages. */
+/**
+ * Matches paths that are never watched, because they change by themselves: /proc, /sys, /dev and the caches of
+ * packages.
+ */
 const VOLATILE = /^\/(?:proc|sys|dev(?!\/shm))\/|[\\/]node_modules[\\/]\.cache(?:[\\/]|$)/;
 const TSX_CACHE = path.join(os.tmpdir(), `tsx-${process.geteuid?.() ?? os.userInfo().username}`);
-/** Editors put such files next to the one that is open. */
+/** Matches the names of temporary files that editors create next to an open file. */
 const TEMPORARY = /^[.#]|~$/;
 const ABSENT = "absent";
-/** Data up to this size is compared by content, because a build that the test starts may write it in every round. */
+/**
+ * Data files up to this size are compared by content, because a build that the test starts may rewrite them unchanged
+ * in every round.
+ */
 const COMPARED_BYTES_MAX = 65_536;
 
 export class WatchedFiles {
-  /** For the processes to append to. */
+  /** The path of the log file to which the campaign's processes append the paths that they use. */
   readonly list: string = path.join(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-watch-")), "read");
   readonly #descriptor: number = fs.openSync(this.list, "a+");
   readonly #watched: Map<string, Watched> = new Map();
@@ -46,17 +56,21 @@ export class WatchedFiles {
   #hasCommonJs = false;
   #roundMs: number = Date.now();
 
-  /** False if the test has no file but those of packages. */
+  /** False if all files of the watched campaign are in installed packages, so that there is nothing to watch. */
   get hasOwnFile(): boolean {
     this.#readList();
     return [...this.#watched.values()].some(({ how }) => how === "beside");
   }
 
-  /** Resolves once the files have changed and then stayed as they are, or to null if none has by the signal. */
+  /**
+   * Resolves once files have changed and then stayed the same for one poll, or to null if `signal` is aborted without a
+   * change. New files next to the test's files are ignored while the callback returns true.
+   */
   async nextChange(isMended: () => boolean, signal: AbortSignal): Promise<Change | null> {
     let before = "";
     let restMs = POLL_MS;
-    // Most paths are in packages. They have a share of their own, so that they do not delay the other files.
+    // Most watched paths are in packages. They are polled on a slower schedule, so that they do not delay the user's
+    // files.
     let packagesDueMs = 0;
     for (;;) {
       this.#readList();
@@ -117,12 +131,18 @@ export class WatchedFiles {
   }
 }
 
-/** Whether a process that has read the path sees this change. Node remembers which modules exist. */
+/**
+ * True if a running process that has already read this path will see the change in the next round. Node caches which
+ * modules exist, so a created or deleted module does not qualify.
+ */
 function isReadAgain({ file, how, stamp }: Watched, newStamp: string): boolean {
   return !isInPackages(file) && (how === "data" || (how === "reloaded" && ![stamp, newStamp].includes(ABSENT)));
 }
 
-/** A file that was written after `readMs` may have been read in another form, so its stamp equals no later one. */
+/**
+ * Returns a string that changes when the path changes. A file modified after `readMs` may have been read in an older
+ * state, so it gets a stamp that matches no later one.
+ */
 function stampOf({ file, how }: Omit<Watched, "stamp">, readMs = Number.POSITIVE_INFINITY): string {
   try {
     const status = fs.statSync(file, { throwIfNoEntry: false });
@@ -132,7 +152,7 @@ function stampOf({ file, how }: Omit<Watched, "stamp">, readMs = Number.POSITIVE
     if (status.ctimeMs > readMs) return "unknown";
     if (how === "data" && status.isFile() && status.size <= COMPARED_BYTES_MAX)
       return `${crc32(fs.readFileSync(file))}`;
-    // Not ctime: it changes whenever pnpm links a package into another project.
+    // Use mtime rather than ctime, because ctime changes whenever pnpm links a package into another project.
     return `${status.size} ${status.mtimeMs} ${status.ino}`;
   } catch {
     return ABSENT;

@@ -1,6 +1,6 @@
 /**
- * Checks a round against new processes. Those that have run earlier rounds may have kept a value in a package, in
- * `process.env` or on `globalThis`. It may matter in one seed only, so the check repeats all runs.
+ * Verifies a round of `--watch` by repeating it in new processes. Reused processes may have kept state in a package, in
+ * `process.env` or on `globalThis`. That may affect only one seed, so all runs are repeated.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -11,7 +11,10 @@ import { RoundsProcess } from "./rounds-process.ts";
 
 export type Finding = { readonly isStale: boolean; readonly text: string };
 
-/** `list` is that of `WatchedFiles`. Resolves to null if the check was interrupted. */
+/**
+ * Repeats a round in new processes and compares the results with `warm`. `list` is the log file of `WatchedFiles`.
+ * Resolves to null if the check was interrupted.
+ */
 export async function checkInNewProcesses(
   round: Round,
   warm: RoundEnd,
@@ -27,7 +30,10 @@ export async function checkInNewProcesses(
   return signal.aborted || end.exitCode === EXIT.interrupted ? null : compareRounds(warm, end);
 }
 
-/** A time limit or `--bail` may end two rounds at different runs, so only the runs of both count. */
+/**
+ * Compares a round's results in reused and in new processes. Only runs that both executed count, because a time limit
+ * or `--bail` may stop them at different runs.
+ */
 function compareRounds(warm: RoundEnd, fresh: RoundEnd): Finding {
   const stale = (what: string): Finding => ({ isStale: true, text: `new processes give ${what}` });
   const results = new Map(fresh.results.map(({ id, result }) => [id, result]));

@@ -1,6 +1,6 @@
 /**
- * The failures that `campaign --watch` has found, one for each kind. The next round runs them as if they were entries of
- * the corpus. An edit moves the events of a run, so a failure is gone only once the runs near it hold too.
+ * Tracks the failures that `campaign --watch` has found, one for each kind. The next round runs them like corpus
+ * entries. An edit shifts a run's events, so a failure counts as fixed only when its variations pass too.
  */
 import * as path from "node:path";
 import { entryOf } from "../../campaign/corpus/edit.ts";
@@ -15,7 +15,10 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { counted } from "../../runtime/text/numbers.ts";
 
-/** `demands` is the hash of what the scenario had to survive. */
+/**
+ * A failure from an earlier round of `--watch`. `demands` is a hash of the scenario's faults, settings, plan and script
+ * at that time.
+ */
 export type LastFailure = {
   readonly kind: string;
   readonly repro: Repro;
@@ -27,14 +30,17 @@ type Say = (line: string) => void;
 
 export class LastFailures {
   open: readonly LastFailure[];
-  /** By scenario, in this round. */
+  /** For each scenario of this round, the hash of its faults, settings, plan and script. */
   #demands: ReadonlyMap<string, string> = new Map();
 
   constructor(open: readonly LastFailure[]) {
     this.open = open;
   }
 
-  /** Drops those whose faults the test may no longer allow. Throws UsageError if a scenario cannot be loaded. */
+  /**
+   * Returns the repros to rerun in this round. Drops failures whose scenario is gone or has changed its faults or
+   * settings. Throws UsageError if a scenario cannot be loaded.
+   */
   async repros(choice: RunChoice, say: Say): Promise<Repro[]> {
     const selected = await select(choice);
     this.#demands = new Map(selected.map(({ scenario }) => [scenario.name, demandsOf(scenario, choice)]));
@@ -46,7 +52,10 @@ export class LastFailures {
     return this.open.map(({ repro }) => repro);
   }
 
-  /** Takes any result of the round. Returns false for a failure that the scenario can no longer run. */
+  /**
+   * Processes one run result of the round, and drops an earlier failure that now passes or cannot run. Returns false
+   * only if it cannot run.
+   */
   take(line: RunLine, say: Say): boolean {
     const isOwn = ({ repro }: LastFailure): boolean =>
       repro.scenario === line.scenario && corpusIdOf(repro) === line.corpusId;
@@ -60,10 +69,10 @@ export class LastFailures {
     return refusal === undefined;
   }
 
-  /** The example of a kind replaces an earlier one. */
+  /** Records the example run of each kind of failure in the report, replacing an earlier failure of the same kind. */
   addKindsOf({ failureKinds = [] }: CampaignReport): void {
     for (const row of failureKinds) {
-      // The corpus runs its own entries anyway.
+      // Skip known failures and real corpus entries, because every campaign runs the corpus anyway.
       if (row.repro === null || row.known !== undefined || (row.isCorpus && !isLastFailure(row))) continue;
       const { repro } = entryOf(path.dirname(row.repro));
       const own = this.open.filter((each) => each.repro.scenario === row.scenario);

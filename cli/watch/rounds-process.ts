@@ -1,4 +1,4 @@
-/** Starts, stops and ends a process that conducts rounds (rounds.ts). */
+/** Manages the child process that runs the rounds of `campaign --watch` (see rounds.ts). */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { EXIT } from "../../runtime/command/errors.ts";
@@ -6,7 +6,10 @@ import { READ_FILES_VARIABLE } from "../../runtime/loader/read-files.mjs";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 import type { Round, RoundEnd, ToRounds } from "./rounds.ts";
 
-/** A process that takes longer to stop is in a loop at the top level of a file, or in a build. */
+/**
+ * Time after which a child process that has not stopped is killed. It is then probably looping at the top level of a
+ * file, or running a build.
+ */
 const STOP_MS_MAX = 3_000;
 
 export class RoundsProcess {
@@ -19,7 +22,7 @@ export class RoundsProcess {
     this.#output = output;
   }
 
-  /** Whether the next round would get the process of an earlier one. */
+  /** True if the next round would reuse the child process of an earlier round. */
   get isWarm(): boolean {
     return this.#child?.connected === true;
   }
@@ -29,7 +32,8 @@ export class RoundsProcess {
     const child = this.#child!;
     child.send(round satisfies ToRounds, () => {});
     const end = await new Promise<RoundEnd>((resolve) => {
-      // It has printed why, as for a syntax error in a clone's own sources.
+      // If the child exits during the round, it has already printed the reason, such as a syntax error in a clone's own
+      // sources.
       const onExit = (code: number | null): void =>
         resolve({
           exitCode: code ?? EXIT.internal,
@@ -47,19 +51,22 @@ export class RoundsProcess {
     return end;
   }
 
-  /** `ended` settles with the present round. */
+  /** Stops the current round, and kills the child if `ended`, the round's promise, does not settle in time. */
   async stop(ended: Promise<unknown>): Promise<void> {
     this.#child?.send({ type: "stop" } satisfies ToRounds, () => {});
     await this.#killUnless(ended);
   }
 
-  /** Ends a check. Unlike a message, a signal also reaches a process that is still starting. */
+  /**
+   * Terminates the child process with SIGTERM. Unlike an IPC message, a signal also reaches a process that is still
+   * starting.
+   */
   terminate(): void {
     this.#child?.kill("SIGTERM");
     void this.close();
   }
 
-  /** Its runners end with it. */
+  /** Ends the child process, which also ends its runner processes. */
   async close(): Promise<void> {
     const child = this.#child;
     if (child === null || child.exitCode !== null || child.signalCode !== null) return;
@@ -74,7 +81,7 @@ export class RoundsProcess {
 
   #spawn(): ChildProcess {
     const [, program = "", ...words] = process.argv;
-    // The advice of a command depends on the name by which it was started.
+    // Start the child under the same program name, because the commands that it suggests depend on that name.
     const entry = program.endsWith(".ts") ? ownProgram("../main", import.meta.url) : [program];
     const env = { ...process.env, [READ_FILES_VARIABLE]: this.#list };
     return spawn(process.execPath, [...entry, ...words], { env, stdio: ["ignore", this.#output, this.#output, "ipc"] });

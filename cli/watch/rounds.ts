@@ -1,4 +1,7 @@
-/** The process that conducts the rounds of `campaign --watch`, each as a campaign of its own with the same runners. */
+/**
+ * The child process of `campaign --watch`. It runs each round as a separate campaign, and reuses its runner processes
+ * between rounds.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type RunLine, shownRun } from "../../campaign/store/run-line.ts";
@@ -16,9 +19,9 @@ export type Round = {
   readonly type: "round";
   readonly base: string | undefined;
   readonly failures: readonly LastFailure[];
-  /** Its processes have run an earlier round. */
+  /** True if the round runs in processes that have already run an earlier round. */
   readonly isWarm: boolean;
-  /** The round only checks an earlier one (fresh-check.ts), and stores its results here. */
+  /** Set if this round only verifies an earlier round (see fresh-check.ts). Its results are stored in this folder. */
   readonly checkFolder?: string;
 };
 
@@ -32,14 +35,14 @@ type Outcome = {
   readonly results: readonly RunResult[];
 };
 
-/** Without `isFit`, the next round needs a new process. */
+/** The result of a round of `--watch`. If `isFit` is false, the next round needs a new process. */
 export type RoundEnd = Outcome & { readonly failures: readonly LastFailure[]; readonly isFit: boolean };
 
-/** Returns when the watching process has disconnected. */
+/** Runs the rounds that the parent process requests, and exits when the parent disconnects. */
 export async function serveRounds(args: CampaignArguments): Promise<number> {
   let stop = new AbortController();
   let onRound = (_: Round | null): void => {};
-  // Ctrl-C reaches both processes, and the other one says when to end.
+  // Ctrl-C reaches this process and its parent. Only stop the round here; the parent decides when this process exits.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => stop.abort());
   process.on("message", (message: ToRounds) => {
     if (message.type === "stop") return stop.abort();
@@ -51,9 +54,11 @@ export async function serveRounds(args: CampaignArguments): Promise<number> {
     process.channel?.ref();
     const round = await new Promise<Round | null>((resolve) => (onRound = resolve));
     if (round === null) break;
-    // The channel must not hide that a user's file waits for nothing (load-file.ts).
+    // Unreference the IPC channel, so that load-file.ts can detect a user's file that waits forever by the event loop
+    // becoming empty.
     process.channel?.unref();
-    // A check leaves the cores to the next round at once, even while it loads files. Its pools have closed by then.
+    // A verification round exits on SIGTERM at once, even while loading files, to free the cores for the next round.
+    // Its worker pools have closed by then.
     if (round.checkFolder !== undefined) process.on("SIGTERM", () => void leave());
     const failures = new LastFailures(round.failures);
     const outcome = await conduct({ ...args, base: round.base }, failures, stop.signal, round);
@@ -64,7 +69,7 @@ export async function serveRounds(args: CampaignArguments): Promise<number> {
 
 async function leave(): Promise<never> {
   await endRunners();
-  // The top level of a user's file may have left a timer behind.
+  // Exit explicitly, because the top level of a user's file may have left a timer running.
   return process.exit(EXIT.interrupted);
 }
 
@@ -89,7 +94,7 @@ async function conduct(
     const lastFailures = await failures.repros(choiceOf(args), say);
     const results: RunResult[] = [];
     const onLine = (line: RunLine): void => {
-      // A run without a digest was killed, which depends on the machine's load.
+      // Do not record a run without a digest for comparison: it was killed, which depends on the machine's load.
       if (line.digest !== null) results.push(resultOf(line));
       if (!failures.take(line, say)) misfit.abort();
     };
@@ -97,9 +102,10 @@ async function conduct(
     const asCheck = checkFolder && { watch: false, shrink: false, out: fs.mkdtempSync(checkFolder + path.sep) };
     const { exitCode, stored, shrunk } = await campaignWithShrinking({ ...args, ...asCheck }, undefined, { round });
     if (stored !== undefined) failures.addKindsOf(stored.report);
-    // An edit may have cut the shrinking short.
+    // Keep the shrunk repros only if no edit interrupted the shrinking.
     if (!signal.aborted) failures.addShrunk(shrunk);
-    // A failure that no longer fits the scenario would leave this round without a verdict.
+    // Restart the round if an earlier failure no longer fits the scenario, because that would leave the round without a
+    // verdict.
     if (misfit.signal.aborted && !stop.aborted) return conduct(args, failures, stop, request);
     return { exitCode, scenarios: stored?.scenarios.map(({ name }) => name) ?? [], results };
   } catch (error) {
@@ -114,7 +120,10 @@ function resultOf(line: RunLine): RunResult {
   return { id: `${label} ${line.corpusId}`, label, result: `${line.verdict} ${line.digest}` };
 }
 
-/** What an interrupted round would still print is about files that are gone. */
+/**
+ * Returns a terminal that prints nothing once `signal` is aborted, because an interrupted round's output is about
+ * outdated files.
+ */
 function silentAfter(signal: AbortSignal, terminal: Terminal): Terminal {
   const guarded = (print: (text: string) => void) => (text: string) => void (signal.aborted || print(text));
   return { ...terminal, out: guarded(terminal.out), err: guarded(terminal.err), status: guarded(terminal.status) };

@@ -1,6 +1,6 @@
 /**
- * `campaign --watch`. This process loads no file of the user. It waits for edits, and asks a second one for each round
- * (rounds.ts). That one keeps its runners, and is replaced together with them when they cannot load a change.
+ * `campaign --watch`. This process loads none of the user's files. It waits for edits, and has a child process run each
+ * round (rounds.ts). The child keeps its runner processes, and is replaced with them when they cannot reload a change.
  */
 import { randomBytes } from "node:crypto";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
@@ -25,7 +25,7 @@ export async function watchCampaign(args: CampaignArguments): Promise<number> {
     return (await import("./rounds.ts")).serveRounds(args);
   optionsOf(args);
   demandFitting(args);
-  // All rounds have the same seeds, so that only an edit changes a result.
+  // All rounds of --watch use the same seeds, so that only an edit changes a result.
   const base = args.base ?? (choiceOf(args).seeds?.kind === "exact" ? undefined : randomBytes(4).toString("hex"));
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
@@ -42,14 +42,14 @@ export async function watchCampaign(args: CampaignArguments): Promise<number> {
   return EXIT.interrupted;
 }
 
-/** What outlives the rounds and their processes. */
+/** The state of `campaign --watch` that persists across rounds and their processes. */
 class Watch {
   readonly #terminal: Terminal;
-  /** Its reason is an exit code if there is nothing to watch. */
+  /** Aborted to end the watch. If there is nothing to watch, its abort reason is the round's exit code. */
   readonly #interrupt: AbortController;
   readonly #files: WatchedFiles = new WatchedFiles();
   readonly #process: RoundsProcess = new RoundsProcess(this.#files.list, "inherit");
-  /** A round does not wait for the end of an earlier one's check. */
+  /** The verifications of earlier rounds in new processes. A new round does not wait for them; `close` does. */
   readonly #checks: Promise<void>[] = [];
   #failures: readonly LastFailure[] = [];
   #wasStale = false;
@@ -59,7 +59,7 @@ class Watch {
     this.#interrupt = interrupt;
   }
 
-  /** Runs a round, and returns when the next one is due. */
+  /** Runs one round of `--watch`, and returns when an edit or a stale result calls for the next round. */
   async round(base: string | undefined): Promise<void> {
     const { out, err, status, style, isLive } = this.#terminal;
     const { isWarm } = this.#process;
@@ -85,7 +85,8 @@ class Watch {
     });
     this.#checks.push(check);
     const signal = AbortSignal.any([this.#interrupt.signal, stale.signal]);
-    // An edit comes first, because it may be the reason why the check has had another result.
+    // An edit takes precedence over a stale result, because the edit may be why the verification got a different
+    // result.
     const change = await this.#files.nextChange(() => exitCode === undefined || exitCode === EXIT.held, signal);
     over.abort();
     await this.#process.stop(ended);

@@ -1,6 +1,6 @@
 /**
- * What the dashboard shows: the campaigns of a folder as they are now, the running one included. A store is read again
- * only when its results have changed.
+ * Reads the data that the dashboard shows: the current state of a folder's campaigns, including a running one. A
+ * campaign's results are read again only when their file has changed.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -15,15 +15,21 @@ import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
 import { UsageError } from "../../../runtime/command/errors.ts";
 import { Series } from "./series.ts";
 
-/** A kind of failure as something to do. `fixed`: it is in the corpus, and holds in the newest campaign that ran it. */
+/**
+ * A kind of failure, as the dashboard lists it. Its `state` is "open" if it is not in the corpus, "kept" if it is, and
+ * "fixed" if it is and passed in the newest campaign that ran it.
+ */
 export type Task = FailureKind & {
-  /** Its repro, the smallest there is, and what the corpus knows that by. */
+  /** The path of the failure's smallest repro. `id` is the hash by which the corpus identifies that repro. */
   readonly file: string;
   readonly id: string;
   readonly state: "open" | "kept" | "fixed";
 };
 
-/** Events by second of one run, failures and new things by run. */
+/**
+ * The dashboard's three charts over a campaign's runs: events per second, failures per run, and newly seen behaviours
+ * per run.
+ */
 export type RunSeries = { readonly events: Series; readonly failures: Series; readonly fresh: Series };
 
 export type ScenarioRow = {
@@ -37,9 +43,9 @@ export type ScenarioRow = {
 export type CampaignRow = {
   readonly name: string;
   readonly folder: string;
-  /** `killed`: no process is at it, and it has no report. */
+  /** "killed" means that no process is running the campaign, and that it has no final report. */
   readonly state: "running" | "ended" | "killed";
-  /** Why its results could not be read to their end. */
+  /** The error that prevented reading all of the campaign's results, or null if there was none. */
   readonly damage: string | null;
   readonly scenarios: readonly ScenarioRow[];
   readonly tasks: readonly Task[];
@@ -48,7 +54,7 @@ export type CampaignRow = {
 
 type Read = Omit<CampaignRow, "tasks" | "state"> & {
   readonly kinds: readonly FailureKind[];
-  /** Whether each repro of the corpus held. */
+  /** For each corpus entry that the campaign ran, by id: whether the run passed. */
   readonly corpus: ReadonlyMap<string, boolean>;
 };
 
@@ -58,12 +64,12 @@ export class Board {
   readonly #folder: string;
   readonly #read: Map<string, { readonly key: string; readonly campaign: Read }> = new Map();
 
-  /** `folder`: that of one campaign, or one that holds some. */
+  /** `folder` is either the folder of one campaign, or a folder that contains campaigns. */
   constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** The newest first. */
+  /** Returns the current state of the campaigns, newest first. */
   campaigns(): CampaignRow[] {
     const read = foldersIn(this.#folder).map((folder) => this.#campaign(folder));
     const failing = new Set(read.flatMap(({ kinds }) => kinds.map(({ first }) => first.scenario)));
@@ -134,7 +140,7 @@ function readCampaign(stored: StoredCampaign): Read {
     row.runs++;
     if (line.verdict !== "held" && !isKnown(line)) row[line.verdict]++;
     if (line.corpusId !== undefined) corpus.set(line.corpusId, line.verdict === "held");
-    // The store may have been moved: an artifact of CI, say.
+    // Recompute the repro's path, because the results folder may have been moved, for example as a CI artifact.
     const repro = line.repro === null ? null : stored.failure(line).path("repro");
     failures.add({ ...line, repro });
     addTo([series, row.series], line, seen);
@@ -143,10 +149,13 @@ function readCampaign(stored: StoredCampaign): Read {
   return { name: path.basename(folder), folder, scenarios: rows, kinds: failures.open(), corpus, series, damage };
 }
 
-/** Returns what is wrong with the file: one damaged store must not hide the others. */
+/**
+ * Calls `take` for each stored run. Returns the error message if the results file is damaged, and otherwise null, so
+ * that one damaged campaign does not hide the others.
+ */
 function readEach(stored: StoredCampaign, take: (line: RunLine) => void): string | null {
   try {
-    // The last line may be half written at this moment.
+    // A running campaign may be in the middle of writing the last line of its results.
     for (const { line } of stored.results()) take(line);
     return null;
   } catch (error) {
@@ -169,14 +178,14 @@ function addTo(series: readonly RunSeries[], line: RunLine, seen: Set<string>): 
   }
 }
 
-/** The smallest first. They may have been removed. */
+/** Returns the existing repro files of the first run of this kind of failure, the shrunk repro first. */
 function reprosOf({ first }: FailureKind): string[] {
   if (first.repro === null) return [];
   const shrunk = new StoredFailure(path.dirname(first.repro)).path("shrunk");
   return [shrunk, first.repro].filter((file) => fs.existsSync(file));
 }
 
-/** The inputs in the corpus of a scenario. */
+/** Returns the ids of a scenario's corpus entries. */
 function keptOf(scenario: string): string[] {
   return corpusFilesOf(scenario, [CORPUS_FOLDER])
     .flatMap((file) => entriesIn(file))

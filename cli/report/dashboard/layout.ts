@@ -1,9 +1,12 @@
-/** The lines of the dashboard for a terminal of any size, without a terminal: the tree, and what is selected in it. */
+/**
+ * Lays out the dashboard as lines of text for a given size: the tree of campaigns, and the details of the selected
+ * item. It needs no terminal.
+ */
 import { printable } from "../../../runtime/text/printable.ts";
 import { compact, counted, grouped } from "../style.ts";
 import type { CampaignRow, Task } from "./board.ts";
 
-/** A campaign, or one of its scenarios. */
+/** An item in the dashboard's tree: a campaign (`scenario` is null) or one of its scenarios. */
 export type Item = { readonly id: string; readonly campaign: CampaignRow; readonly scenario: string | null };
 
 export type Line = {
@@ -12,7 +15,7 @@ export type Line = {
   readonly isSelected?: boolean;
 };
 
-/** Every campaign, and below the selected one its scenarios. */
+/** Returns the items of the dashboard's tree: every campaign, with the scenarios of the selected campaign below it. */
 export function itemsOf(campaigns: readonly CampaignRow[], selected: string | null): Item[] {
   const open = campaigns.find(({ folder }) => selected?.startsWith(`${folder}\n`) === true) ?? campaigns[0];
   return campaigns.flatMap((campaign) => {
@@ -36,13 +39,13 @@ export function treeLines(items: readonly Item[], selected: Item | undefined, wi
   });
 }
 
-/** How it goes, and three series over its runs. */
+/** Returns the header of the details pane: the campaign's state with its run counts, and three charts over its runs. */
 export function headLines({ campaign, scenario }: Item, width: number): Line[] {
   const rows = rowsOf({ campaign, scenario });
   const sum = (pick: "runs" | "failed" | "unknown"): number => rows.reduce((all, row) => all + row[pick], 0);
   const state = campaign.damage === null ? campaign.state : "damaged";
   const { events, failures, fresh } = (scenario === null ? campaign : rows[0]!).series;
-  // Beside the name, and the highest value.
+  // Leave 24 columns for the chart's label and its maximum value.
   const columns = Math.max(1, width - 24);
   const series = [
     ["events/s", events.draw(columns), compact],
@@ -73,7 +76,7 @@ export function taskLines(tasks: readonly Task[], selected: number, width: numbe
   }));
 }
 
-/** As many lines as there is room for, the selected one among them. */
+/** Returns at most `height` consecutive lines that include the selected line. */
 export function windowed(lines: readonly Line[], height: number): readonly Line[] {
   const at = Math.max(
     0,
@@ -91,7 +94,10 @@ function perRun(value: number): string {
   return `${Number(value.toPrecision(2))}/run`;
 }
 
-/** Signatures hold text of the code under test, which must not steer the terminal. */
+/**
+ * Truncates text to `width`, and removes control characters, because failure descriptions can contain text from the
+ * code under test.
+ */
 function fitted(raw: string, width: number): string {
   const text = printable(raw.replace(/\p{Cc}/gu, " "));
   return text.length > width ? `${text.slice(0, Math.max(0, width - 1))}…` : text;

@@ -1,4 +1,4 @@
-/** Finds ink, and the copy of React that ink itself imports: hooks fail with any other. */
+/** Finds the Ink package, and the copy of React that Ink itself imports. React's hooks fail with any other copy. */
 import { optionalPackage } from "../../../runtime/packages/package-table.ts";
 import {
   describeProblem,
@@ -16,7 +16,10 @@ export type DashboardPackages = { readonly ink: InstalledPackage; readonly react
 /** Ink 5 renders with React 18, later versions with React 19. */
 const INK_FOR_REACT_18 = 5;
 
-/** Throws PackageError. */
+/**
+ * Returns the first compatible pair of Ink and React on the search path. Throws PackageError with installation advice
+ * if there is none.
+ */
 export function findDashboardPackages(bases: readonly string[] = searchPath("ink")): DashboardPackages {
   for (const base of bases) {
     const ink = installedAt("ink", base);

@@ -1,15 +1,21 @@
-/** A number for each run in their order, in as many columns as fit: what a campaign of any length looked like so far. */
+/** Summarizes one number per run in a bounded amount of memory, and draws the sequence as a one-line bar chart. */
 
-/** Twice as many as the widest terminal shows; above it two neighbours become one. */
+/**
+ * Maximum number of buckets, twice the columns of a very wide terminal. When it is reached, adjacent buckets are merged
+ * in pairs.
+ */
 const BUCKETS_MAX = 512;
 const BARS = "▁▂▃▄▅▆▇█";
 
 type Bucket = { readonly sum: number; readonly weight: number };
 
-/** Means of `value / weight`: failures by run, or events by second. */
+/**
+ * A sequence of values in buckets, each drawn as the sum of its values divided by the sum of their weights, such as
+ * failures per run or events per second.
+ */
 export class Series {
   #buckets: Bucket[] = [];
-  /** How many values a bucket holds, and how many the last one has. */
+  /** The number of values in a full bucket. `#inLast` is the number in the last bucket. */
   #width = 1;
   #inLast = 0;
 
@@ -24,7 +30,7 @@ export class Series {
     this.#inLast++;
   }
 
-  /** At most `columns` characters, the tallest for the highest mean; and that mean. */
+  /** Returns a bar chart of at most `columns` characters, and the highest mean, which the tallest bar represents. */
   draw(columns: number): { readonly bars: string; readonly max: number } {
     const step = Math.max(1, Math.ceil(this.#buckets.length / columns));
     const means: number[] = [];

@@ -1,4 +1,4 @@
-/** The dashboard in a terminal: ink draws what layout.ts has laid out, and hears the keys. */
+/** Renders the dashboard with Ink, using the lines from layout.ts, and handles key presses. */
 import type { ReactNode } from "react";
 import { importPackage } from "../../../runtime/packages/packages.ts";
 import type { Board, CampaignRow, Task } from "./board.ts";
@@ -11,9 +11,9 @@ const { Box, render, Text, useApp, useInput, useStdout } = await importPackage<t
 const { createElement: element, useEffect, useState } = await importPackage<typeof import("react")>(react);
 
 export type DashboardActions = {
-  /** Puts the failure into the corpus; returns what to say. */
+  /** Adds the failure to the corpus, and returns the message to display. */
   readonly keep: (task: Task) => string;
-  /** The command that runs it again. */
+  /** Returns the command that replays the failure. */
   readonly replay: (task: Task) => string;
 };
 
@@ -22,7 +22,10 @@ const REFRESH_MS = 1_000;
 const FOOTER_LINES_MIN = 2;
 const OTHER_SCREEN = { enter: "\u001b[?1049h\u001b[H", leave: "\u001b[?1049l" };
 
-/** Settles when the reader has left, or the signal fires; the screen is then as it was before. */
+/**
+ * Shows the dashboard on the terminal's alternate screen. Settles, with the screen restored, when the user quits or
+ * `signal` is aborted.
+ */
 export async function showDashboard(board: Board, actions: DashboardActions, signal?: AbortSignal): Promise<void> {
   const restore = (): void => void process.stdout.write(OTHER_SCREEN.leave);
   process.stdout.write(OTHER_SCREEN.enter);
@@ -42,7 +45,7 @@ function Dashboard({ board, actions }: { readonly board: Board; readonly actions
   const [width, height] = useSize();
   const { campaigns, error, refresh } = useCampaigns(board);
   const [selected, setSelected] = useState<string | null>(null);
-  /** The number of a failure; -1 while the keys move in the tree. */
+  /** The index of the selected failure, or -1 while the tree of campaigns has the focus. */
   const [at, setAt] = useState(-1);
   const [said, setSaid] = useState("");
   const items = itemsOf(campaigns, selected);
@@ -69,7 +72,8 @@ function Dashboard({ board, actions }: { readonly board: Board; readonly actions
   const head = item === undefined ? [] : headLines(item, right);
   const failures = taskLines(tasks, at, right);
   const footer = error ?? (said || (task === undefined ? (item?.campaign.damage ?? "") : actions.replay(task)));
-  // A command is there to be copied: it must be whole. Its last word may begin a line of its own.
+  // Make the footer tall enough to show a whole command, so that the user can copy it. The extra line allows for word
+  // wrapping.
   const footerLines = Math.max(FOOTER_LINES_MIN, Math.ceil(footer.length / width) + 1);
   const room = Math.max(1, height - 2 - footerLines);
   return element(
@@ -110,7 +114,7 @@ function useSize(): readonly [width: number, height: number] {
 
 type Campaigns = { readonly campaigns: readonly CampaignRow[]; readonly error: string | null };
 
-/** Reads again every second, and less often where that takes long. */
+/** A React hook that reloads the campaigns every second, or less often if loading is slow. */
 function useCampaigns(board: Board): Campaigns & { readonly refresh: () => void } {
   const [found, setFound] = useState(() => campaignsOf(board));
   useEffect(() => {
@@ -126,7 +130,7 @@ function useCampaigns(board: Board): Campaigns & { readonly refresh: () => void 
   return { ...found, refresh: () => setFound(campaignsOf(board)) };
 }
 
-/** A store that cannot be read says so in the place of what it holds. */
+/** Loads the campaigns. If that fails, returns no campaigns and the error message to display. */
 function campaignsOf(board: Board): Campaigns {
   try {
     return { campaigns: board.campaigns(), error: null };

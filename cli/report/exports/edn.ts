@@ -1,9 +1,9 @@
 /**
- * The history as Jepsen writes it: a map for each event, a line each, times in nanoseconds. `seedbed check` and
- * Jepsen's own checkers read it.
+ * Exports a history in Jepsen's EDN format: one map per line for each event, with times in nanoseconds. `seedbed check`
+ * and Jepsen's own checkers read it.
  *
- * Where operations have keys, values are the pairs of jepsen.independent. A completion repeats what was asked, as
- * `(assoc op :type :ok)` does.
+ * If operations have keys, values are the [key value] pairs of jepsen.independent. A completion repeats the
+ * invocation's value, as `(assoc op :type :ok)` does.
  */
 import type { HistoryEvent, PlainJson } from "../../../checkers/history.ts";
 import type { RunOutcome } from "../../../run/result.ts";
@@ -11,7 +11,7 @@ import type { RunOutcome } from "../../../run/result.ts";
 const KEYWORD = /^[A-Za-z][\w*!?.-]*$/;
 
 export function toEdn({ history }: Pick<RunOutcome, "history">): string {
-  /** By process: the value that it invoked with last. */
+  /** The value of the latest invocation of each process. */
   const asked = new Map<number, PlainJson>();
   return history
     .map((event) => {
@@ -21,14 +21,17 @@ export function toEdn({ history }: Pick<RunOutcome, "history">): string {
     .join("");
 }
 
-/** What an event says in Jepsen: a read that was answered holds what it read, also when that is nothing. */
+/**
+ * Returns an event's `:value` for Jepsen. A completion without a value repeats the invocation's value, except that a
+ * successful read keeps its result even if that is null.
+ */
 function valueIn({ type, f, value }: HistoryEvent, asked: PlainJson): PlainJson {
   const isRead = f === "read" || f === "get";
   return value === null && !(type === "ok" && isRead) ? asked : value;
 }
 
 function formatEvent({ index, timeUs, process, type, f, key, result, error }: HistoryEvent, value: PlainJson): string {
-  // Of a compare-and-set that found another value Jepsen says that it failed.
+  // Jepsen records a compare-and-set that found a different value as `:fail`.
   const isRefused = type === "ok" && f === "cas" && result === false;
   const text = f === "txn" ? formatTransaction(value) : formatValue(value);
   const fields = [
@@ -44,7 +47,10 @@ function formatEvent({ index, timeUs, process, type, f, key, result, error }: Hi
   return `{${fields.join(", ")}}`;
 }
 
-/** Elle knows micro-operations by keywords: [[:append 3 1] [:r 3 nil]]. */
+/**
+ * Formats a transaction with keywords for its micro-operations, as the Elle checker expects: [[:append 3 1] [:r 3
+ * nil]].
+ */
 function formatTransaction(value: PlainJson): string {
   if (!Array.isArray(value)) return formatValue(value);
   const operations = (value as readonly PlainJson[]).map((each) => {

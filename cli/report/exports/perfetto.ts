@@ -1,7 +1,7 @@
 /**
- * Chrome's trace events, which Perfetto (ui.perfetto.dev) and chrome://tracing read: a process for each host, with
- * threads for its operations and its records; faults as a process of their own; flow arrows for messages. Times are
- * microseconds, as in the run. Source: "Trace Event Format", Google, revised 2016.
+ * Exports a run as Chrome trace events, which Perfetto (ui.perfetto.dev) and chrome://tracing read. Each host is a
+ * process, with threads for its operations and its trace records. Faults form a separate process, and messages are flow
+ * arrows. Times are in microseconds. Source: "Trace Event Format", Google, revised 2016.
  */
 import type { RunOutcome } from "../../../run/result.ts";
 import { runPage } from "../html/run-data.ts";
@@ -37,7 +37,7 @@ export function toPerfetto(outcome: RunOutcome): string {
     const dur = untilUs - callUs;
     events.push({ ph: "X", name: text, cat: answer, pid: host + 1, tid: OPERATIONS, ts: callUs, dur });
   }
-  // Faults overlap, and slices of one thread must not: each has its own.
+  // Give each fault its own thread, because faults can overlap and the slices of one thread must not.
   faults.forEach(({ kind, startUs, endUs, hosts: struck, effects }, i) => {
     const args = { hosts: struck.map((host) => hosts[host]), effects };
     const dur = (endUs ?? virtualUs) - startUs;
@@ -51,7 +51,10 @@ function named(name: string, pid: number, tid: number, of: string): TraceEvent {
   return { ph: "M", name, pid, tid, args: { name: of } };
 }
 
-/** Each record as a slice without length; an arrow from a message's send to its arrival. */
+/**
+ * Returns a zero-length slice for each trace record of a host, and a flow arrow from each message's send to its
+ * delivery.
+ */
 function recordsOf({ trace }: RunOutcome, hosts: readonly string[]): TraceEvent[] {
   const causes = causesOf(trace);
   const pids = new Map(hosts.map((name, host) => [name, host + 1]));

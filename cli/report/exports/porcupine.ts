@@ -1,9 +1,9 @@
 /**
- * The data that porcupine's visualization renders (its type visualizationData): a partition for each key, with the
- * order that proves it linearizable where there is one, and faults as annotations.
+ * Exports a history as the data that Porcupine's visualization renders (its type visualizationData): a partition for
+ * each key, with its linearization if one was found, and faults as annotations.
  *
- * Its page moves equal times apart by fractions of a step, so times are ranks in steps of a hundred, as it makes them
- * itself.
+ * Porcupine's page separates equal times by fractions of a step, so times are exported as ranks in steps of 100, as
+ * Porcupine itself does.
  */
 import { type Operation, pairOperations, show } from "../../../checkers/history.ts";
 import type { RunOutcome } from "../../../run/result.ts";
@@ -14,7 +14,7 @@ type Element = {
   readonly ClientId: number;
   readonly Start: number;
   readonly End: number;
-  /** Virtual microseconds, which the page shows in tooltips. */
+  /** The operation's start in virtual microseconds, which Porcupine's page shows in tooltips. */
   readonly OriginalStart: string;
   readonly OriginalEnd: string;
   readonly Description: string;

@@ -1,7 +1,7 @@
 /**
- * A log for ShiViz (bestchai.bitbucket.io/shiviz): the expression that reads it, an empty line for the delimiter of
- * executions, then two lines for each record: what happened; the host and its vector clock. A clock begins with 1 and
- * goes up by one at each record of its host.
+ * Exports a run as a log for ShiViz (bestchai.bitbucket.io/shiviz). The log has the regular expression that parses it,
+ * an empty line for the execution delimiter, and two lines per trace record: the event, and then the host with its
+ * vector clock. A host's own clock entry starts at 1 and increases by one with each of its records.
  */
 import type { RunOutcome } from "../../../run/result.ts";
 import { escapeControls } from "../../../runtime/text/printable.ts";
@@ -13,7 +13,7 @@ const DATA_MAX = 120;
 
 export function toShiviz({ trace }: RunOutcome): string {
   const causes = causesOf(trace);
-  /** By host: what it has seen of each, itself included. */
+  /** The latest vector clock of each host. */
   const latest = new Map<string, ReadonlyMap<string, number>>();
   const clocks: (ReadonlyMap<string, number> | null)[] = [];
   const lines = [EXPRESSION, ""];

@@ -1,6 +1,6 @@
 /**
- * The code and style of the page as one text each. The package has them built; from sources esbuild makes them when
- * they are first needed, and they are kept until a source of them changes.
+ * Provides the script and stylesheet of the HTML report, each as one string. The installed package has them prebuilt.
+ * In a clone, esbuild builds them on first use, and they are cached until one of their sources changes.
  */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 export type Bundle = { readonly script: string; readonly style: string };
 
 const FOLDER = path.dirname(fileURLToPath(import.meta.url));
-/** Written by `npm run build`, next to the compiled form of this file. */
+/** The prebuilt bundle, which `npm run build` writes next to the compiled form of this file. */
 const BUILT = path.join(FOLDER, "page.json");
 
 export async function pageBundle(): Promise<Bundle> {
@@ -25,12 +25,12 @@ export async function pageBundle(): Promise<Bundle> {
     fs.writeFileSync(`${kept}.${process.pid}`, JSON.stringify({ bundle, hashes }));
     fs.renameSync(`${kept}.${process.pid}`, kept);
   } catch {
-    // Where nothing can be kept it is built each time.
+    // If the cache cannot be written, the bundle is built again each time.
   }
   return bundle;
 }
 
-/** Null where nothing was kept, or a source that went into it has changed since. */
+/** Returns the cached bundle, or null if there is none or one of its source files has changed. */
 function readKept(file: string): Bundle | null {
   if (!fs.existsSync(file)) return null;
   const { bundle, hashes } = JSON.parse(fs.readFileSync(file, "utf8")) as {
@@ -44,7 +44,10 @@ function hashOf(file: string): string | null {
   return fs.existsSync(file) ? createHash("sha256").update(fs.readFileSync(file)).digest("hex") : null;
 }
 
-/** Needs the sources and esbuild. `sources`: the files that went into it. */
+/**
+ * Builds the HTML report's script and stylesheet, which requires Seedbed's sources and esbuild. `sources` lists the
+ * input files.
+ */
 export async function buildBundle(): Promise<Bundle & { readonly sources: readonly string[] }> {
   const { build } = await import("esbuild");
   const { outputFiles, metafile } = await build({
@@ -55,7 +58,7 @@ export async function buildBundle(): Promise<Bundle & { readonly sources: readon
     write: false,
     metafile: true,
     absWorkingDir: FOLDER,
-    // No module: pages opened as files may not load those.
+    // Build a classic script, because browsers may refuse to load ES modules in a page opened from a file.
     format: "iife",
     target: "es2022",
     jsx: "automatic",

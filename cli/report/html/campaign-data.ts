@@ -1,4 +1,4 @@
-/** The data of a campaign's page, from its report. */
+/** Builds the data of a campaign's HTML page from the campaign's report. */
 import { gapRemarks } from "../untested.ts";
 import type { EpisodesReport } from "../../../campaign/summary/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/store/stored-campaign.ts";
@@ -22,11 +22,14 @@ import type {
 
 const SEEDS_MAX = 20;
 
-/** What the folder of a campaign has besides its report. */
+/** Looks up what a campaign's folder stores about each failure, in addition to the report. */
 export type StoredFailures = {
-  /** Where the page of the run with this repro is, as a link from the campaign's page. */
+  /**
+   * Returns the link from the campaign's page to the HTML page of the run with this repro, or null if there is no such
+   * page.
+   */
   readonly pageOf: (repro: string | null) => string | null;
-  /** What the run with this repro was shrunk to. */
+  /** Returns a summary of the shrunk form of this repro, or null if it was not shrunk. */
   readonly smallestOf: (repro: string | null) => CampaignPageFinding["smallest"];
   readonly clientsOf?: (repro: string | null) => ClientNames | undefined;
   readonly replayOf?: (repro: string) => string;
@@ -64,7 +67,7 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
   };
 }
 
-/** The page of one run of episodes: its findings, without a trace. */
+/** Builds the page for a single run of a service's episodes. It shows the findings, and no trace. */
 export function episodesPage({ scenario, verdict }: RunResult, report: EpisodeReport, replay: string): CampaignPage {
   const part = episodesPart(scenario, report, undefined);
   const episodes = [{ ...part, findings: part.findings.map((each) => ({ ...each, replay })) }];
@@ -83,7 +86,10 @@ export function episodesPage({ scenario, verdict }: RunResult, report: EpisodeRe
   };
 }
 
-/** A single run, or a campaign of an earlier version, has only the remarks of its episodes. */
+/**
+ * Returns the route report for the page. A single run, or a campaign of an earlier release, has no route report, only
+ * the remarks of its episodes.
+ */
 function accountPart(scenario: string, account: StoredScenario["account"], episodes?: EpisodeReport): PageAccount[] {
   if (account !== undefined) return [{ scenario, sections: sectionsOf(account), remarks: remarkLines(account) }];
   const remarks = episodes === undefined ? [] : episodeRemarks(episodes);
@@ -123,7 +129,7 @@ function rowOf(scenario: StoredScenario): CampaignPageScenario {
   };
 }
 
-/** One finding for each kind of failure, except those that the episodes describe. */
+/** Returns one finding for each kind of failure, except the kinds that the episodes' findings already describe. */
 function failuresOf(report: StoredReport, scenario: StoredScenario, stored: StoredFailures): CampaignPageFinding[] {
   const kinds = failureKinds({ ...report, scenarios: [scenario] }).filter(
     ({ property }) => !scenario.episodes?.findings.some(({ check }) => check === property),
@@ -133,7 +139,8 @@ function failuresOf(report: StoredReport, scenario: StoredScenario, stored: Stor
     const runs = [each, ...each.failures.filter((other) => other.seed !== each.seed || other.repro !== repro)];
     const smallest = runs.map((run) => stored.smallestOf(run.repro)).find((found) => found !== null) ?? null;
     const names = stored.clientsOf?.(repro);
-    // The terminal quotes the shrunk run too. It may have fewer clients.
+    // Quote the shrunk run, as the terminal does. It may have fewer clients, so its process numbers map to other client
+    // names.
     const shrunkNames = { get: (process: number) => names?.get(process % (smallest?.clients ?? Infinity)) };
     return {
       scenario: scenario.name,

@@ -1,4 +1,4 @@
-/** Why a run failed, as its page shows it. */
+/** Builds the explanation of a failure for the run's HTML page. */
 import type { Explanation } from "../../../explain/reruns/explain.ts";
 import { firstWrong } from "../../../run/verdict/first-wrong.ts";
 import { contextOf } from "../../../run/resolve.ts";
@@ -15,10 +15,13 @@ import { stepsTo } from "../../../explain/story/selection/pipeline.ts";
 import { DECISIVE } from "../../../explain/story/lines/words.ts";
 import type { PageExplanation } from "./page-data.ts";
 
-/** The faults that `stepsPart` names. */
+/** Maximum number of faults that `stepsPart` shows. */
 const FAULTS_MAX = 3;
 
-/** The steps of a service's failure, which need no reruns. Null for a run without decoded requests. */
+/**
+ * Builds an explanation without reruns, from the steps of a service's failure alone. Returns null for a run without
+ * decoded requests.
+ */
 export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanation | null {
   const { trace, result } = outcome;
   const wrong = firstWrong(scenario, outcome);
@@ -44,7 +47,10 @@ export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanat
   };
 }
 
-/** The top of the page has what is violated, with the operations that prove it. */
+/**
+ * Converts an explanation for the HTML page. It omits the violated property and its proof, which the top of the page
+ * already shows.
+ */
 export function explanationPart({ story = [], curve }: Explanation): PageExplanation {
   return {
     lines: story.flatMap(({ part, text, step }, i) => {

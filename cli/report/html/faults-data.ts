@@ -1,9 +1,12 @@
-/** The faults of a run as its page shows them. */
+/** Builds the list of faults for a run's HTML page. */
 import type { Fault, Plan } from "../../../nemesis/index.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import type { PageFault } from "./page-data.ts";
 
-/** `plan`: what was planned; absent where it is not known. */
+/**
+ * Returns the faults that the trace shows as injected. `plan` supplies their details, and is undefined if the plan is
+ * not known.
+ */
 export function faultsOf(trace: readonly TraceRecord[], hosts: readonly string[], plan: Plan | undefined): PageFault[] {
   const faults = new Map<number, PageFault>();
   for (const { action, timeUs, data } of trace) {
@@ -28,10 +31,10 @@ export function faultsOf(trace: readonly TraceRecord[], hosts: readonly string[]
   return [...faults.values()];
 }
 
-/** What a plan says of every fault, and the page shows in other ways. */
+/** The fields that every planned fault may have. `detailsOf` omits them, because the page shows them in other ways. */
 const COMMON = new Set(["kind", "atUs", "forUs", "when", "struck", "hosts", "groups", "links"]);
 
-/** What a fault does beyond striking: by how much it delays, or moves a clock. */
+/** Describes the parameters specific to a fault's kind, such as the length of a delay or of a clock jump. */
 export function detailsOf(fault: Fault | undefined): string {
   const fields = Object.entries(fault ?? {}).filter(([name]) => !COMMON.has(name));
   return fields.map(([name, value]) => detailOf(name, value)).join(", ");

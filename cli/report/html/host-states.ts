@@ -1,25 +1,25 @@
 /**
- * What is known of each host at some record: what it showed of itself (`host.observe`), and which of its files had
- * writes that a power loss could take.
+ * Reconstructs each host's state at a given trace record: its latest observations (`host.observe`), and which of its
+ * files have unsynced writes that a power loss could discard.
  */
 
 type Observations = Map<string, Map<string, unknown>>;
 
 export type FileState = {
-  /** Writes since its last sync. */
+  /** Number of writes to the file since its last sync. */
   readonly unsynced: number;
-  /** When it was last synced; null: never since the host was first seen. */
+  /** The time of the file's last sync, or null if the trace has shown none since the file's tracking began. */
   readonly syncedUs: number | null;
 };
 
 export type HostState = {
-  /** By name of the observation, its fields with their last values. */
+  /** For each observation name, the latest value of each of its fields. */
   readonly observed: ReadonlyMap<string, ReadonlyMap<string, unknown>>;
-  /** By path. */
+  /** The sync state of each of the host's files, keyed by path. */
   readonly files: ReadonlyMap<string, FileState>;
 };
 
-/** As JSON: lists of pairs, since names may be anything. */
+/** The JSON form of the hosts' states. It uses lists instead of objects, because names can be arbitrary strings. */
 type StateText = readonly (readonly [
   host: number,
   observed: readonly (readonly [string, readonly (readonly [string, unknown])[]])[],
@@ -27,11 +27,11 @@ type StateText = readonly (readonly [
 ])[];
 
 export const WRITES: ReadonlySet<string> = new Set(["disk.write", "disk.append", "disk.truncate"]);
-/** Where a renamed file is now, a trace does not say. */
+/** Disk actions after which a file is no longer tracked. The trace does not record the new path of a renamed file. */
 const GONE = new Set(["disk.rename", "disk.unlink"]);
 const CHANGES = new Set(["host.observe", "host.boot", "host.power-loss", "disk.sync", ...WRITES, ...GONE]);
 
-/** Whether the record changes what is known of its host. */
+/** True if a trace record with this action changes the tracked state of its host. */
 export function changesState(action: string): boolean {
   return CHANGES.has(action);
 }
@@ -59,7 +59,7 @@ export class HostStates {
     return JSON.stringify(text);
   }
 
-  /** `data`: the record's, as JSON. */
+  /** Applies one trace record to its host's state. `data` is the record's data as JSON text. */
   add(host: number, action: string, timeUs: number, data: string): void {
     if (!changesState(action)) return;
     let observed = this.#observed.get(host);
@@ -71,7 +71,7 @@ export class HostStates {
       this.#files.set(host, files);
     }
     if (action === "host.boot") observed.clear();
-    // What the disk kept is durable; after a kill unsynced writes still wait.
+    // After a power loss, whatever the disk kept is durable. After a mere kill, unsynced writes remain unsynced.
     if (action === "host.power-loss") files.clear();
     if (action === "host.boot" || action === "host.power-loss") return;
     const { observed: name, path, result, ...fields } = JSON.parse(data) as { readonly [key: string]: unknown };

@@ -1,4 +1,4 @@
-/** The operations of a run as its page shows them. */
+/** Builds the list of operations for a run's HTML page. */
 import { type HistoryEvent, type Operation, pairOperations, show } from "../../../checkers/history.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -15,7 +15,10 @@ export function operationsOf({ history, trace, verdicts, result }: Source, hosts
   }));
 }
 
-/** The place of a checker's operation in the list. */
+/**
+ * Returns the index in `operations` of a checker's operation as a one-element list, or an empty list if it is not
+ * found.
+ */
 export function placeOf(operation: Operation, operations: readonly PageOperation[]): number[] {
   const place = operations.findIndex(
     ({ process, callUs }) => process === operation.process && callUs === operation.callUs,
@@ -28,8 +31,8 @@ function keyOf({ process, callUs }: { readonly process: number; readonly callUs:
 }
 
 /**
- * A moment for each operation, inside of it and in the order that proves the history linearizable: the earliest there
- * is. Keys are independent, and so are their orders.
+ * Returns a linearization point for each operation: the earliest time within the operation that respects the checker's
+ * linearization order. Each key is ordered independently.
  */
 function pointsOf(history: readonly HistoryEvent[], verdicts: Source["verdicts"]): ReadonlyMap<string, number> {
   const points = new Map<string, number>();
@@ -47,12 +50,15 @@ function pointsOf(history: readonly HistoryEvent[], verdicts: Source["verdicts"]
   return points;
 }
 
-/** On which host each process ran. */
+/** Maps each process number of the history to the index of its client in `hosts`. */
 function clientHosts(trace: readonly TraceRecord[], hosts: readonly string[]): ReadonlyMap<number, number> {
   return new Map([...clientsOf(trace)].map(([process, host]) => [process, hosts.indexOf(host)]));
 }
 
-/** A client that is killed asks again under the number of another process: its operations must not seem to overlap. */
+/**
+ * Sets the time until which each operation is drawn. An operation without a response ends when its client's host goes
+ * down, so that it does not seem to overlap that client's later operations.
+ */
 function withEnds(
   operations: readonly Answered[],
   trace: readonly TraceRecord[],
@@ -97,7 +103,7 @@ function questionOf({ f, key, value }: HistoryEvent): string {
 function answerOf({ type, f, value, result, error }: HistoryEvent, invocation: HistoryEvent): string {
   if (type !== "ok") return `${type}${error === undefined ? "" : `: ${show(error)}`}`;
   const said = result ?? value;
-  // To a write nothing means that it was done; to a read, that nothing is there.
+  // A null result means success for a write, but "no value" for a read.
   const isRead = /(^|\/)(read|get)$/.test(f);
   const isDone = !isRead && (said === null || show(said) === show(invocation.value));
   return isDone ? "ok" : `-> ${show(said)}`;

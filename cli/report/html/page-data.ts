@@ -1,67 +1,70 @@
 /**
- * What the pages of a report show, as plain data: written by `run-data.ts` and `campaign-data.ts`, read by the code of
- * the page in the browser.
+ * The data that the HTML report's pages show. `run-data.ts` and `campaign-data.ts` produce it, and the page's code
+ * reads it in the browser.
  */
 
 export type PageVerdict = "held" | "failed" | "unknown";
 
 /**
- * The records of a trace in columns: a hundred thousand objects would double the size of the page and the time to read
- * it. What belongs to each action is kept apart, in texts.ts.
+ * The records of a trace, stored as columns: 100,000 objects would double the page's size and load time. Each record's
+ * data is stored separately (see texts.ts).
  */
 export type RecordColumns = {
-  /** The number of the scheduler's event, as the difference from the record before. */
+  /** For each record, its scheduler event number minus that of the previous record. */
   readonly event: readonly number[];
-  /** Microseconds since the record before. */
+  /** For each record, the microseconds since the previous record. */
   readonly afterUs: readonly number[];
-  /** Index in `hosts`; -1: the nemesis. */
+  /** For each record, the index of its host in `hosts`, or -1 if it has no host, as with the nemesis's records. */
   readonly host: readonly number[];
-  /** Index in `actions`. */
+  /** For each record, the index of its action in `actions`. */
   readonly action: readonly number[];
-  /** How many records before this one its cause stands; 0: the scenario did it. */
+  /**
+   * For each record, the distance back to the record that caused it. 0 means that the scenario caused it, or that the
+   * cause is not in the page.
+   */
   readonly back: readonly number[];
-  /** Messages that were lost: the record of each, and the host that it was for. */
+  /** The lost messages: for each, the index of its record and the index of its destination host. */
   readonly lost: readonly (readonly [record: number, host: number])[];
 };
 
-/** The part of a long run whose records are in the page. */
+/** The time range of a long run for which the HTML page contains trace records. */
 export type PageWindow = {
   readonly fromUs: number;
   readonly toUs: number;
-  /** Of the whole run. */
+  /** The number of trace records in the whole run. */
   readonly records: number;
 };
 
 export type PageOperation = {
   readonly process: number;
-  /** Index in `hosts`; -1 when the trace does not show where it ran. */
+  /** The index in `hosts` of the client that ran the operation, or -1 if the trace does not show it. */
   readonly host: number;
-  /** What was asked and answered, as failures print it. */
+  /** The operation and its result, as the terminal prints them in a failure. */
   readonly text: string;
   readonly outcome: "ok" | "fail" | "info";
   readonly callUs: number;
-  /** Null: no answer came. */
+  /** The time of the operation's completion, or null if it never completed. */
   readonly returnUs: number | null;
-  /** How long its client waited: until the answer, until the client's host went down, or until the end. */
+  /** The time until which the client waited: the completion, the crash of the client's host, or the end of the run. */
   readonly untilUs: number;
-  /** When it can have taken effect, so that the history is linearizable; null where no such order is known. */
+  /** A linearization point: a time at which the operation can have taken effect. Null if no linearization is known. */
   readonly pointUs: number | null;
 };
 
 export type PageFault = {
   readonly kind: string;
   readonly startUs: number;
-  /** Null: it lasted until the end. */
+  /** The time at which the fault was healed, or null if it lasted until the end of the run. */
   readonly endUs: number | null;
-  /** Indexes in `hosts`. */
+  /** The indexes in the page's `hosts` of the hosts that the fault affected. */
   readonly hosts: readonly number[];
-  /** Observed differences that it made. */
+  /** The number of observable effects that the fault had, such as dropped packets. */
   readonly effects: number;
-  /** Its other fields in the plan: by how much a clock steps, how much a link loses. */
+  /** The fault's other parameters as text, such as the size of a clock step or a link's loss rate. */
   readonly details: string;
 };
 
-/** What a host held itself for, as it reported. */
+/** A time span during which a host reported that it had a role, such as leader. */
 export type PageRole = {
   readonly host: number;
   readonly role: string;
@@ -73,7 +76,7 @@ export type PageProperty = {
   readonly name: string;
   readonly verdict: "valid" | "invalid" | "unknown";
   readonly reason: string;
-  /** The fields that the violation compares. `reason` does not repeat them. */
+  /** The fields whose actual and expected values differ in the violation. `reason` does not repeat them. */
   readonly differences?: readonly {
     readonly about: string;
     readonly field: string;
@@ -81,15 +84,17 @@ export type PageProperty = {
     readonly expected: string;
     readonly sides?: readonly [actual: string, expected: string];
   }[];
-  /** Indexes in `operations`: those that prove it. */
+  /** The indexes in `operations` of the operations that prove the violation. */
   readonly proof: readonly number[];
-  /** When it was violated, if the run went on afterwards. */
+  /** The time of the violation, if the run continued after it. */
   readonly timeUs?: number;
 };
 
-/** Why the run failed (explain/). */
+/** The explanation of why the run failed, as computed in explain/. */
 export type PageExplanation = {
-  /** `step`: where a line of the story is in the trace; null for what is said of the run as a whole. */
+  /**
+   * The lines of the explanation. `step` locates a line in the trace, and is null for a line about the run as a whole.
+   */
   readonly lines: readonly {
     readonly text: string;
     readonly step: {
@@ -100,54 +105,60 @@ export type PageExplanation = {
     } | null;
     readonly isHeading?: boolean;
   }[];
-  /** Of the futures that keep everything up to an event, the share that fails. */
+  /** For selected events, the share of reruns that fail when everything up to that event is kept the same. */
   readonly curve: readonly { readonly event: number; readonly timeUs: number; readonly share: number }[];
-  /** The number of the event that decided it; null when none did. */
+  /** The number of the event at which timing decides whether the run fails, or null if there is none. */
   readonly decisiveEvent: number | null;
 };
 
-/** The failing run next to the same seed without some of its faults, which holds. */
+/** A comparison of the failing run with a passing run of the same seed that lacks some of its faults. */
 export type PageComparison = {
-  /** What is not there: "partition n3 halves", "the last 2 faults". */
+  /** Describes what was removed to obtain the passing run, such as "the last 2 faults". */
   readonly without: string;
-  /** Where they part: the first event of this run that is not in the other. */
+  /** The event at which the two runs diverge: the first event of the failing run that the passing run lacks. */
   readonly event: number;
   readonly timeUs: number;
-  /** What happened next in each, a line for each record. */
+  /** The records that follow the divergence, one per line: `here` in the failing run, `there` in the passing run. */
   readonly here: readonly string[];
   readonly there: readonly string[];
-  /** Operations that prove the failure, and how they ended in the other run. */
+  /**
+   * The operations that prove the failure, each with its text in the passing run (`there`), which is empty if it was
+   * not invoked there.
+   */
   readonly answers: readonly { readonly operation: number; readonly there: string }[];
 };
 
-/** One row of what a service did. */
+/** One row of a service's activity table, such as a request, a log line or a fault. */
 export type PageActivity = {
-  /** Null if the page holds only another part of the run. */
+  /** The index of the row's trace record, or null if the page contains only another part of the run. */
   readonly record: number | null;
   readonly timeUs: number;
-  /** Empty for a fault. */
+  /** The name of the host on which the activity happened. Empty for a fault. */
   readonly host: string;
   readonly kind: "request" | "polling" | "log" | "fault" | "event";
   readonly text: string;
-  /** As for a step of the explanation. */
+  /** The row's label as a step of the explanation, such as "fault" or "violation". Empty if it has none. */
   readonly mark: string;
-  /** Only of a request: the server, the source lines that sent it, and the response, or null if there was none. */
+  /**
+   * The server to which a request was sent. Only requests have this field, `code` (the source lines that sent it) and
+   * `response` (null if there was none).
+   */
   readonly peer?: string;
   readonly code?: string;
   readonly response?: string | null;
 };
 
-/** Why a record is hidden at first; empty if it is not. */
+/** Why a trace record is initially hidden: it is a TCP packet, or idle polling. Empty if it is shown. */
 export type PageNoise = "" | "packet" | "polling";
 
-/** A run whose programs are seen through their decoded requests. */
+/** The additional page data of a service's run, whose network traffic is decoded into requests. */
 export type PageService = {
-  /** The steps of the explanation. */
+  /** The steps that led to the failure, as rows of the activity table. */
   readonly steps: readonly PageActivity[];
-  /** The index of the step at which the page opens. */
+  /** The index in `steps` of the step that is selected when the page opens, or null if there is none. */
   readonly cause: number | null;
   readonly activity: readonly PageActivity[];
-  /** By record. */
+  /** For each trace record, why it is initially hidden, if it is. */
   readonly noise: readonly PageNoise[];
 };
 
@@ -161,7 +172,7 @@ export type RunPage = {
   readonly events: number;
   /** Present for a run against real servers. */
   readonly isLive?: true;
-  /** The command that runs it again. */
+  /** The command that replays the run. */
   readonly replay: string;
   readonly settings: { readonly [name: string]: string | number | boolean };
   readonly properties: readonly PageProperty[];
@@ -171,15 +182,18 @@ export type RunPage = {
   readonly hosts: readonly string[];
   readonly actions: readonly string[];
   readonly records: RecordColumns;
-  /** Null: every record is here. */
+  /** The time range for which the page has trace records, or null if it has all records. */
   readonly window: PageWindow | null;
-  /** In order of invocation. */
+  /** The clients' operations, in order of invocation. */
   readonly operations: readonly PageOperation[];
   readonly faults: readonly PageFault[];
-  /** The faults of single messages, which no plan has: "1 lost message". */
+  /**
+   * Describes the faults of single messages, which are not part of the plan, such as "1 lost message". Null if there
+   * are none.
+   */
   readonly messageFaults: string | null;
   readonly roles: readonly PageRole[];
-  /** When hosts were down or paused: "down" and "paused" stand for the role. */
+  /** The time spans during which hosts were down or paused. Their `role` is "down" or "paused". */
   readonly away: readonly PageRole[];
 };
 
@@ -193,11 +207,11 @@ export type CampaignPageScenario = {
   readonly operations: number;
   readonly events: number;
   readonly wallMsMedian: number;
-  /** By kind: how often faults struck, and how often that made an observable difference. */
+  /** For each fault kind, how many faults were injected, and how many of them had an observable effect. */
   readonly faults: { readonly [kind: string]: { readonly injected: number; readonly effective: number } };
-  /** How often each rare branch was reached. */
+  /** How often each mark (a named place in the code) was reached. */
   readonly marks: { readonly [name: string]: number };
-  /** Whether the runs were worth their time: medians and shares in per cent. */
+  /** Measures of how much the runs tested: medians per run, and percentages of operations. */
   readonly floors: {
     readonly completedMedian: number;
     readonly invokedInFaultWindowPerCent: number;
@@ -206,22 +220,22 @@ export type CampaignPageScenario = {
   };
 };
 
-/** Runs of one scenario that failed in the same way, or stayed unknown for one reason. */
+/** A group of runs of one scenario that failed in the same way, or had an unknown verdict for the same reason. */
 export type CampaignPageFinding = {
   readonly scenario: string;
   readonly property: string;
-  /** The kind of a failure. */
+  /** The kind of failure, such as "linearizable: stale read". Absent for unknown verdicts. */
   readonly kind?: string;
   readonly verdict: "failed" | "known" | "unknown";
   readonly reason: string;
   readonly runs: number;
-  /** Its share of the runs, and whether it is new or known. */
+  /** Short remarks on the kind of failure: its share of the runs, and whether it is new or known. */
   readonly remarks?: readonly string[];
   /** The command that replays the first of `seeds`. */
   readonly replay?: string | null;
-  /** The first of them, each with the page of its run where there is one. */
+  /** The seeds of the first few of these runs, each with a link to its page, or null if it has no page. */
   readonly seeds: readonly { readonly seed: string; readonly page: string | null }[];
-  /** The smallest run that fails in this way; null where none was shrunk. */
+  /** The smallest run that fails in this way, or null if none was shrunk. */
   readonly smallest: {
     readonly faults: number;
     readonly operations: number;
@@ -274,15 +288,15 @@ export type CampaignPage = {
   readonly findings: readonly CampaignPageFinding[];
   readonly episodes: readonly PageEpisodes[];
   readonly accounts?: readonly PageAccount[];
-  /** Why the runs together are unknown. */
+  /** Reasons why the campaign as a whole may prove too little, such as what was left untested. */
   readonly vacuous?: readonly string[];
-  /** What the corpus did, what was skipped, and what the baseline had. */
+  /** Summary lines about the corpus, skipped runs and the comparison with the baseline. */
   readonly notes?: readonly string[];
-  /** Reachability properties that no run reached. */
+  /** The `sometimes` conditions that no run reached. */
   readonly missed: readonly string[];
-  /** The first row has the headings. */
+  /** The table that compares costs with the baseline. The first row has the headings. */
   readonly costs?: readonly { readonly cells: readonly string[]; readonly ratio: number; readonly change: string }[];
-  /** `failure` is null unless the limit has failed the campaign. */
+  /** The ratio given with `--cost-limit`. `failure` is the message if a cost exceeded it, and otherwise null. */
   readonly costLimit?: { readonly ratio: number; readonly failure: string | null };
 };
 

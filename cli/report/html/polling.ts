@@ -1,15 +1,24 @@
-/** What a service's page hides at first: requests that only wait for work, and the packets of TCP itself. */
+/** Identifies the records that a service's HTML page initially hides: idle polling requests, and TCP's own packets. */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Exchange, isWrite } from "../../../explain/story/requests/exchanges.ts";
 import type { PageNoise } from "./page-data.ts";
 
-/** A few equal requests are retries or a race, which a reader needs to see. */
+/**
+ * Minimum number of repeats for a request to count as polling. Fewer repeats may be retries or a race, which the user
+ * needs to see.
+ */
 const REPEATS_MIN = 5;
 const NOTHING = /^(?:nil|null|0|no rows|(?:UPDATE|DELETE) 0|\[[0, ]*\]|204|200 (?:\[\]|\{\}|null))$/;
-/** Pollers often send the time. */
+/**
+ * Matches timestamps, which are ignored when requests are compared, because polling requests often contain the current
+ * time.
+ */
 const TIME = /\d{4}-\d\d-\d\d[T ][\d:.]+|\d{10,}/g;
 
-/** The requests that a program has often repeated, each time to get the previous response again and to change nothing. */
+/**
+ * Returns the idle polling requests: those that a program repeated often, each time getting the same response and
+ * changing nothing.
+ */
 export function pollingIn(exchanges: readonly Exchange[], clients: ReadonlySet<string | null>): Set<Exchange> {
   const series = new Map<string, { response: string | null; readonly repeats: Exchange[] }>();
   for (const exchange of exchanges) {
@@ -24,7 +33,10 @@ export function pollingIn(exchanges: readonly Exchange[], clients: ReadonlySet<s
   return new Set([...series.values()].flatMap(({ repeats }) => (repeats.length < REPEATS_MIN ? [] : repeats)));
 }
 
-/** By record. A response, and a COMMIT, belong to the last request of their connection. */
+/**
+ * Returns, for each trace record, why it is initially hidden, if it is. A response or a COMMIT is classified like the
+ * last request on its connection.
+ */
 export function noiseOf(
   trace: readonly TraceRecord[],
   exchanges: readonly Exchange[],
@@ -33,7 +45,7 @@ export function noiseOf(
   const requests = new Map<number, boolean>();
   for (const each of exchanges) requests.set(each.at, polling.has(each) && requests.get(each.at) !== false);
   const connections = new Map<unknown, boolean>();
-  /** What the data segments that an event causes are. */
+  /** For each event that wrote to a connection, the classification of the TCP data segments that it causes. */
   const sent = new Map<number, PageNoise>();
   return trace.map(({ action, data = {}, event, cause }, at): PageNoise => {
     if (action === "net.segment") return data["length"] === 0 ? "packet" : (sent.get(cause) ?? "");

@@ -1,27 +1,36 @@
-/** The records of a trace as the page has them: columns, texts, and of a long run a part. */
+/**
+ * Converts a trace to the form that the HTML page stores: columns and slices of record data. For a long run it keeps
+ * only a part.
+ */
 import { formatTraceData, type TraceRecord } from "../../../sim/trace.ts";
 import { causesOf } from "../../../explain/trace/causes.ts";
 import { HostStates } from "./host-states.ts";
 import type { PageWindow, RecordColumns } from "./page-data.ts";
 import { type SlicedRecord, sliceTexts } from "./texts.ts";
 
-/** What a page holds at most: it stays under 20 MB, and a browser opens it in two seconds. */
+/**
+ * Maximum number of trace records in a page. With this limit and `CHARACTERS_MAX`, a page stays under 20 MB and opens
+ * in two seconds.
+ */
 const RECORDS_MAX = 400_000;
 const CHARACTERS_MAX = 120_000_000;
-/** Of a part, this share lies before the record that it was chosen for. */
+/** When a page holds only part of the trace, this share of that part precedes the record of interest. */
 const SHARE_BEFORE = 0.75;
 
 export type PageRecords = {
   readonly actions: readonly string[];
   readonly columns: RecordColumns;
   readonly window: PageWindow | null;
-  /** The indexes in the trace of the first record, and of the one after the last. */
+  /** The range of trace indexes that the page contains; `to` is exclusive. */
   readonly part: { readonly from: number; readonly to: number };
-  /** See texts.ts. */
+  /** The records' data, in the slices that `sliceTexts` (texts.ts) produces. */
   readonly texts: readonly string[];
 };
 
-/** `around`: the record that has to be in the page when not all can be. */
+/**
+ * Converts a trace for the page. `around` is the index of a record that must be included if the whole trace does not
+ * fit.
+ */
 export function recordsOf(
   trace: readonly TraceRecord[],
   hosts: readonly string[],

@@ -1,8 +1,8 @@
-/** What each host was, and when: the role that its system reports, or down, or paused. */
+/** Computes the time spans of each host's role, and of the times that it was down or paused, for the HTML page. */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import type { PageRole } from "./page-data.ts";
 
-/** What hosts held themselves for, where the system reports a role. */
+/** Returns the time spans of the roles that hosts reported in the `role` field of their observations. */
 export function rolesOf(trace: readonly TraceRecord[], hosts: readonly string[], endUs: number): readonly PageRole[] {
   return spansOf(trace, hosts, endUs, ({ action, data }) => {
     if (action === "host.kill" || action === "host.power-loss") return null;
@@ -19,7 +19,10 @@ export function awayOf(trace: readonly TraceRecord[], hosts: readonly string[], 
   });
 }
 
-/** `roleAfter`: what the host is from this record on; null: nothing; undefined: what it was. */
+/**
+ * Builds role spans from a trace. `roleAfter` returns the host's role from a record on: null for no role, or undefined
+ * if it is unchanged.
+ */
 function spansOf(
   trace: readonly TraceRecord[],
   hosts: readonly string[],

@@ -1,4 +1,4 @@
-/** The data of a run's page, from what the run left behind. */
+/** Builds the data of a run's HTML page from the run's result, history and trace. */
 import type { Fault } from "../../../nemesis/index.ts";
 import type { RunOutcome, RunResult } from "../../../run/result.ts";
 import { violationUs } from "../../../run/verdict/violation-time.ts";
@@ -15,7 +15,7 @@ import { awayOf, rolesOf } from "./roles-data.ts";
 import { serviceOf } from "./service-data.ts";
 import { shownSettings } from "../../../run/definition/corrections.ts";
 
-/** What a page needs of a run: of one that just ended, or of one in a store. */
+/** The data of a run that its HTML page needs. It can come from a run that just ended, or from stored files. */
 export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
   readonly result: Pick<
     RunResult,
@@ -24,18 +24,21 @@ export type PageSource = Pick<RunOutcome, "history" | "trace" | "verdicts"> & {
 };
 
 export type PageOptions = {
-  /** The command that runs it again. */
+  /** The command that replays the run. */
   readonly replay: string;
   readonly isLive?: true;
   readonly explanation?: PageExplanation | null;
   readonly comparison?: Comparison | null;
-  /** The number of an event that has to be in the page of a long run; default: where the failure was seen. */
+  /**
+   * The number of an event that the page of a long run must include. The default is the event at which the failure
+   * became visible.
+   */
   readonly around?: number | undefined;
 };
 
 export type RunPageDocument = { readonly page: RunPage; readonly texts: readonly string[] };
 
-/** `outcome` must have been recorded with a trace. */
+/** Builds the data of a run's HTML page. The run must have been recorded with a trace. */
 export function runPage(source: PageSource, options: PageOptions): RunPageDocument {
   const { result, verdicts, trace } = source;
   const hosts = hostsOf(trace);
@@ -91,7 +94,7 @@ export function runPage(source: PageSource, options: PageOptions): RunPageDocume
   return { page, texts };
 }
 
-/** Nodes first, then clients, each by the number in its name. */
+/** Returns the names of the hosts in the trace: nodes first and then clients, each sorted by the number in the name. */
 function hostsOf(trace: readonly TraceRecord[]): string[] {
   const names = new Set(trace.flatMap(({ host }) => (host === null ? [] : [host])));
   const clients = new Set(trace.flatMap(({ action, host }) => (action === "client.invoke" ? [host ?? ""] : [])));
@@ -100,7 +103,10 @@ function hostsOf(trace: readonly TraceRecord[]): string[] {
   return [...names].sort((x, y) => rank(x) - rank(y) || number(x) - number(y) || (x < y ? -1 : 1));
 }
 
-/** The record that a long run's page has to hold: the last answer that proves the failure, or where it was stopped. */
+/**
+ * Returns the index of the record that a long run's page must include: the requested event, the violation, the last
+ * operation of the proof, or else the end of a failed run.
+ */
 function aroundOf(
   { trace, result, verdicts }: PageSource,
   operations: readonly PageOperation[],
@@ -145,14 +151,17 @@ function comparisonPart(
   };
 }
 
-/** Operations of two runs are the same when they are the n-th of the same client: processes get other numbers. */
+/**
+ * Groups operations by client. Two runs' operations are matched by their position within a client, because process
+ * numbers can differ between runs.
+ */
 function byClient(operations: readonly PageOperation[]): ReadonlyMap<number, readonly PageOperation[]> {
   const found = new Map<number, PageOperation[]>();
   for (const operation of operations) found.set(operation.host, [...(found.get(operation.host) ?? []), operation]);
   return found;
 }
 
-/** Completes "The run passes without …". */
+/** Describes the removed faults, to complete the sentence "The run passes without …". */
 function removedText(faults: Comparison["faults"], fates: Comparison["fates"]): string {
   const messages = describeFates(fates);
   if (messages !== null) return messages.replace(/^1 /, "one ");

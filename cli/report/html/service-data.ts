@@ -1,4 +1,6 @@
-/** The run of a service as its page shows it: requests with their responses, log lines and faults. */
+/**
+ * Builds the activity table for the HTML page of a service's run: requests with their responses, log lines and faults.
+ */
 import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -13,15 +15,21 @@ import { noiseOf, pollingIn } from "./polling.ts";
 
 const TOLD =
   /^(?:host\.(?:print|log|boot|kill|power-loss|stop|pause|resume)|nemesis\.(?:strike|heal)|client\.(?:fail|info))$/;
-/** The marks of steps that can be the cause, the most telling first. */
+/** The labels of explanation steps that can be a failure's cause, most informative first. */
 const CAUSES = [OVERWRITES, LAST_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
 /** Fields of a JSON log line that the page shows in other ways, or that are the same in every line. */
 const LOG_FIELDS = ["msg", "message", "time", "timestamp", "pid", "hostname"];
 const TEXT_MAX = 400;
-/** A step cuts a long request, but not within this length. */
+/**
+ * Number of leading characters by which a request is matched to an explanation step. Steps truncate long requests, but
+ * never within this length.
+ */
 const REQUEST_START = 60;
 
-/** Null for a run without decoded requests, or whose hosts report their state. `from`, `to`: the records in the page. */
+/**
+ * Builds the service part of a run's page. Returns null if the run has no decoded requests, or if its hosts report
+ * their state. `from` and `to` delimit the trace records that the page contains.
+ */
 export function serviceOf(
   trace: readonly TraceRecord[],
   explanation: PageExplanation | null,
@@ -46,7 +54,7 @@ export function serviceOf(
     const code = record.data.code ?? "";
     return { ...rowAt(at, request), kind: polling.has(exchange) ? "polling" : "request", peer, code, response };
   };
-  // By the exchange or the record that a step describes.
+  // The rows of the explanation's steps, keyed by the exchange or the record index that each step describes.
   const told = new Map<Exchange | number, PageActivity>();
   const steps = (explanation?.lines ?? []).flatMap(({ text, step }): PageActivity[] => {
     if (step === null) return [];
@@ -80,7 +88,10 @@ export function serviceOf(
   return { steps, cause, activity, noise: noiseOf(trace, exchanges, polling).slice(from, to) };
 }
 
-/** The record of the event that the text describes, or else the one that such a step is usually about. -1: none. */
+/**
+ * Returns the index of the event's record that a step's text describes. Falls back to a disk or fault record, and then
+ * to the event's first record. Returns -1 if the event has no record.
+ */
 function recordOfStep(trace: readonly TraceRecord[], event: number, text: string): number {
   const first = trace.findIndex((record) => record.event === event);
   const own: TraceRecord[] = [];
@@ -98,7 +109,7 @@ function textOf(record: TraceRecord): string {
   return cut(logText(String(record.data!["text"]).trim()), TEXT_MAX);
 }
 
-/** A line of a JSON logger begins with its message. */
+/** Reformats a line of a JSON logger to begin with its message. Other lines are returned unchanged. */
 function logText(line: string): string {
   if (!line.startsWith("{")) return line;
   try {

@@ -1,6 +1,6 @@
 /**
- * The pages of a stored campaign: one for the campaign, and one for each failure whose trace is in the store. They lie
- * next to what they are made of and link to each other, so that the folder can be moved or kept by a CI server as a
+ * Writes the HTML pages of a stored campaign: one for the campaign, and one for each failure with a stored trace. The
+ * pages are written next to their source files and use relative links, so that the folder can be moved or archived as a
  * whole.
  */
 import * as fs from "node:fs";
@@ -21,12 +21,12 @@ import { formatPage } from "./write-page.ts";
 type ReplayOf = (repro: string) => string;
 
 /**
- * Ends the page of a run that was made from the stored files. Only such a page is ever replaced here: the one that
- * `report <repro>` writes to the same place also has the explanation and the comparison.
+ * A marker at the end of a run's page that was built from stored files. Only such pages are overwritten here, because
+ * the page that `report <repro>` writes to the same path also has the explanation and the comparison.
  */
 const FROM_STORE = "<!-- made from the stored trace -->\n";
 
-/** Writes the pages and returns the path of the campaign's page. Throws UsageError. */
+/** Writes the HTML pages of a stored campaign, and returns the path of its main page. Throws UsageError. */
 export async function writePages(folder: string, report: StoredReport, replayOf: ReplayOf): Promise<string> {
   const stored = new StoredCampaign(folder);
   const runs = report.scenarios.flatMap(({ failures, unknowns }) => [...failures, ...unknowns]);
@@ -73,7 +73,7 @@ function linkTo(file: string, folder: string): string {
   return path.relative(folder, file).split(path.sep).map(encodeURIComponent).join("/");
 }
 
-/** What the failure was shrunk to; null if it was not. */
+/** Returns a summary of the failure's shrunk run, or null if it was not shrunk. */
 function smallestOf(failure: StoredFailure, repro: string, replayOf: ReplayOf): CampaignPageFinding["smallest"] {
   const { after, reason } = failure.shrunk()?.shrunk ?? {};
   if (after === undefined) return null;

@@ -1,25 +1,28 @@
 /**
- * What belongs to each record of a run, as text in slices: the page shows the run before it has read them all, and
- * keeps none of them as objects.
+ * Stores the data of a run's trace records as slices of text. The page renders before it has unpacked all slices, and
+ * never keeps the data as objects.
  *
- * A slice begins with what every host had shown of itself before it, so that the state at any record is found in its
- * slice alone. Texts are ASCII: engines keep and search those at half the price.
+ * Each slice begins with the state of every host before it, so that the state at any record can be computed from one
+ * slice. The text is ASCII, which JavaScript engines store and search at half the cost.
  */
 import { HostStates } from "./host-states.ts";
 
-/** Records in a slice. */
+/** Number of trace records in one slice of text. */
 export const SLICE = 8_192;
 
 export type SlicedRecord = {
-  /** Index in the page's hosts; -1: the nemesis. */
+  /** The index of the record's host in the page's hosts, or -1 if it has no host, as with the nemesis's records. */
   readonly host: number;
   readonly action: string;
   readonly timeUs: number;
-  /** JSON; empty when there is nothing. */
+  /** The record's data as JSON text, or an empty string if it has none. */
   readonly data: string;
 };
 
-/** Each slice: a line of states, then a line for each record. `states`: those before the first record. */
+/**
+ * Returns the slices, each with one line of host states followed by one line per record. `states` must be the states
+ * before the first record, and is updated in place.
+ */
 export function sliceTexts(records: readonly SlicedRecord[], states: HostStates): readonly string[] {
   const slices: string[] = [];
   for (let from = 0; from < records.length; from += SLICE) {
@@ -31,19 +34,19 @@ export function sliceTexts(records: readonly SlicedRecord[], states: HostStates)
   return slices;
 }
 
-/** JSON stays the same JSON. */
+/** Replaces non-ASCII characters by \u escapes, which leaves the meaning of JSON text unchanged. */
 export function toAscii(text: string): string {
   return text.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-/** The slices as the page reads them: they may come in any order. */
+/** Holds the slices of record data in the browser. They may be added in any order. */
 export class RecordTexts {
-  /** The slice that the reader looks at. */
+  /** The index of the slice with the selected record, which is unpacked first. */
   wanted: number = 0;
   readonly #slices: (string | undefined)[];
-  /** In lower case, for searches. */
+  /** The slices in lower case, for case-insensitive search. */
   readonly #searched: (string | undefined)[];
-  /** Where each line of a slice begins, and after the last its end. */
+  /** For each slice, the offset at which each line begins, followed by the end offset of the last line. */
   readonly #starts: (Int32Array | undefined)[];
 
   constructor(count: number) {
@@ -53,7 +56,7 @@ export class RecordTexts {
     this.#starts = new Array(slices);
   }
 
-  /** The slice to read next; null when all are there. */
+  /** The index of the slice to unpack next, or null if all are unpacked. */
   get next(): number | null {
     const { wanted } = this;
     if (wanted < this.#slices.length && this.#slices[wanted] === undefined) return wanted;
@@ -61,7 +64,7 @@ export class RecordTexts {
     return missing < 0 ? null : missing;
   }
 
-  /** The slice of this record is read before others. */
+  /** Requests that the slice of record `i` be unpacked before the others. */
   want(i: number): void {
     this.wanted = Math.floor(i / SLICE);
   }
@@ -80,7 +83,7 @@ export class RecordTexts {
     this.#starts[slice] = starts;
   }
 
-  /** The data of a record; nothing while its slice has not been read. */
+  /** Returns the parsed data of record `i`, or an empty object if its slice has not been unpacked yet. */
   dataOf(i: number): { readonly [key: string]: unknown } {
     const text = this.#line(Math.floor(i / SLICE), 1 + (i % SLICE));
     return text === "" ? {} : (JSON.parse(text) as { readonly [key: string]: unknown });
@@ -90,12 +93,12 @@ export class RecordTexts {
     return this.#line(Math.floor(i / SLICE), 1 + (i % SLICE));
   }
 
-  /** What all hosts had shown before the slice of the record. */
+  /** Returns the state of all hosts at the start of the slice that contains record `i`. */
   statesBefore(i: number): HostStates {
     return HostStates.fromText(this.#line(Math.floor(i / SLICE), 0));
   }
 
-  /** Calls `found` for each record whose data holds the text, in any case, in order. */
+  /** Calls `found`, in order, for each record whose data contains the text, ignoring case. */
   search(wanted: string, found: (i: number) => void): void {
     const text = toAscii(wanted).toLowerCase();
     for (let slice = 0; slice < this.#slices.length; slice++) {

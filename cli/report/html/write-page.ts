@@ -1,6 +1,6 @@
 /**
- * One self-contained file: style, code and data inside, nothing loaded from anywhere. It works from a folder without a
- * server.
+ * Formats an HTML report as one self-contained file with its style, code and data. It loads nothing, and works without
+ * a server.
  */
 import { gzipSync } from "node:zlib";
 import { pageBundle } from "./bundle.ts";
@@ -8,7 +8,10 @@ import type { PageData } from "./page-data.ts";
 
 export type PageDocument = {
   readonly page: PageData;
-  /** What belongs to the records of a run (texts.ts): read after the run is shown. */
+  /**
+   * The slices with the data of a run's trace records (see texts.ts). The page unpacks them after it has first
+   * rendered.
+   */
   readonly texts?: readonly string[];
 };
 
@@ -30,7 +33,9 @@ export async function formatPage({ page, texts = [] }: PageDocument): Promise<st
   ].join("\n");
 }
 
-/** Base64 holds no character that could end the element, whatever stands in keys, values and log lines. */
+/**
+ * Compresses text and encodes it as Base64, so that no key, value or log line can close the enclosing script element.
+ */
 function pack(text: string): string {
   return gzipSync(text, { level: 6 }).toString("base64");
 }

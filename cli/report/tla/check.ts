@@ -1,4 +1,7 @@
-/** The result of a check for people and as JSON. Never a verdict without its bounds and numbers. */
+/**
+ * Formats the result of model checking a TLA+ specification, as text and as JSON. A verdict always comes with its
+ * bounds and state counts.
+ */
 import type { ChalkInstance } from "chalk";
 import { compact, counted, grouped, table } from "../style.ts";
 import type { ModelFiles } from "../../../tla/runner/model-files.ts";
@@ -32,7 +35,10 @@ export function toJson({ files, told, wallMs }: ModelReport): { readonly [name: 
   };
 }
 
-/** With `isVerbose`, the counterexample of a PlusCal algorithm also has TLC's form, with whole states. */
+/**
+ * Returns the text report of model checking. With `isVerbose`, a PlusCal counterexample is printed in TLC's form, with
+ * complete states.
+ */
 export function reportLines(
   { files, told, wallMs }: ModelReport,
   style: ChalkInstance,

@@ -1,4 +1,7 @@
-/** A check next to TLC's of the same model: both results in a table, and what differs. */
+/**
+ * Formats the results of Seedbed's model checker and of TLC on the same model as a table, followed by their
+ * differences.
+ */
 import type { ChalkInstance } from "chalk";
 import { type Comparison, TLC_KINDS } from "../../../tla/runner/compare.ts";
 import type { EngineReport } from "../../../tla/runner/protocol.ts";

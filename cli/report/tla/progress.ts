@@ -1,4 +1,4 @@
-/** How far a check of a specification has come. */
+/** Prints the progress of model checking a TLA+ specification. */
 import type { Progress } from "../../../tla/index.ts";
 import type { ProgressLine } from "../../../tla/runner/engine.ts";
 import type { Terminal } from "../reporters.ts";
@@ -7,7 +7,7 @@ import { compact, grouped } from "../style.ts";
 const REDRAW_MS = 100;
 const LINE_EVERY_MS = 10_000;
 
-/** A line that is redrawn on a terminal, and one line every ten seconds elsewhere. */
+/** Creates the progress display: one line that is redrawn on a terminal, or a new line every ten seconds in a log. */
 export function progressLine(terminal: Terminal): ProgressLine {
   const startMs = performance.now();
   let drawnMs = startMs;

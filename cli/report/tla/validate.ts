@@ -1,11 +1,11 @@
-/** What the specification of a scenario says of one run of it. */
+/** Formats the result of validating one run against its scenario's TLA+ specification. */
 import type { ChalkInstance } from "chalk";
 import type { RunResult } from "../../../run/result.ts";
 import type { ValidationResult } from "../../../run/specification/validation.ts";
 import { counted, grouped, table } from "../style.ts";
 import { runLabel, type RunOrigin } from "../../../campaign/runs/run-name.ts";
 
-/** `replay` is the command that does it again. */
+/** Returns the lines that `seedbed tla validate` prints. `replay` is the command that repeats the validation. */
 export function validationLines(
   { module, verdict, steps, matched, mismatch, warnings = [] }: ValidationResult,
   result: RunResult & RunOrigin,

@@ -1,4 +1,4 @@
-/** Where the members of an etcd cluster listen, and what they say about their health and their leader. */
+/** Configures the members of an etcd cluster, and queries their health and their leader. */
 import type { LiveContext, LiveNode } from "../../../run/live/index.ts";
 import type { Host } from "../../../sim/host.ts";
 import { GrpcStub } from "./stub.ts";
@@ -12,7 +12,7 @@ export const CLIENT_SETTINGS = {
   timeoutUs: { kind: "choice", of: [4_000_000], about: "how long a client waits for a response" },
 } as const;
 
-/** etcd and `seedbed serve etcd` take the same flags. */
+/** Returns the command-line flags of one cluster member. etcd and `seedbed serve etcd` take the same flags. */
 export function memberFlags({ name, address, directory }: LiveNode, { nodes, addresses }: LiveContext): string[] {
   return [
     `--name=${name}`,
@@ -25,7 +25,7 @@ export function memberFlags({ name, address, directory }: LiveNode, { nodes, add
   ];
 }
 
-/** The stub of one client, which stays with its member through all faults. */
+/** Returns the gRPC stub of one client. The client sends its calls to the same member throughout all faults. */
 export function stubOf(host: Host, context: LiveContext, requestsProgress: boolean = true): GrpcStub {
   const home = context.clients.indexOf(host.name) % context.nodes.length;
   const timeoutUs = Number(context.settings["timeoutUs"]);
@@ -40,7 +40,7 @@ export async function isHealthy({ name }: LiveNode, context: LiveContext): Promi
   return kind === "answered";
 }
 
-/** The member that claims to lead in the highest term. */
+/** Returns the member that claims to be the leader in the highest term, or an empty list if none does. */
 export async function leader(context: LiveContext): Promise<readonly string[]> {
   const { nodes } = context;
   const all = await probe(context, (stub) => Promise.all(nodes.map((_, i) => stub.call("maintenance/status", {}, i))));

@@ -10,10 +10,10 @@ export const PATHS: ReadonlyMap<string, string> = new Map(
 );
 export const FRAME_HEADER_BYTES = 5;
 
-/** `code` is the gRPC status, or -1 if none came. */
+/** The reply to a gRPC call. `code` is the gRPC status, or -1 if none was received. */
 export type Reply = { readonly code: number; readonly message: string; readonly body: Buffer };
 
-/** `bytes` has one character for each byte. */
+/** Wraps an encoded message in a gRPC frame. `bytes` is a Latin-1 string with one character per byte. */
 export function grpcFrame(bytes: string): Buffer {
   const frame = Buffer.from(`\0\0\0\0\0${bytes}`, "latin1");
   frame.writeUInt32BE(bytes.length, 1);
@@ -30,7 +30,7 @@ export class GrpcClient {
     this.#options = options;
   }
 
-  /** Connects again if the connection has ended. */
+  /** The HTTP/2 session. It is reconnected if the previous connection has ended. */
   get session(): http2.ClientHttp2Session {
     if (this.#session === null || this.#session.closed || this.#session.destroyed)
       this.#session = http2.connect(this.#url, this.#options).on("error", () => undefined);
@@ -48,7 +48,7 @@ export class GrpcClient {
     return replyOf(stream);
   }
 
-  /** Rejects unless the call succeeds. */
+  /** Performs a unary gRPC call and returns the decoded response. Rejects unless the status is OK. */
   async call<M extends Method>(method: M, fields: Partial<RequestOf<M>> = {}): Promise<ResponseOf<M>> {
     const [asked, answered] = METHODS[method];
     const frame = grpcFrame(encodeBytes(asked, make(asked, fields as object)));

@@ -1,6 +1,7 @@
 /**
- * Clients add to a set in one key by reading and rewriting it under a lock. Some stall in between, as in a long garbage
- * collection, and their lease expires. Without fencing, such a client then overwrites what later holders have added.
+ * A live workload in which clients add to a set in one etcd key by reading and rewriting it under a lock. Some clients
+ * stall in between, as in a long garbage collection, and their lease expires. Without fencing, such a client then
+ * overwrites what later holders have added.
  */
 import { type Fields, listOf, textOf } from "../../../checkers/etcd/requests.ts";
 import { satisfies } from "../../../run/named-checks.ts";
@@ -15,12 +16,15 @@ import { outcomeOf } from "./register.ts";
 const KEY = "set";
 const TTL = 2;
 const RENEW_EVERY_US = 500_000;
-/** Each client stalls in its second addition, and then once in this many. */
+/** A client that stalls does so in its second addition to the set, and then once in this many additions. */
 const STALL_EVERY = 12;
 
 type Addition = { readonly element: number; readonly stallUs: number; readonly isFenced: boolean };
 
-/** With `isFenced`, the write is a transaction that requires the lock's key to exist. */
+/**
+ * Returns the workload that adds to a set under an etcd lock. With `isFenced`, the write is a transaction that requires
+ * the lock's key to still exist.
+ */
 export function guardedSetWorkload(title: string, isFenced: boolean): LiveWorkload {
   return {
     title,

@@ -9,7 +9,10 @@ import { refuseOperation } from "../../../systems/kv/operation.ts";
 import { asKv, kvKeys, kvOperations } from "../../../scenarios/kv/workload.ts";
 import { CLIENT_SETTINGS, stubOf } from "./cluster.ts";
 
-/** With `serializable`, members answer reads from their own state, which is not linearizable. */
+/**
+ * Returns the register workload. With `serializable`, members serve reads from their local state, which is not
+ * linearizable.
+ */
 export function registerWorkload(title: string, serializable: boolean): LiveWorkload {
   return {
     title,
@@ -30,7 +33,7 @@ export function registerWorkload(title: string, serializable: boolean): LiveWork
         context as unknown as KvContext,
         Math.ceil(operationsMax / clients.length),
       );
-      // Half of the clients only read, so that a member that is cut off is still read while its writers wait.
+      // Half of the clients only read, so that a partitioned member still receives reads while its writers are blocked.
       return operations.map((each) => (each.process < clients.length / 2 ? each : { ...each, f: "get", value: null }));
     },
     livenessOperations: (process) => [{ process, afterUs: 0, f: "put", key: "alive", value: `p${process}` }],

@@ -1,4 +1,4 @@
-/** etcd's gRPC API for the workloads, with exactly one attempt for each call. */
+/** A client of etcd's gRPC API for the live workloads. It makes exactly one attempt for each call. */
 import { type ClientHttp2Stream, constants } from "node:http2";
 import type { StreamingStub } from "../../../scenarios/etcd/stub.ts";
 import type { Outcome, Watch } from "../../../systems/etcd/client.ts";
@@ -20,7 +20,7 @@ export type StubOptions = {
   readonly requestsProgress?: boolean;
 };
 
-/** A request may take effect despite these errors. */
+/** The etcd errors after which a request may still have taken effect. */
 const INDEFINITE: readonly ErrorName[] = ["timeout", "leader-changed", "not-the-leader", "no-space"];
 
 export class GrpcStub implements StreamingStub {
@@ -34,7 +34,10 @@ export class GrpcStub implements StreamingStub {
     this.#streams = options.home;
   }
 
-  /** The outcome is `refused` only if nothing was sent, or if the member returned a definite error. */
+  /**
+   * Performs one call. The outcome is `refused` only if nothing was sent, or if the member returned an error that rules
+   * out any effect.
+   */
   async call<M extends Method>(
     method: M,
     fields: Partial<RequestOf<M>>,
@@ -44,7 +47,8 @@ export class GrpcStub implements StreamingStub {
     const stream = await this.#open(server, method === "lease/keepalive" ? KEEP_ALIVE_PATH : PATHS.get(method)!);
     if (stream === null) return { kind: "refused", error: null };
     const timer = setTimeout(() => {
-      // After a partition, TCP's backoff could keep this connection silent for a long time.
+      // On a timeout, close the whole connection. After a partition, TCP's backoff could keep it silent for a long
+      // time.
       stream.session?.destroy();
       stream.destroy();
     }, this.#options.timeoutUs / 1000);
@@ -122,9 +126,12 @@ export class GrpcStub implements StreamingStub {
     return stream;
   }
 
-  /** Null if no connection could be made. */
+  /**
+   * Opens a stream to a member, waiting for the connection if necessary. Returns null if it cannot connect within the
+   * timeout.
+   */
   async #open(server: number, path: string): Promise<ClientHttp2Stream | null> {
-    const member = this.#members[server]!; // below the length
+    const member = this.#members[server]!; // `server` is a valid member index
     const { session } = member;
     if (session.connecting) {
       await new Promise<void>((resolve) => {
@@ -147,7 +154,7 @@ function frameOf<N extends MessageName>(message: N, fields: object): Buffer {
   return grpcFrame(encodeBytes(message, make(message, fields)));
 }
 
-/** Nothing is delivered after this. */
+/** Cancels a gRPC stream. No response is delivered afterwards. */
 function cancel(stream: ClientHttp2Stream): void {
   stream.removeAllListeners("data").close(constants.NGHTTP2_CANCEL);
   stream.resume();

@@ -1,4 +1,7 @@
-/** The workloads of the etcd targets. Most are those of the simulated store, with its checks. */
+/**
+ * The workloads of the etcd targets of `seedbed live`. Most reuse the operations and checks of the simulated etcd
+ * store.
+ */
 import { type Fields, plain, textOf } from "../../../checkers/etcd/requests.ts";
 import type { LiveTarget, LiveWorkload } from "../../../run/live/index.ts";
 import type { Check, PlannedOperation } from "../../../run/scenario.ts";
@@ -30,9 +33,9 @@ import { registerWorkload } from "./register.ts";
 const WATCH_TO_END_US = 20_000_000;
 
 export type Server = {
-  /** It deletes the key of a lock request whose client has gone. */
+  /** True if the server deletes the key of a waiting lock request when its client disconnects. */
   readonly dropsWaiters: boolean;
-  /** The default of the setting of that name. */
+  /** The default of the setting `avoidsKnownBugs`, which omits requests that trigger known bugs of etcd. */
   readonly avoidsKnownBugs: boolean;
 };
 
@@ -86,7 +89,7 @@ function storeWorkload(server: Server, { title, operations, hasLeases = false, c
       return new EtcdProcess(host, { client, servers, direct: (knowledge) => askAll(client, servers, knowledge) });
     },
     operations: (random, context) => {
-      // Twice the operations that can be invoked, since some are left out.
+      // Generate twice as many operations as can be invoked, because `adapted` drops some.
       const turns = Math.ceil((2 * context.operationsMax) / context.clients.length);
       return operations(random, asEtcd(context), turns).flatMap((operation) => adapted(operation, context.settings));
     },
@@ -105,12 +108,18 @@ function storeWorkload(server: Server, { title, operations, hasLeases = false, c
   };
 }
 
-/** The generators read only the settings that `storeWorkload` declares. */
+/**
+ * Casts a live context to that of the simulated scenario. This is safe because the operation generators read only the
+ * settings that `storeWorkload` declares.
+ */
 function asEtcd(context: object): EtcdContext {
   return context as EtcdContext;
 }
 
-/** Sends one read or renewal to every member, so that a deposed leader is asked too. */
+/**
+ * Implements the `ask-all` operation, which sends one read or lease renewal to every member, so that a deposed leader
+ * is tested too.
+ */
 function askAll(stub: EtcdStub, servers: number, knowledge: Knowledge): Direct {
   return {
     invoke: async (_, planned) => {

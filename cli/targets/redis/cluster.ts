@@ -14,7 +14,10 @@ export function ask({ addresses }: LiveContext, node: string, ...words: string[]
   return command(addresses[node]!, PORT, words, TIMEOUT_US); // every node has an address
 }
 
-/** Keeps an existing configuration, because a failover is recorded there. */
+/**
+ * Writes the node's configuration file and returns its command line. An existing file is kept, because Redis records a
+ * failover in it.
+ */
 export function start({ name, address, directory }: LiveNode, { addresses }: LiveContext): string[] {
   const isSentinel = SENTINELS.includes(name);
   const sentinel = [
@@ -32,7 +35,7 @@ export function start({ name, address, directory }: LiveNode, { addresses }: Liv
   return [isSentinel ? "redis-sentinel" : "redis-server", file];
 }
 
-/** The server that this Sentinel takes for the primary. */
+/** Returns the name of the server that this Sentinel reports as the primary. */
 export async function primaryBy(context: LiveContext, sentinel: string): Promise<string> {
   const [address] = (await ask(context, sentinel, "SENTINEL", "get-master-addr-by-name", GROUP)) as readonly Reply[];
   const server = SERVERS.find((name) => context.addresses[name] === address);
@@ -40,13 +43,16 @@ export async function primaryBy(context: LiveContext, sentinel: string): Promise
   return server;
 }
 
-/** The server that a majority of Sentinels takes for the primary. */
+/** Returns the server that a majority of Sentinels report as the primary, or an empty list if there is no majority. */
 export async function primary(context: LiveContext): Promise<readonly string[]> {
   const votes = await Promise.all(SENTINELS.map((sentinel) => primaryBy(context, sentinel).catch(() => null)));
   return SERVERS.filter((server) => votes.filter((vote) => vote === server).length > SENTINELS.length / 2);
 }
 
-/** A Sentinel agrees with the majority and could authorize a failover. A server has the role that the majority expects. */
+/**
+ * True if a node is healthy. A Sentinel must know the other Sentinels and agree with the majority about the primary. A
+ * server must have the role that the majority expects.
+ */
 export async function isHealthy({ name }: LiveNode, context: LiveContext): Promise<boolean> {
   const [expected] = await primary(context);
   if (SENTINELS.includes(name)) {

@@ -4,10 +4,13 @@ import { commandOf, plainLeaves, respAt } from "../../../servers/redis/resp.ts";
 
 export type Reply = string | number | null | readonly Reply[];
 
-/** The command had no effect: it was not sent, or the server returned an error. */
+/** The error for a Redis command that had no effect: it was not sent, or the server returned an error. */
 export class Refused extends Error {}
 
-/** Rejects with Refused, or with another error if the command may have been executed. */
+/**
+ * Sends one Redis command on a new connection. Rejects with `Refused` if the command had no effect, and with another
+ * error if it may have been executed.
+ */
 export function command(host: string, port: number, words: readonly string[], timeoutUs: number): Promise<Reply> {
   return new Promise((resolve, reject) => {
     let isSent = false;

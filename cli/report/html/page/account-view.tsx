@@ -1,4 +1,4 @@
-/** The account of routes: a row for each route, and what the tests left out. */
+/** Renders a service's route report: a row for each route, and what was left untested. */
 import type { JSX } from "preact";
 import type { PageAccount } from "../page-data.ts";
 

@@ -1,11 +1,14 @@
-/** What a service did, as tables: the steps that led to its failure, and everything around the selected record. */
+/**
+ * Renders a service's activity as tables: the steps that led to its failure, and the requests and log lines around the
+ * selected record.
+ */
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { counted } from "../../../../runtime/text/numbers.ts";
 import type { PageActivity, PageService } from "../page-data.ts";
 import { milliseconds } from "./model.ts";
 
-/** Rows before and after the selected one. */
+/** Number of activity rows that are rendered before and after the selected row. */
 const AROUND = 150;
 
 type Props = {

@@ -1,5 +1,6 @@
 /**
- * The page of a campaign: its verdict, what failed, a row for each scenario, and which faults made a difference where.
+ * Renders a campaign's HTML page: its verdict, its failures, a row for each scenario, and which faults had an effect in
+ * which scenario.
  */
 import type { JSX } from "preact";
 import { counted, grouped } from "../../../../runtime/text/numbers.ts";
@@ -122,7 +123,7 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
   );
 }
 
-/** Of several runs: the sum, or the median where it says so. */
+/** Returns the cells of a scenario's row: totals over its runs, followed by medians per run and percentages. */
 function cellsOf(row: CampaignPageScenario, hasKnown: boolean): string[] {
   const { runs, held, failed, known = 0, unknown, operations, events, wallMsMedian, floors } = row;
   const { completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian } = floors;
@@ -144,7 +145,7 @@ function cellsOf(row: CampaignPageScenario, hasKnown: boolean): string[] {
   ];
 }
 
-/** The share of strikes that made an observable difference. */
+/** Renders how many faults of each kind were injected in each scenario, shaded by the share that had an effect. */
 function Faults({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   const kinds = [...new Set(page.scenarios.flatMap(({ faults }) => Object.keys(faults)))].sort();
   if (kinds.length === 0) return page.episodes.length > 0 ? null : <p>No fault was injected.</p>;
@@ -162,7 +163,10 @@ function Faults({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   );
 }
 
-/** Rare branches: one that a scenario never reached is not tested there. */
+/**
+ * Renders how often each scenario reached each mark (a named place in the code). A mark that was never reached is
+ * untested there.
+ */
 function Marks({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   const marks = [...new Set(page.scenarios.flatMap((scenario) => Object.keys(scenario.marks)))].sort();
   if (marks.length === 0) return null;
@@ -185,7 +189,7 @@ function Marks({ page }: { readonly page: CampaignPage }): JSX.Element | null {
 
 type Cell = { readonly count: number; readonly share: number; readonly title: string };
 
-/** A column for each scenario. */
+/** Renders a table of shaded counts, with a column for each scenario. */
 function Matrix(props: {
   readonly title: string;
   readonly page: CampaignPage;

@@ -1,4 +1,4 @@
-/** What every canvas of the page needs: its width, and the colours of the reader's scheme. */
+/** Helpers for the page's canvases: their width, and the colours of the browser's light or dark scheme. */
 import type { RefObject } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { COLOR_NAMES, type Colors } from "./picture.ts";
@@ -8,7 +8,10 @@ export function colorsNow(): Colors {
   return Object.fromEntries(COLOR_NAMES.map((name) => [name, style.getPropertyValue(`--${name}`).trim()])) as Colors;
 }
 
-/** True while the reader's system is dark; a canvas is drawn again when that changes. */
+/**
+ * A hook that returns true while the browser prefers a dark colour scheme, so that a canvas is redrawn when that
+ * changes.
+ */
 export function useDark(): boolean {
   const media = matchMedia("(prefers-color-scheme: dark)");
   const [isDark, setDark] = useState(media.matches);
@@ -20,7 +23,7 @@ export function useDark(): boolean {
   return isDark;
 }
 
-/** The width of the room around an element, in pixels; 0 before it is known. */
+/** A hook that returns the width in pixels of the element's parent, or 0 before it has been measured. */
 export function useWidth(element: RefObject<HTMLElement | null>): number {
   const [width, setWidth] = useState(0);
   useEffect(() => {

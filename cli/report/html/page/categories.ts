@@ -1,4 +1,4 @@
-/** The kinds of record that a reader can hide. */
+/** The categories of trace records, which the user can show or hide in the HTML report. */
 import type { RunModel } from "./model.ts";
 
 const COMPONENTS = ["client", "net", "disk", "host", "log", "observe", "nemesis"] as const;
@@ -18,7 +18,7 @@ export const LABELS: { readonly [category in Category]: string } = {
 
 export const HIDDEN_AT_FIRST: ReadonlySet<Category> = new Set(["observe", "packet", "polling"]);
 
-/** By record. */
+/** Returns the category of each trace record. */
 export function categoriesOf({ page, action }: RunModel): readonly Category[] {
   const byAction = page.actions.map(categoryOf);
   return Array.from(action, (each, i) => page.service?.noise[i] || byAction[each]!);

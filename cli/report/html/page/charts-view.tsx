@@ -1,6 +1,6 @@
 /**
- * Latency and throughput against faults: over time, on the axis of the diagram, and as histograms of the operations
- * that met a fault and of those that did not.
+ * Charts of operation latency and throughput: over time, on the diagram's time axis, and as latency histograms of the
+ * operations that did and did not overlap a fault.
  */
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
@@ -14,7 +14,7 @@ const LATENCY = 66;
 const THROUGHPUT = 34;
 const HEIGHT = LATENCY + THROUGHPUT + 4;
 const DECADES = [100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
-/** Pixels of a bar of throughput. */
+/** Width in pixels of one bar of the throughput chart. */
 const BAR = 8;
 
 export function ChartsView({ model, view }: { readonly model: RunModel; readonly view: View }): JSX.Element {
@@ -85,7 +85,7 @@ function drawCharts(
   }
 }
 
-/** When any fault was active that made a difference. */
+/** Returns the merged time spans during which any fault with an effect was active. */
 function faultTimes({ page, endUs }: RunModel): Span[] {
   const times: Span[] = [];
   for (const { startUs, endUs: healUs, effects } of page.faults.toSorted((x, y) => x.startUs - y.startUs)) {
@@ -153,7 +153,7 @@ export function LatencyHistograms({ model }: { readonly model: RunModel }): JSX.
   );
 }
 
-/** Buckets of one percent are finer than pixels: some stand together in a bar. */
+/** Renders a latency histogram. Its buckets, 1% wide, are finer than a pixel, so several are combined in each bar. */
 function Bars({ histogram, color }: { readonly histogram: Histogram; readonly color: string }): JSX.Element {
   const counts = new Array<number>(COLUMNS).fill(0);
   const least = Math.log10(DECADES[0]!);

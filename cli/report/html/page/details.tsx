@@ -1,6 +1,6 @@
 /**
- * The selected record: its data, what led to it and what it led to, what its host and the logs said around it, and what
- * was known of each host then.
+ * Renders the details of the selected trace record: its data, its causes and effects, nearby records and log lines, and
+ * the state of each host at that time.
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -12,7 +12,10 @@ import { wordsOf } from "./words.ts";
 const EFFECTS_MAX = 12;
 const AROUND = 6;
 const LOGS = 5;
-/** Of the other hosts: how many are shown whole, and how many in a list that is open. */
+/**
+ * The other hosts' states are initially expanded if there are at most this many. With more than `HOSTS_LISTED`, the
+ * list of hosts is collapsed too.
+ */
 const HOSTS_OPEN = 4;
 const HOSTS_LISTED = 12;
 
@@ -23,7 +26,7 @@ export function Details(props: Props & { readonly onPreviousChange: () => void }
   const { service } = model.page;
   const chain = model.chainOf(selected).filter((i) => i !== selected && service?.noise[i] !== "packet");
   const effects = model.effectsOf(selected, EFFECTS_MAX);
-  // A service has its log lines among its requests.
+  // A service's page already shows log lines in its table of requests.
   const logs = service === null ? logsAround(model, selected) : [];
   return (
     <div class="details">
@@ -64,7 +67,7 @@ export function Details(props: Props & { readonly onPreviousChange: () => void }
   );
 }
 
-/** What the host did just before and after. */
+/** Renders the records of the selected record's host just before and after it. */
 function Around({ model, selected, onSelect }: Props): JSX.Element {
   const { service } = model.page;
   const all = model.ofHost[model.host[selected]!]!;
@@ -79,7 +82,7 @@ function Around({ model, selected, onSelect }: Props): JSX.Element {
   );
 }
 
-/** The nearest lines that programs logged or printed, on any host. */
+/** Returns the records of the log lines nearest to the selected record, on any host. */
 function logsAround(model: RunModel, selected: number): number[] {
   const isLog = model.page.actions.map((action) => action === "host.log" || action === "host.print");
   if (!isLog.includes(true)) return [];
@@ -131,7 +134,7 @@ function States(props: Props & { readonly onPreviousChange: () => void }): JSX.E
 
 type OfHost = { readonly model: RunModel; readonly host: number; readonly selected: number };
 
-/** Its state is only looked up while it is open. */
+/** Renders another host's state as a collapsible section. The state is computed only while the section is open. */
 function OtherHost(props: OfHost & { readonly isFirstOpen: boolean }): JSX.Element {
   const { model, host, selected, isFirstOpen } = props;
   const [isOpen, setOpen] = useState(isFirstOpen);

@@ -1,6 +1,6 @@
 /**
- * The diagram with wheel, drag and click. The canvas is as high as the window needs it; further lanes are reached by
- * scrolling.
+ * The interactive space-time diagram, with zooming, panning and selection. The canvas has a maximum height; further
+ * host lanes are reached by scrolling.
  */
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -12,13 +12,13 @@ import { milliseconds, type RunModel } from "./model.ts";
 import { AXIS, CURVE, FAULT_ROW, faultsTop, GUTTER, headOf, LANE, shareAt, timeAt, type View } from "./picture.ts";
 import { wordsOf } from "./words.ts";
 
-/** Lanes of about a dozen hosts. */
+/** Maximum height of the diagram in pixels, enough for the lanes of about a dozen hosts. */
 const HEIGHT_MAX = 620;
 const BORDERS = 2;
-/** A click that moved less is not a drag. */
+/** A pointer that moves at most this many pixels while pressed makes a click, not a drag. */
 const DRAG_PIXELS = 4;
 const REACH_PIXELS = 12;
-/** Turned so far, or further, the wheel zooms by the root of two. */
+/** A wheel step of this many pixels or more zooms by the maximum factor, the square root of two. */
 const ZOOM_PIXELS = 100;
 
 export function DiagramView(props: {
@@ -47,14 +47,14 @@ export function DiagramView(props: {
     if (width === 0) return;
     const element = canvas.current!;
     const ratio = devicePixelRatio;
-    // Setting a size also clears the canvas and what it holds of fonts.
+    // Set the size only if it has changed, because setting it clears the canvas and its font state.
     if (element.width !== width * ratio) element.width = width * ratio;
     if (element.height !== height * ratio) element.height = height * ratio;
     const context = element.getContext("2d", { alpha: false })!;
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     draw(context, model, { view, width, height, scrollTop, selected, chain, isShown, matches, colors });
   }, [model, view, width, height, scrollTop, selected, isShown, matches, colors]);
-  // A host of which something is selected comes into view.
+  // The scrolling container. The effect below scrolls the selected record's host into view.
   const room = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const host = selected === null ? -1 : model.host[selected]!;
@@ -64,11 +64,12 @@ export function DiagramView(props: {
   }, [selected]);
 
   const onWheel = (event: WheelEvent): void => {
-    // Without a key the wheel scrolls the page.
+    // Without Ctrl or Shift, let the wheel scroll the page.
     if (!event.ctrlKey && !event.shiftKey) return;
     event.preventDefault();
     const at = shareAt(width, event.offsetX);
-    // With Shift some browsers turn the wheel sideways. A touchpad sends many small steps, a wheel few large ones.
+    // With Shift, some browsers report the wheel as horizontal. The step is clamped, because a touchpad sends many
+    // small steps and a wheel a few large ones.
     const turned = event.deltaY === 0 ? event.deltaX : event.deltaY;
     const factor = 2 ** (Math.min(Math.max(turned, -ZOOM_PIXELS), ZOOM_PIXELS) / ZOOM_PIXELS / 2);
     onView(reframed(view, at - at * factor, at + (1 - at) * factor));
@@ -89,7 +90,7 @@ export function DiagramView(props: {
       element.removeEventListener("pointermove", move);
       element.removeEventListener("pointerup", up);
       element.removeEventListener("pointercancel", up);
-      // Cancelled: the finger scrolls the page.
+      // Select nothing on "pointercancel", which means that a touch has started to scroll the page.
       if (!isDrag && last.type === "pointerup") onSelect(recordAt(event.offsetX, event.offsetY));
     };
     canvas.current!.addEventListener("pointermove", move);
@@ -145,7 +146,10 @@ type Place = {
   readonly isShown: readonly boolean[];
 };
 
-/** The record that a point of the diagram means: the nearest in its lane, a strike, or what the curve shows. */
+/**
+ * Returns the record that a point in the diagram selects: the nearest record in that lane, the start of a fault, or an
+ * event on the failure rate curve. Null if there is none.
+ */
 function meantBy(model: RunModel, place: Place, { x, y }: { readonly x: number; readonly y: number }): number | null {
   const timeUs = timeAt(place, x);
   const reachUs = timeAt(place, x + REACH_PIXELS) - timeUs;

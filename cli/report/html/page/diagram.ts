@@ -1,4 +1,7 @@
-/** The space-time diagram on a canvas: a lane for each host, time from left to right. Only what is in view is drawn. */
+/**
+ * Draws the space-time diagram on a canvas: a lane for each host, with time from left to right. Only the visible part
+ * is drawn.
+ */
 import { drawFolds, drawHead } from "./draw-head.ts";
 import { drawArrows, drawLosses, drawRecords, drawSelection } from "./draw-records.ts";
 import { drawSteps } from "./draw-steps.ts";
@@ -50,7 +53,7 @@ function drawLanes(painter: Painter): void {
   }
 }
 
-/** The shade of a lane while its host has this role. Followers, the usual case, have none. */
+/** Returns the shade of a lane while its host has this role, or null for other roles, such as follower. */
 export function shadeOf(role: string): "down" | "leader" | "candidate" | null {
   if (role === "down" || role === "paused") return "down";
   if (/leader|primary/.test(role)) return "leader";
@@ -62,7 +65,7 @@ export function roleColor(role: string, colors: Colors): string | null {
   return shade === null ? null : colors[shade];
 }
 
-/** A line under each host that a fault strikes. */
+/** Draws a line under the lane of each host that a fault affects, for the fault's duration. */
 function drawStruck(painter: Painter): void {
   const { context, model, picture, y, firstHost, lastHost } = painter;
   context.fillStyle = picture.colors.fault;
@@ -76,7 +79,7 @@ function drawStruck(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** A tick shows when an operation can have taken effect. */
+/** Draws each operation as a bar in its client's lane, with a tick at its linearization point. */
 function drawOperations(painter: Painter): void {
   const { context, model, picture, x, y, firstHost, lastHost } = painter;
   const { colors, view, width } = picture;
@@ -96,7 +99,9 @@ function drawOperations(painter: Painter): void {
   }
 }
 
-/** Of a long run the page holds the records of a part. */
+/**
+ * Greys out the time ranges for which the page has no records. The page of a long run contains only part of the trace.
+ */
 function drawMissing(painter: Painter): void {
   const { context, model, picture, head } = painter;
   const { window } = model.page;
@@ -111,7 +116,7 @@ function drawMissing(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** Where the run and the one that holds part. */
+/** Draws a dashed line at the time at which the passing run diverges from this run. */
 function drawParting({ context, model, picture, x, head }: Painter): void {
   const { comparison } = model.page;
   if (comparison === null) return;

@@ -1,4 +1,4 @@
-/** Above the lanes: the axis of time, how the failure became certain, and the faults. */
+/** Draws the area above the diagram's lanes: the time axis, the failure rate curve, and the faults. */
 import { placeOf } from "./folds.ts";
 import { AXIS, band, CURVE, cutTo, FAULT_ROW, faultsTop, GUTTER, type Painter } from "./picture.ts";
 
@@ -12,7 +12,7 @@ export function drawHead(painter: Painter): void {
   drawAxis(painter);
 }
 
-/** Each fault with its kind and the hosts that it strikes; pale when nothing came of it. */
+/** Draws each fault as a band labelled with its kind and hosts. A fault without an effect is paler. */
 function drawFaults(painter: Painter): void {
   const { context, model, picture, x } = painter;
   const { colors, width, view } = picture;
@@ -37,7 +37,10 @@ function drawFaults(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** The share of futures that fail when everything up to this moment is kept: where it jumps, the failure was decided. */
+/**
+ * Draws the share of reruns that fail when everything up to each moment is kept the same. The curve jumps where timing
+ * decides the failure.
+ */
 function drawCurve({ context, model, picture, x }: Painter): void {
   const { curve, decisiveEvent } = model.page.explanation!;
   const { colors, width } = picture;
@@ -82,7 +85,7 @@ function drawCurve({ context, model, picture, x }: Painter): void {
     const room = context.measureText(label).width;
     const isRoomRight = left + room + 16 < width;
     const start = isRoomRight ? left + 8 : left - 8 - room;
-    // The curve must not strike it out.
+    // Clear the label's background, so that the curve does not run through the text.
     context.fillStyle = colors.background;
     context.fillRect(start - 3, (top + bottom) / 2 - 7, room + 6, 14);
     context.fillStyle = colors.accent;
@@ -97,7 +100,7 @@ function drawAxis({ context, picture, x }: Painter): void {
   const step = stepFor(
     (placeOf(view, view.toUs) - placeOf(view, view.fromUs)) / Math.max(2, Math.floor((width - GUTTER) / 110)),
   );
-  // Each part between two folds has its own ticks.
+  // Draw ticks separately for each part of the axis between folds (compressed idle periods).
   for (let i = 0; i <= folded.length; i++) {
     const fromUs = Math.max(view.fromUs, folded[i - 1]?.toUs ?? view.fromUs);
     const toUs = Math.min(view.toUs, folded[i]?.fromUs ?? view.toUs);
@@ -111,7 +114,7 @@ function drawAxis({ context, picture, x }: Painter): void {
   }
 }
 
-/** A veil over each fold, with the time that it holds. */
+/** Draws a translucent band over each fold (a compressed idle period), labelled with its duration. */
 export function drawFolds(painter: Painter, height: number): void {
   const { context, picture, x } = painter;
   context.textAlign = "center";
@@ -129,7 +132,7 @@ export function drawFolds(painter: Painter, height: number): void {
   context.textAlign = "start";
 }
 
-/** 1, 2 or 5 times a power of ten, at least `least`. */
+/** Returns the smallest tick interval of 1, 2 or 5 times a power of ten that is at least `least`. */
 function stepFor(least: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(least, 1)));
   return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= least) ?? 10 * power;

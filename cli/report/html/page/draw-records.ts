@@ -1,14 +1,14 @@
 /**
- * The records of the hosts and the messages between them. Where records are denser than pixels, a column of pixels
- * stands for all records of its time. Arrows of all messages are drawn while they can be told apart; what led to the
- * selected record always is, and the rest is dimmed then.
+ * Draws the hosts' trace records and the messages between them. Where there are too many records for dots, a bar shows
+ * their density. Message arrows are drawn only while there are few enough to distinguish. The causes of the selected
+ * record are always drawn, and the rest is then dimmed.
  */
 import { lowerBound, type RunModel } from "./model.ts";
 import { type Colors, GUTTER, type Painter } from "./picture.ts";
 
 const ARROWS_MAX = 2_000;
 const DOTS_MAX = 20_000;
-/** Pixels of a column where records are dense. */
+/** Width in pixels of one bar of the density view, which replaces the dots when there are too many records. */
 const COLUMN = 2;
 const DENSITY_HEIGHT_MAX = 14;
 const DIMMED = 0.45;
@@ -33,12 +33,14 @@ export function drawArrows(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** Many lines make a wall: the more there are, the paler each is. */
+/**
+ * Returns the opacity for drawing this many lines. More lines are paler, so that they do not merge into a solid area.
+ */
 function opacityOf(lines: number): number {
   return Math.min(0.6, Math.max(0.16, 6 / Math.sqrt(lines + 1)));
 }
 
-/** A lost message: a part of its way, and a cross. */
+/** Draws each lost message as a short line towards its destination, ending in a cross. */
 export function drawLosses({ context, model, picture, x, y, firstHost, lastHost }: Painter): void {
   const { view, isShown, colors, selected } = picture;
   const { lost, lostTo } = model;
@@ -65,7 +67,7 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
   context.globalAlpha = 1;
 }
 
-/** A line from one record to another, with a head where there is room for one. */
+/** Adds a line from one record to another to the current path, with an arrowhead if it is long enough. */
 function arrow({ context, model, x, y }: Painter, from: number, to: number): void {
   const x1 = x(model.timeUs[from]!);
   const y1 = y(model.host[from]!);
@@ -91,7 +93,7 @@ export function drawRecords(painter: Painter): void {
   drawMatches(painter, first, last);
 }
 
-/** Records of one colour on one pixel are one dot. */
+/** Draws each visible record as a dot. Records of the same colour at the same pixel are drawn only once. */
 function drawDots(painter: Painter): void {
   const { context, model, picture, x, y, firstHost, lastHost } = painter;
   const { isShown, colors, selected } = picture;
@@ -119,18 +121,21 @@ function drawDots(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** The records of a host, and which of them are in view. */
+/** Returns a host's records, with the start and end indexes of those in the visible time range. */
 function inView({ model, picture }: Painter, host: number): readonly [Int32Array, number, number] {
   const records = model.ofHost[host]!;
   return [records, model.firstAt(picture.view.fromUs, records), model.firstAt(picture.view.toUs + 1, records)];
 }
 
-/** A bar for each column, as high as it holds records, on a logarithmic scale; bars of one height are one. */
+/**
+ * Draws the density of records as bars, whose height is logarithmic in the number of records. Adjacent bars of equal
+ * height are drawn as one rectangle.
+ */
 function drawDensity(painter: Painter): void {
   const { context, model, picture, x, y, firstHost, lastHost } = painter;
-  // The last record stands on the right edge itself.
+  // Allocate one extra column, because the last record can lie exactly on the right edge.
   const counts = new Uint32Array(Math.ceil(picture.width / COLUMN) + 1);
-  // Above the line of a client stand its operations.
+  // A client's bars are drawn below its lane's line, because its operations are drawn above it.
   const isClient = model.page.hosts.map(() => false);
   for (const { host } of model.page.operations) isClient[host] = true;
   context.fillStyle = picture.colors.net;
@@ -202,7 +207,7 @@ export function drawSelection(painter: Painter): void {
   context.stroke();
 }
 
-/** What is nearest in the lane under the pointer, within reach. */
+/** Returns the visible record of `host` that is nearest to `timeUs`, or null if none is within `reachUs`. */
 export function nearestRecord(
   model: RunModel,
   host: number,

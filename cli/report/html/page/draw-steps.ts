@@ -1,4 +1,4 @@
-/** The numbers of the explanation's steps, where they happened in the diagram. */
+/** Draws the numbers of the explanation's steps at their positions in the diagram. */
 import type { Painter } from "./picture.ts";
 import { stepsIn } from "./selection.ts";
 
@@ -6,7 +6,7 @@ const RADIUS = 7;
 
 export function drawSteps({ context, model, picture, x, y }: Painter): void {
   const { colors } = picture;
-  // By host: where its last number stands. The next one is moved aside rather than drawn over it.
+  // The x position of the last step number drawn for each host. The next number is moved right to avoid an overlap.
   const taken = new Map<number, number>();
   const clients = new Set(model.page.operations.map(({ host }) => host));
   context.textAlign = "center";
@@ -14,7 +14,7 @@ export function drawSteps({ context, model, picture, x, y }: Painter): void {
     const host = record === null ? -1 : model.host[record]!;
     if (host < 0 || timeUs < picture.view.fromUs) continue;
     const left = Math.max(x(timeUs), (taken.get(host) ?? Number.NEGATIVE_INFINITY) + 2 * RADIUS + 1);
-    // Operations stand above the line of a client.
+    // Draw the number below a client's line, because the client's operations are drawn above it.
     const top = y(host) + (clients.has(host) ? 1 : -1) * (RADIUS + 3);
     taken.set(host, left);
     context.fillStyle = mark === "" ? colors.faint : mark === "fault" ? colors.fault : colors.accent;

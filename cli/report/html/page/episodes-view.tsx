@@ -1,4 +1,7 @@
-/** The findings of episodes. The messages of the two requests stand side by side, in the order in which they left. */
+/**
+ * Renders the findings of a service's episodes. The messages of the two concurrent requests appear in two columns, in
+ * the order in which they were sent.
+ */
 import type { JSX } from "preact";
 import type { PageEpisodes } from "../page-data.ts";
 

@@ -1,20 +1,26 @@
-/** Folded time: the diagram shortens the waits between the steps of a failure, so that all of them fit in one view. */
+/**
+ * Folds the diagram's time axis: it compresses the idle periods between the steps of a failure, so that all steps fit
+ * in one view.
+ */
 
 type Span = { readonly fromUs: number; readonly toUs: number };
 
-/** The spans are in order, and each is drawn as if it lasted `lengthUs`. */
+/** The compressed periods of the time axis, in order. Each span is drawn as if it lasted `lengthUs`. */
 export type Folds = { readonly spans: readonly Span[]; readonly lengthUs: number };
 
 export type View = Span & { readonly folds?: Folds | undefined };
 
 const FOLDS_MAX = 6;
-/** The time that stays unfolded between two steps is at least this, and this many times their usual distance. */
+/**
+ * The time left uncompressed between two steps is at least this long, and at least `KEPT_GAPS` times the median gap
+ * between steps.
+ */
 const KEPT_US_MIN = 2_000;
 const KEPT_GAPS = 4;
-/** Of the time that stays unfolded. */
+/** Maximum drawn length of a fold (a compressed idle period), as a share of the total uncompressed time in the view. */
 const FOLD_SHARE = 0.07;
 
-/** A view of all these times, with a margin. */
+/** Returns a view that contains all these times, with a margin, and with the long gaps between them compressed. */
 export function foldedView(times: readonly number[]): View {
   const sorted = [...new Set(times)].sort((x, y) => x - y);
   const gaps = sorted.slice(1).map((toUs, i) => ({ fromUs: sorted[i]!, toUs }));
@@ -32,7 +38,9 @@ export function foldedView(times: readonly number[]): View {
   return { fromUs: firstUs - marginUs, toUs: lastUs + marginUs, folds };
 }
 
-/** Where a time lies on the axis, in microseconds of unfolded time. */
+/**
+ * Returns the position of a time on the axis, in microseconds, after the view's folds (idle periods) are compressed.
+ */
 export function placeOf({ folds }: View, timeUs: number): number {
   let place = timeUs;
   if (folds !== undefined)
@@ -41,7 +49,7 @@ export function placeOf({ folds }: View, timeUs: number): number {
   return place;
 }
 
-/** The inverse of `placeOf`. */
+/** Returns the time at a position on the axis. This is the inverse of `placeOf`. */
 export function timeOf({ folds }: View, place: number): number {
   let timeUs = place;
   if (folds !== undefined)
@@ -50,13 +58,16 @@ export function timeOf({ folds }: View, place: number): number {
   return timeUs;
 }
 
-/** The time at a share of the view's width: 0 is its left edge, and 1 its right. */
+/** Returns the time at a fraction of the view's width: 0 is its left edge, and 1 its right edge. */
 export function timeIn(view: View, share: number): number {
   const from = placeOf(view, view.fromUs);
   return timeOf(view, from + share * (placeOf(view, view.toUs) - from));
 }
 
-/** The view between two shares of this one's width. */
+/**
+ * Returns a view of the range between the fractions `from` and `to` of this view's width. This implements panning and
+ * zooming.
+ */
 export function reframed(view: View, from: number, to: number): View {
   return { ...view, fromUs: timeIn(view, from), toUs: timeIn(view, to) };
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the data that the file carries, and shows the page that it is for. A run is shown before the texts of its
- * records are read; those around the selected record come first.
+ * The entry point of the HTML report in the browser. It unpacks the embedded data and renders the run or campaign. A
+ * run is rendered before its records' data is unpacked, which starts around the selected record.
  */
 import { render } from "preact";
 import type { PageData, RunPage } from "../page-data.ts";
@@ -35,9 +35,9 @@ async function showRun(page: RunPage): Promise<void> {
   let read = 0;
   for (let next = model.texts.next; next !== null; next = model.texts.next) {
     model.texts.add(next, await unpack(slices[next]!));
-    // Only what the reader waits for is worth another picture.
+    // Render again only when the slice with the selected record has been unpacked.
     if (next === model.texts.wanted) show(++read);
-    // A frame, and what the reader does, comes between two slices.
+    // Yield between slices, so that the browser can draw a frame and handle input.
     await new Promise((resolve) => setTimeout(resolve));
   }
   show(++read);

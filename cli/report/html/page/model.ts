@@ -1,38 +1,44 @@
-/** A run as the page works with it: typed columns, and the questions that a reader asks of them. */
+/**
+ * The in-memory model of a run in the HTML report: the trace records as typed arrays, with the queries that the views
+ * need.
+ */
 import { WRITES, changesState, type HostState } from "../host-states.ts";
 import type { PageRole, RunPage } from "../page-data.ts";
 import { RecordTexts, SLICE } from "../texts.ts";
 
 export type Span = { readonly fromUs: number; readonly toUs: number };
 
-/** Rows of faults above the lanes; what finds no free one is drawn over the last. */
+/** Maximum number of fault rows above the lanes. A fault that finds no free row is drawn in the last row. */
 const FAULT_ROWS_MAX = 8;
 
 export class RunModel {
   readonly page: RunPage;
-  /** Filled while the page is already shown. */
+  /** The data of the records. It is unpacked in slices after the page is first rendered. */
   readonly texts: RecordTexts;
   readonly count: number;
   readonly timeUs: Float64Array;
   readonly event: Int32Array;
   readonly host: Int16Array;
   readonly action: Int16Array;
-  /** The record that caused this one; -1 when the scenario did it. */
+  /**
+   * For each record, the index of the record that caused it, or -1 if the scenario caused it or the cause is not in the
+   * page.
+   */
   readonly cause: Int32Array;
-  /** By host: its records in order. */
+  /** For each host, the indexes of its records in order. */
   readonly ofHost: readonly Int32Array[];
-  /** By host: what it held itself for, where it reports a role; "down" and "paused" last. */
+  /** For each host, the time spans of its reported roles, followed by the spans in which it was "down" or "paused". */
   readonly roles: readonly (readonly PageRole[])[];
-  /** Records whose cause is on another host: messages that arrived. */
+  /** The indexes of the records of message arrivals, that is, network records whose cause is on another host. */
   readonly arrows: Int32Array;
-  /** Messages that were lost, in order, and the host that each was for. */
+  /** The indexes of the records of lost messages, in order. `lostTo` has the destination host of each. */
   readonly lost: Int32Array;
   readonly lostTo: Int16Array;
-  /** By fault: its row, so that faults at one time lie below each other. */
+  /** For each fault, the row in which it is drawn. Faults that overlap in time get different rows. */
   readonly faultRows: readonly number[];
-  /** By host: whether it ever reported an observation or wrote a file. */
+  /** For each host, whether it ever published an observation or wrote a file. */
   readonly hasState: readonly boolean[];
-  /** By kind of record: whether it says something new about its host. */
+  /** For each action index, whether a record with that action changes its host's tracked state. */
   readonly #changes: readonly boolean[];
   #effects: Effects | null = null;
   readonly endUs: number;
@@ -82,7 +88,10 @@ export class RunModel {
     return this.texts.dataOf(i);
   }
 
-  /** The first record at or after the time. */
+  /**
+   * Returns the index of the first record at or after `timeUs`. If `among` is given, searches those records and returns
+   * an index into `among`.
+   */
   firstAt(timeUs: number, among?: Int32Array): number {
     let low = 0;
     let high = among?.length ?? this.count;
@@ -94,15 +103,15 @@ export class RunModel {
     return low;
   }
 
-  /** The first record of the event, or of the next one that left any. */
+  /** Returns the first record of the event, or of the next event that has records. Null if there is none. */
   firstOf(event: number): number | null {
     const found = this.event.findIndex((each) => each >= event);
     return found < 0 ? null : found;
   }
 
   /**
-   * From the first cause to the record itself. What a client asked is a beginning: before it there is the client's
-   * pause alone.
+   * Returns the causal chain of record `i`, from the first cause to the record itself. The chain starts at a client's
+   * invocation if it has one, because only the client's pause precedes that.
    */
   chainOf(i: number): number[] {
     const chain = [i];
@@ -113,13 +122,13 @@ export class RunModel {
     return chain.reverse();
   }
 
-  /** The records that this one's event caused, directly. */
+  /** Returns up to `most` records that the event of record `i` caused directly. */
   effectsOf(i: number, most: number): number[] {
     this.#effects ??= new Effects(this.event, this.cause);
     return this.#effects.of(i, most);
   }
 
-  /** What a host had shown of itself after record `until`; null while that part of the texts is not there. */
+  /** Returns a host's state after the record `until`, or null if that record's data has not been unpacked yet. */
   stateAt(host: number, until: number): HostState | null {
     if (!this.texts.has(until)) return null;
     const states = this.texts.statesBefore(until);
@@ -131,19 +140,19 @@ export class RunModel {
     return states.of(host);
   }
 
-  /** The role that the host reported last, or that it was down. */
+  /** Returns the host's role at this time, which may be "down" or "paused". Empty if it has none. */
   roleAt(host: number, timeUs: number): string {
     return this.roles[host]!.findLast((role) => role.fromUs <= timeUs && role.toUs >= timeUs)?.role ?? "";
   }
 
-  /** The last record before this one in which its host showed something new of itself. */
+  /** Returns the last observation record of the same host before record `i`, or null if there is none. */
   changeBefore(i: number): number | null {
     const action = this.page.actions.indexOf("host.observe");
     for (let at = i - 1; at >= 0; at--) if (this.host[at] === this.host[i] && this.action[at] === action) return at;
     return null;
   }
 
-  /** Records whose action or data contains the text, in order. */
+  /** Returns the indexes of the records whose action or data contains the text, in order. */
   search(text: string): Int32Array {
     const wanted = text.toLowerCase();
     const isAction = this.page.actions.map((action) => action.toLowerCase().includes(wanted));
@@ -182,12 +191,15 @@ export class RunModel {
   }
 }
 
-/** What the events of a run caused, as lists that are threaded through the records. */
+/** An index from each event to the records that it caused, stored as linked lists in two arrays. */
 class Effects {
   readonly #event: Int32Array;
-  /** By the first record of an event: the first record that it caused in another one, plus 1. */
+  /**
+   * The list heads, indexed by an event's first record: 1 plus the index of the first record that the event caused in
+   * another event, or 0 if there is none.
+   */
   readonly #first: Int32Array;
-  /** By record: the next with the same cause, plus 1. */
+  /** For each record, 1 plus the index of the next record caused by the same event, or 0 at the end of the list. */
   readonly #next: Int32Array;
 
   constructor(event: Int32Array, cause: Int32Array) {
@@ -216,7 +228,7 @@ class Effects {
   }
 }
 
-/** The place of the first that is not less. */
+/** Returns the index of the first element that is not less than `wanted`, by binary search. */
 export function lowerBound(sorted: Int32Array, wanted: number): number {
   let low = 0;
   let high = sorted.length;
@@ -228,7 +240,7 @@ export function lowerBound(sorted: Int32Array, wanted: number): number {
   return low;
 }
 
-/** The first row that is free at the beginning of each span. */
+/** Assigns each span to the first row that is free at the span's start. */
 function rowsOf(spans: readonly Span[]): number[] {
   const ends: number[] = [];
   return spans.map(({ fromUs, toUs }) => {

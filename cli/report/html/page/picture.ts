@@ -1,4 +1,4 @@
-/** What the parts of the diagram share: where things stand on the canvas, and in which colours. */
+/** The layout, colours and coordinate conversions that the parts of the diagram share. */
 import { placeOf, timeIn, type View } from "./folds.ts";
 import type { RunModel, Span } from "./model.ts";
 
@@ -8,12 +8,12 @@ export type Picture = {
   readonly view: View;
   readonly width: number;
   readonly height: number;
-  /** Pixels above the first lane that are scrolled away. */
+  /** The number of pixels by which the lanes are scrolled vertically. */
   readonly scrollTop: number;
   readonly selected: number | null;
-  /** What led to the selected record, itself included. */
+  /** The causal chain of records that led to the selected record, including that record. */
   readonly chain: readonly number[];
-  /** By record. */
+  /** For each record, whether its category is currently shown. */
   readonly isShown: readonly boolean[];
   readonly matches: Int32Array | null;
   readonly colors: Colors;
@@ -54,10 +54,10 @@ export type Painter = {
   readonly model: RunModel;
   readonly picture: Picture;
   readonly x: (timeUs: number) => number;
-  /** The middle of a host's lane. */
+  /** Returns the y coordinate of the middle of a host's lane. */
   readonly y: (host: number) => number;
   readonly head: number;
-  /** The lanes in view: from the first to before the last. */
+  /** The index of the first host whose lane is visible. `lastHost` is the exclusive end of that range. */
   readonly firstHost: number;
   readonly lastHost: number;
 };
@@ -77,12 +77,12 @@ export function painterOf(context: CanvasRenderingContext2D, model: RunModel, pi
   };
 }
 
-/** Where the rows of faults begin. */
+/** Returns the y coordinate at which the rows of faults begin. */
 export function faultsTop({ page }: RunModel): number {
   return AXIS + ((page.explanation?.curve.length ?? 0) === 0 ? 0 : CURVE);
 }
 
-/** Pixels above the lanes: the axis of time, the curve, and the faults. */
+/** Returns the height in pixels of the area above the lanes: the time axis, the failure rate curve, and the faults. */
 export function headOf(model: RunModel): number {
   return faultsTop(model) + FAULT_ROW * (Math.max(-1, ...model.faultRows) + 1) + 4;
 }
@@ -91,26 +91,29 @@ export function timeAt(picture: Pick<Picture, "view" | "width">, x: number): num
   return timeIn(picture.view, shareAt(picture.width, x));
 }
 
-/** 0 at the left edge of the lanes, and 1 at their right. */
+/** Converts an x coordinate to a fraction of the lanes' width: 0 at their left edge, and 1 at their right edge. */
 export function shareAt(width: number, x: number): number {
   return (x - GUTTER) / (width - GUTTER);
 }
 
-/** The inverse of `timeAt`. */
+/** Returns the function that converts a time to an x coordinate. It is the inverse of `timeAt`. */
 export function axisOf(view: View, width: number): (timeUs: number) => number {
   const from = placeOf(view, view.fromUs);
   const scale = (width - GUTTER) / (placeOf(view, view.toUs) - from);
   return (timeUs) => GUTTER + (placeOf(view, timeUs) - from) * scale;
 }
 
-/** A band over a time, at least a pixel wide. */
+/** Fills a rectangle over a time span, clipped to the lanes and at least one pixel wide. */
 export function band({ x, picture, context }: Painter, { fromUs, toUs }: Span, top: number, height: number): void {
   const left = Math.max(x(fromUs), GUTTER - 1);
   const right = Math.min(x(toUs), picture.width);
   if (right >= GUTTER - 1 && left <= right) context.fillRect(left, top, Math.max(right - left, 1), height);
 }
 
-/** Of the small font; measuring each text would take most of the time of a frame. */
+/**
+ * Approximate width in pixels of a character in the diagram's font. Measuring each text would take most of a frame's
+ * time.
+ */
 const CHARACTER = 6.2;
 
 export function cutTo(text: string, room: number): string {

@@ -1,4 +1,4 @@
-/** The page of one run: its verdict and why, the diagram, and everything about the record that is selected. */
+/** Renders a run's HTML page: the verdict and its explanation, the diagram, and the details of the selected record. */
 import { Fragment, type JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { Activity, Steps } from "./activity.tsx";
@@ -22,13 +22,18 @@ import {
 } from "./selection.ts";
 import { Summary } from "./summary.tsx";
 
-/** The lane colours that this run uses: a system without elections has no leader or candidate. */
+/**
+ * Returns the lane shades that this run uses, for the legend. A system without elections has no leader or candidate.
+ */
 function legendOf({ roles }: RunModel): readonly string[] {
   const used = new Set(roles.flat().map(({ role }) => shadeOf(role)));
   return (["leader", "candidate", "down"] as const).filter((shade) => used.has(shade));
 }
 
-/** `read`: goes up as more of the texts of records are there. */
+/**
+ * Renders a run's page. `read` increases when more record data has been unpacked, which refreshes the parts that show
+ * that data.
+ */
 export function RunView({ model, read }: { readonly model: RunModel; readonly read: number }): JSX.Element {
   const [view, setView] = useState<View>(() => firstView(model));
   const [selected, setSelected] = useState<number | null>(() => firstSelection(model));
@@ -91,7 +96,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
     setHidden(next);
   };
   const states = useMemo(() => legendOf(model), [model]);
-  // A picture that moves must not make the lists around it again.
+  // Memoize the parts around the diagram, so that panning and zooming do not render them again.
   const summary = useMemo(
     () => (
       <Summary model={model} onSelect={select}>
@@ -180,7 +185,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   );
 }
 
-/** Keys of the page; none while the search box has the focus. */
+/** A hook that installs the page's keyboard shortcuts. They are disabled while the search box has the focus. */
 function useKeys(keys: { readonly [key: string]: () => void }): void {
   useEffect(() => {
     const listen = (event: KeyboardEvent): void => {

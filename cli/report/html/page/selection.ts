@@ -1,9 +1,12 @@
-/** Which record the page begins with, and which part of the run is shown around it. */
+/** Chooses the record that is selected when a run's page opens, and the visible time range around it. */
 import type { PageActivity } from "../page-data.ts";
 import { foldedView, placeOf, reframed, timeOf, type View } from "./folds.ts";
 import type { RunModel } from "./model.ts";
 
-/** The record of an operation's answer; of its invocation where none came. */
+/**
+ * Returns the record of an operation's completion, or of its invocation if it never completed. Null if the page lacks
+ * that record.
+ */
 export function recordOf(model: RunModel, operation: number): number | null {
   const { callUs, returnUs, host } = model.page.operations[operation]!;
   const wanted = returnUs ?? callUs;
@@ -14,8 +17,9 @@ export function recordOf(model: RunModel, operation: number): number | null {
 }
 
 /**
- * Where the failure was seen: the first wrong answer where the page explains it, the last answer that proves it, the
- * violation that a monitor found; else the end, as an uncaught error stops the run.
+ * Returns the record at which the failure became visible. In order of preference, that is the explanation's violating
+ * step, the last operation of the proof, a monitor's violation, or the last record, since an uncaught error ends the
+ * run.
  */
 export function failureOf(model: RunModel): number | null {
   const wrong = model.page.explanation?.lines.find(({ step }) => step?.mark.includes("violation") === true)?.step
@@ -47,7 +51,7 @@ export function firstSelection(model: RunModel): number | null {
   return selectedByAddress(model) ?? causeOf(model)?.record ?? failureOf(model);
 }
 
-/** The step at which a service went wrong, which may be long before the failure shows. */
+/** Returns the step at which a service first went wrong, which may be long before the failure became visible. */
 function causeOf({ page: { service } }: RunModel): PageActivity | undefined {
   return service?.steps[service.cause ?? -1];
 }
@@ -56,7 +60,10 @@ function provingOf({ page }: RunModel): readonly number[] {
   return page.properties.flatMap(({ proof }) => proof);
 }
 
-/** The steps of the explanation, each with its first record on a host; null if the page has none. */
+/**
+ * Returns the steps of the explanation, each with its first record on a host. `record` is null if the page has no such
+ * record.
+ */
 export function stepsIn(model: RunModel): readonly Pick<PageActivity, "record" | "timeUs" | "mark">[] {
   const { service, explanation } = model.page;
   if (service !== null && service.steps.length > 0) return service.steps;
@@ -69,19 +76,22 @@ export function stepsIn(model: RunModel): readonly Pick<PageActivity, "record" |
   });
 }
 
-/** The steps from the needed fault to the violation, and the operations that prove it; the whole run if neither is known. */
+/**
+ * Returns the initial view, which covers the explanation's steps and the operations that prove the violation. Without
+ * either, it covers all records of the page.
+ */
 export function firstView(model: RunModel): View {
   const { window, operations } = model.page;
   const proof = provingOf(model).map((place) => operations[place]!);
   const steps = stepsIn(model).map(({ timeUs }) => timeUs);
-  // A long proof would crowd out the steps.
+  // Leave a long proof out of the view, because it would squeeze the steps together.
   const calls = steps.length > 0 && proof.length > PROOF_MAX ? [] : proof;
   const times = [...steps, ...calls.flatMap(({ callUs, returnUs }) => [callUs, returnUs ?? callUs])];
   return times.length === 0 ? (window ?? wholeOf(model)) : within(model, foldedView(times));
 }
 
 const PROOF_MAX = 4;
-/** What happened last should not stand on the edge. */
+/** The margin after the end of the run, as a share of the view's width, so that the last record is not on the edge. */
 const ROOM_BEHIND = 0.03;
 
 export function within({ endUs }: RunModel, view: View): View {

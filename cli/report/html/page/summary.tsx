@@ -1,4 +1,7 @@
-/** The top of a run's page: the verdict, what is violated, why, and where a run that holds goes another way. */
+/**
+ * Renders the top of a run's page: the verdict, the violated properties, the explanation, and where a similar passing
+ * run diverges.
+ */
 import type { ComponentChildren, JSX } from "preact";
 import { counted, grouped } from "../../../../runtime/text/numbers.ts";
 import type { PageComparison, PageExplanation, PageProperty } from "../page-data.ts";
@@ -9,11 +12,14 @@ const REASON_LINES_MAX = 4;
 
 type Props = { readonly model: RunModel; readonly onSelect: (i: number | null) => void };
 
-/** `children`: the table of a service's steps, which replaces their sentences. */
+/**
+ * Renders the summary of a run. `children` is the table of a service's steps, which replaces the explanation's list of
+ * steps.
+ */
 export function Summary({ model, onSelect, children }: Props & { readonly children: ComponentChildren }): JSX.Element {
   const { page } = model;
   const { explanation, comparison, window } = page;
-  // What stayed unknown says nothing of a run that failed.
+  // For a failed run, show only the violated properties, since unknown ones add nothing.
   const worst = page.verdict === "failed" ? "invalid" : "unknown";
   const broken = page.properties.filter(({ verdict }) => verdict === worst);
   const hasTable = hasSteps(model);
@@ -210,7 +216,10 @@ function Comparison(props: Props & { readonly comparison: PageComparison }): JSX
   );
 }
 
-/** A step leads to its place in the diagram, where it has the same number. */
+/**
+ * Renders one step of the explanation. Clicking it selects its record in the diagram, where the step has the same
+ * number.
+ */
 function Step(
   props: Props & { readonly line: PageExplanation["lines"][number]; readonly number: number },
 ): JSX.Element {
@@ -235,7 +244,7 @@ function Step(
   );
 }
 
-/** A line as the terminal prints it, in which numbers of events lead to them. */
+/** Renders a line of terminal output, in which each event number (#N) is a link that selects the event. */
 function Line({ model, text, onSelect }: Props & { readonly text: string }): JSX.Element {
   const parts = text.trim().split(/(#\d+)/);
   return (

@@ -1,4 +1,4 @@
-/** Records in words, as the terminal prints them. */
+/** Describes trace records in words, as the terminal prints them. */
 import { describeRecord } from "../../../../explain/trace/describe.ts";
 import type { RunModel } from "./model.ts";
 
