@@ -25,6 +25,38 @@ export function formatPath(path: readonly PropertyKey[]): string {
   return text;
 }
 
+/**
+ * Returns the fields that `schema` allows in the object at `path`, to suggest one in place of an unknown field. The
+ * validated `value` selects the variant of each discriminated union on the way.
+ */
+export function fieldsAt(schema: z.core.$ZodType, path: readonly PropertyKey[], value: unknown): string[] {
+  const { def } = (schema as z.core.$ZodTypes)._zod;
+  const inside = (child: z.core.$ZodType | undefined): string[] =>
+    child === undefined ? [] : fieldsAt(child, path.slice(1), valueAt(value, path.slice(0, 1)));
+  if ("innerType" in def) return fieldsAt(def.innerType, path, value);
+  switch (def.type) {
+    case "object":
+      return path.length === 0 ? Object.keys(def.shape) : inside(def.shape[String(path[0])]);
+    case "array":
+      return path.length === 0 ? [] : inside(def.element);
+    case "record":
+      return path.length === 0 ? [] : inside(def.valueType);
+    case "lazy":
+      return fieldsAt(def.getter(), path, value);
+    case "pipe":
+      return fieldsAt(def.in, path, value);
+    case "union": {
+      const { discriminator } = def as Partial<z.core.$ZodDiscriminatedUnionDef>;
+      const isCandidate = ({ _zod }: z.core.$ZodType): boolean =>
+        discriminator === undefined ||
+        _zod.propValues?.[discriminator]?.has(valueAt(value, [discriminator]) as string) === true;
+      return [...new Set(def.options.filter(isCandidate).flatMap((option) => fieldsAt(option, path, value)))];
+    }
+    default:
+      return [];
+  }
+}
+
 export function valueAt(root: unknown, path: readonly PropertyKey[]): unknown {
   let value = root;
   for (const part of path) {

@@ -7,10 +7,10 @@ import type { z } from "zod";
 import { hostsOf } from "./reach.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { BUSIEST } from "./execute/busiest.ts";
-import { describeIssue, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
+import { describeIssue, fieldsAt, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
 import { checkFields, PLAN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
-import { fieldsOf, planSchema } from "./plan-schema.ts";
+import { planSchema } from "./plan-schema.ts";
 import type { Versions } from "./draw/rollout.ts";
 import { nearest } from "./suggest.ts";
 import { BUILT_IN_TARGETS, RANDOM_TARGETS } from "./execute/targets.ts";
@@ -105,7 +105,7 @@ function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complai
     case "unrecognized_keys": {
       const key = issue.keys[0]!; // This issue always names at least one key.
       const kind = at(json, [...issue.path.slice(0, 2), "kind"]);
-      const fields = issue.path.length === 2 ? fieldsOf(kind) : ["format", "faults"];
+      const fields = fieldsAt(planSchema, issue.path, json);
       const of = issue.path.length === 2 ? ` of ${show(kind)}` : "";
       return complain(path, `unknown field ${show(key)}${of}.`, suggestion(key, fields, "Fields"));
     }

@@ -3,7 +3,7 @@
  * field would make a plan appear to do something that it does not. The schema is built when the first plan is parsed.
  */
 import { z } from "zod";
-import { type FaultKind, PLAN_KINDS, isFaultKind, KINDS } from "./kinds/registry.ts";
+import { type FaultKind, PLAN_KINDS, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
 /**
@@ -24,11 +24,6 @@ export const planSchema: z.ZodType<Plan> = z.strictObject({
   format: z.literal(1),
   faults: z.array(faultSchema).max(FAULTS_MAX),
 });
-
-/** Returns the field names of a fault kind, for suggestions in error messages. Returns none for an unknown kind. */
-export function fieldsOf(kind: unknown): readonly string[] {
-  return typeof kind === "string" && isFaultKind(kind) ? ["kind", ...Object.keys(KINDS[kind].fields())] : [];
-}
 
 /**
  * Returns the names of a fault kind's fields, without the common fields for its start and for bookkeeping. The name of

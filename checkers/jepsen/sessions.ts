@@ -116,7 +116,7 @@ function violationOf(guarantee: Guarantee, read: Access, { version, because }: F
 
 export const monotonic: NamedChecker = {
   name: "monotonic",
-  summary: "a value that only increases: no read returns less than an operation that completed before it began",
+  summary: "a value that only increases: no read returns less than a read that completed before it began",
   options: {},
   check(history, options) {
     requireKnownOptions(options, {});

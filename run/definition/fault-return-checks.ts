@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { LOSSES } from "../../nemesis/draw/last-loss.ts";
-import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
+import { describeIssue, fieldsAt, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import { pointsSchema } from "./faults-schema.ts";
@@ -52,12 +52,6 @@ function conforming<T>(schema: z.ZodObject, value: T, part: string): T {
   if (issue === undefined) return value;
   const at = issue.path.length === 0 ? part : `${part}.${formatPath(issue.path)}`;
   if (issue.code !== "unrecognized_keys") throw new ScenarioError(at, describeIssue(issue, valueAt(value, issue.path)));
-  const known = Object.keys(issue.path.reduce(fieldOf, schema).shape);
+  const known = fieldsAt(schema, issue.path, value);
   throw new ScenarioError(at, `unknown field ${showValue(issue.keys[0])}; fields are ${known.join(", ")}`);
-}
-
-/** Returns the schema of the nested object `key`, unwrapped if the field is optional. */
-function fieldOf(parent: z.ZodObject, key: PropertyKey): z.ZodObject {
-  const field = parent.shape[String(key)];
-  return field instanceof z.ZodOptional ? (field.unwrap() as z.ZodObject) : field;
 }

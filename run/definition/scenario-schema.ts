@@ -3,10 +3,10 @@
  * plain JavaScript nothing else would catch a typo such as `chekcs`.
  */
 import { z } from "zod";
-import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
+import { describeIssue, fieldsAt, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
-import { anyFunction, faultsSchema, pointsSchema, requireFaults } from "./faults-schema.ts";
+import { anyFunction, faultsSchema, requireFaults } from "./faults-schema.ts";
 import { floorsSchema, gapsSchema, limitsSchema, resourceBoundsSchema } from "./floors-schema.ts";
 import { RESOURCES } from "../leaks.ts";
 import { missingPart } from "./optional-parts.ts";
@@ -168,7 +168,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
       return complain(
         path,
         `unknown field ${showValue(key)}.`,
-        suggestion(key, fieldsAt(issue.path, definition), "Fields"),
+        suggestion(key, fieldsAt(scenarioSchema, issue.path, definition), "Fields"),
       );
     }
     case "invalid_union": {
@@ -205,29 +205,6 @@ const NEXT: { readonly [path: string]: string } = {
   "checks.name": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
   "floors.operationsMin": "The minimum, and the default, is 1: a run that completes no operation tests nothing.",
 };
-
-function fieldsAt(path: readonly PropertyKey[], definition: unknown): readonly string[] {
-  switch (path[0]) {
-    case undefined:
-      return Object.keys(scenarioSchema.shape);
-    case "faults":
-      return Object.keys(path[1] === "points" ? pointsSchema.shape : faultsSchema.shape);
-    case "settings": {
-      const kind = valueAt(definition, [...path, "kind"]);
-      return Object.keys(setting.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {});
-    }
-    case "upgrade":
-      return Object.keys(upgradeSchema.shape);
-    case "floors":
-      return Object.keys(floorsSchema.shape);
-    case "limits":
-      return Object.keys(limitsSchema.shape);
-    case "specification":
-      return Object.keys(specification.shape);
-    default:
-      return Object.keys(check.shape);
-  }
-}
 
 /** Validates what the schema cannot: names, consistency between fields, and that the scenario checks something. */
 function requireConsistency(scenario: Shape, complain: Complain): void {

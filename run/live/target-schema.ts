@@ -3,7 +3,7 @@
  * would catch a misspelt field.
  */
 import { z } from "zod";
-import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
+import { describeIssue, fieldsAt, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { isNodeName, NODE_NAMES } from "../definition/node-names.ts";
 import { requireScenario } from "../definition/scenario-schema.ts";
 import { US_MAX } from "../definition/setting-rules.ts";
@@ -77,7 +77,7 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
   const found = valueAt(definition, issue.path);
   if (issue.code === "unrecognized_keys") {
     const key = issue.keys[0]!;
-    const fields = path === "" ? Object.keys(targetSchema.shape) : ["min", "max"];
+    const fields = fieldsAt(targetSchema, issue.path, definition);
     return complain(path, `unknown field ${showValue(key)}.`, suggestion(key, fields, "Fields"));
   }
   if (issue.code === "custom" || issue.code === "invalid_union")
