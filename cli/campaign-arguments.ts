@@ -204,7 +204,7 @@ export function demandFitting(args: CampaignArguments): void {
     throw new UsageError("--last-failed selects the seeds: it cannot be given with --seed, --seeds or --base.");
   if (args.seeds === UNLIMITED && args.timeLimit === undefined && args.until === undefined)
     throw new UsageError(`--seeds ${UNLIMITED} runs until the time limit. Give one, such as --time-limit 10m.`);
-  if (isGuided(args.strategy)) demandOnePiece(args);
+  if (isGuided(args.strategy)) demandUndistributed(args);
   if (args.shard !== undefined) {
     if (args.lastFailed) throw new UsageError("--shard cannot be given with --last-failed.");
     if (seeds.kind === "counted" && args.base === undefined && args.resume === undefined)
@@ -244,7 +244,7 @@ function demandWatchable(args: CampaignArguments): void {
   if (name !== undefined) throw new UsageError(`--${name} is for a single campaign: it cannot be given with --watch.`);
 }
 
-function demandOnePiece({ strategy, shard, queue, lastFailed }: CampaignArguments): void {
+function demandUndistributed({ strategy, shard, queue, lastFailed }: CampaignArguments): void {
   if (lastFailed) throw new UsageError(`--last-failed selects the runs: remove --strategy ${strategy}.`);
   if (shard === undefined && queue === undefined) return;
   throw new UsageError(

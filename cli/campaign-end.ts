@@ -72,8 +72,8 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
   const blocks = blockLines(report, examples, { style, isNumbered, nextOf });
   const hasHeld = report.totals.runs > report.totals.failed + report.totals.unknown;
   const checked = end.checked.size === 0 && hasHeld ? await declaredChecks(scenarios) : [...end.checked];
-  const wish = { isVerbose, command, replayCommand, blocks, checked, isPlanGiven, places: placesOf(end, terminal) };
-  for (const reporter of reporters) reporter.onSummary?.(report, wish);
+  const options = { isVerbose, command, replayCommand, blocks, checked, isPlanGiven, places: placesOf(end, terminal) };
+  for (const reporter of reporters) reporter.onSummary?.(report, options);
 }
 
 async function declaredChecks(refs: readonly ScenarioRef[]): Promise<string[]> {

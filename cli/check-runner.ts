@@ -35,7 +35,7 @@ export async function checkInChild(
     for (const file of files) {
       child ??= startChild(files);
       const startMs = performance.now();
-      const outcome = await ask(child, { ...request, file });
+      const outcome = await sendJob(child, { ...request, file });
       if (signal.aborted || "isInterrupted" in outcome) break;
       results.push("result" in outcome ? outcome.result : outOfMemory(file, request, performance.now() - startMs));
       if ("result" in outcome) continue;
@@ -74,7 +74,7 @@ function stdioFor(files: readonly string[]): StdioOptions {
  * Sends one job to the child process and waits for the outcome. Rejects if the child exits for a reason other than lack
  * of memory, SIGINT or SIGTERM.
  */
-function ask(child: ChildProcess, job: CheckJob): Promise<Outcome> {
+function sendJob(child: ChildProcess, job: CheckJob): Promise<Outcome> {
   let stderr = "";
   return new Promise<Outcome>((resolve, reject) => {
     child.stderr?.on("data", (chunk: Buffer) => {

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import type { CampaignEvent } from "../campaign/campaign-options.ts";
 import { addToCorpus, entryOf } from "../campaign/corpus/edit.ts";
 import { keptLines } from "./report/corpus.ts";
-import { Board, type Task } from "./report/dashboard/board.ts";
+import { Board, type FailureRow } from "./report/dashboard/board.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 
@@ -37,7 +37,7 @@ export class Dashboard {
 
   /** Shows the campaigns in `folder`. Settles when the user quits the dashboard or `close` is called. */
   show(folder: string): Promise<void> {
-    const replay = ({ file, first }: Task): string =>
+    const replay = ({ file, first }: FailureRow): string =>
       this.#terminal.replayCommand(path.resolve(file), first.scenario, first.seed);
     return this.#view.showDashboard(new Board(folder), { keep: kept, replay }, this.#closing.signal);
   }
@@ -47,7 +47,7 @@ export class Dashboard {
    * While the dashboard is open, that handler buffers notices and divergences and drops other events; afterwards it
    * passes events to `report`.
    */
-  cover(folder: string, interrupt: () => void, report: OnEvent): OnEvent {
+  showRunning(folder: string, interrupt: () => void, report: OnEvent): OnEvent {
     let waiting: CampaignEvent[] | null = [];
     this.#shown = this.show(folder).then(() => {
       if (!this.#closing.signal.aborted) interrupt();
@@ -71,7 +71,7 @@ function view(): Promise<typeof import("./report/dashboard/view.ts")> {
   return import("./report/dashboard/view.ts");
 }
 
-function kept({ file }: Task): string {
+function kept({ file }: FailureRow): string {
   try {
     return addToCorpus([entryOf(file).repro])
       .flatMap(keptLines)

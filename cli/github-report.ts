@@ -10,7 +10,7 @@ import type { FailureKindReport } from "../campaign/failures/kinds.ts";
 import { type ScenarioPlace, scenarioPlace } from "../campaign/scenario-place.ts";
 import { smallestFile } from "./complete-report.ts";
 import { block, type Example } from "./report/failure-blocks.ts";
-import { githubAnnotations, githubSummary, type GithubWish } from "./report/github.ts";
+import { githubAnnotations, githubSummary, type GithubTextOptions } from "./report/github.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { makeStyle } from "./report/style.ts";
 import { portable } from "../runtime/sources/sources.ts";
@@ -35,14 +35,14 @@ export function writeGithub(
   env: NodeJS.ProcessEnv = process.env,
 ): void {
   const { replayCommand, command } = terminal;
-  const wish: GithubWish = {
+  const options: GithubTextOptions = {
     command,
     replayCommand: (repro, ...run) => replayCommand(smallestFile(repro), ...run),
     placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
     smallestOf: (repro) => {
       const found = examples.find(({ kinds: [first], run }) => run !== null && first.repro === repro);
       const nextOf = ({ scenario, seed }: FailureKindReport): string[] => [
-        `replay: ${wish.replayCommand(repro, scenario, seed)}`,
+        `replay: ${options.replayCommand(repro, scenario, seed)}`,
       ];
       return found === undefined
         ? null
@@ -52,11 +52,11 @@ export function writeGithub(
   // Write the annotations directly to the stream, because `Terminal` escapes GitHub workflow commands. These are the
   // only ones that Seedbed prints.
   const stream = isBesideJson ? process.stderr : process.stdout;
-  for (const line of githubAnnotations(report, wish)) stream.write(`${line}\n`);
+  for (const line of githubAnnotations(report, options)) stream.write(`${line}\n`);
   const file = env["GITHUB_STEP_SUMMARY"];
   if (file === undefined || file === "") return;
   try {
-    fs.appendFileSync(file, githubSummary(report, wish));
+    fs.appendFileSync(file, githubSummary(report, options));
   } catch (error) {
     terminal.err(`GITHUB_STEP_SUMMARY: ${file} cannot be written (${(error as NodeJS.ErrnoException).code}).\n`);
   }

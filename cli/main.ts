@@ -22,7 +22,7 @@ function printError(text: string): void {
   process.stderr.write(printable(maskArguments(text, process.argv)));
 }
 
-function tellUsageError(message: string): void {
+function reportUsageError(message: string): void {
   printError(`seedbed: ${message}\n`);
   printJsonError(message);
   process.exitCode = EXIT.usage;
@@ -75,22 +75,22 @@ function watchParent(): void {
  * Handles uncaught errors and rejections. An error without Seedbed's frames in its stack is reported as a usage error:
  * it comes from work that a scenario file started at its top level.
  */
-function watchStrays(): void {
+function handleUncaughtErrors(): void {
   const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-  const onStray = (error: unknown): void => {
+  const onUncaught = (error: unknown): void => {
     const frames = error instanceof Error ? (error.stack ?? "").split("\n").filter((line) => /^\s+at /.test(line)) : [];
     const isOurs = frames.some((line) => line.includes(root) && !line.replace(root, "").includes("node_modules"));
-    if (isOurs) tell(error);
+    if (isOurs) reportError(error);
     else {
       const message = error instanceof Error ? error.message : String(error);
       const place = frames[0] === undefined ? "" : ` (${frames[0].trim()})`;
-      tellUsageError(
+      reportUsageError(
         `${message}${place}: thrown outside of any run. A scenario file must not start anything at its top level.`,
       );
     }
     exit();
   };
-  process.on("uncaughtException", onStray).on("unhandledRejection", onStray);
+  process.on("uncaughtException", onUncaught).on("unhandledRejection", onUncaught);
 }
 
 /**
@@ -106,12 +106,12 @@ function syntaxErrorOf(error: unknown): string | null {
 }
 
 /** Prints the error to stderr and sets the matching exit code. */
-function tell(thrown: unknown): void {
+function reportError(thrown: unknown): void {
   const syntax = syntaxErrorOf(thrown);
   const error = syntax === null ? thrown : new UsageError(`syntax error in ${syntax}`);
   const isStartError = error instanceof Error && error.name === "StartError";
   if (error instanceof UsageError || (isStartError && (error as NodeJS.ErrnoException).code === "options")) {
-    tellUsageError((error as Error).message);
+    reportUsageError((error as Error).message);
     return;
   }
   if (isStartError) {
@@ -142,7 +142,7 @@ const isServing = words.find((word) => !word.startsWith("-")) === "serve";
 watchOutput();
 if (!isServing) {
   watchSignals();
-  watchStrays();
+  handleUncaughtErrors();
 }
 watchParent();
 try {
@@ -156,7 +156,7 @@ try {
     process.exitCode = await main(words);
   }
 } catch (error) {
-  tell(error);
+  reportError(error);
   // Exit explicitly after an internal error: the failed command may have left a child process or a timer that would
   // keep this process alive.
   if (process.exitCode === EXIT.internal)

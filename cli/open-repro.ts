@@ -57,7 +57,7 @@ export type OpenedRepro = {
 export async function openRepro(
   target: string,
   scenarioFile: string | undefined,
-  tell: (differences: readonly string[]) => void,
+  onDifferences: (differences: readonly string[]) => void,
 ): Promise<OpenedRepro> {
   const repro = readRepro(target);
   const located = locateScenario(repro, target, scenarioFile);
@@ -70,7 +70,7 @@ export async function openRepro(
       ? []
       : [`the patch of the bug ${bug.bug.id} has changed since the failure was recorded`]),
   ];
-  tell(differences);
+  onDifferences(differences);
   const ref = { name: repro.scenario, file: located.file };
   const code = bug === null ? { execute, loadScenario } : await loadMutant(bug);
   const scenario = await scenarioOf(target, ref, code.loadScenario);
@@ -81,7 +81,7 @@ export async function openRepro(
   const applied = title === undefined ? `the correct change ${id}` : `bug ${id} of the bug catalogue (${title})`;
   const notices = bug === null ? [] : [`applied: ${applied}`];
   const later = differencesOfSpecification(target, repro, scenario);
-  tell(later);
+  onDifferences(later);
   return {
     repro,
     entry: { ref, scenario },

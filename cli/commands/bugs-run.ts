@@ -42,7 +42,7 @@ export async function bugsRunCommand(args: BugsRunArguments): Promise<number> {
   const bugs = ids.length > 0 ? ids.map(isCorrect ? chosenChange : chosen) : isCorrect ? CORRECT_CHANGES : BUGS;
   const number = (flag: string, text: string | undefined, fallback: number): number =>
     text === undefined ? fallback : integerOf(flag, text, 1);
-  const by = judgeOf(args.by);
+  const by = detectorOf(args.by);
   const interrupt = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupt.abort());
   const options = {
@@ -95,7 +95,7 @@ function chosen(id: string): Bug {
   }
 }
 
-function judgeOf(text: string | undefined): HuntJudge {
+function detectorOf(text: string | undefined): HuntJudge {
   if (text === undefined || text === "checks" || text === "specification") return text ?? "checks";
   throw new UsageError(`--by: expected checks or specification, found ${quoted(text)}.`);
 }

@@ -102,7 +102,7 @@ export async function campaignWithShrinking(
       // end the process.
       releaseSignals = abortOnSignals(interrupt);
       if (dashboard === null) for (const reporter of reporters) reporter.onEvent(step);
-      print = dashboard?.cover(step.folder, () => interrupt.abort(), print) ?? print;
+      print = dashboard?.showRunning(step.folder, () => interrupt.abort(), print) ?? print;
     } else if (step.type === "reported") {
       phases.stop();
       await dashboard?.close();

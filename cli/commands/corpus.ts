@@ -54,8 +54,10 @@ async function asKnown(repro: Repro, file: string, known: string): Promise<Repro
   const isOpen = digest !== null && kinds.some((kind) => needsFaults(repro, kind));
   // Rerun the repro without its faults. If the scenario cannot be loaded, all its kinds of failure count as needing
   // faults, and the output lists them.
-  const calm = inputsOf(repro).map((input) => withoutFaults(input, { keepsHealing: true, keepsScript: true }));
-  const shown = await kindsOf(file, isOpen ? calm : []).catch((error): string[] => {
+  const faultlessInputs = inputsOf(repro).map((input) =>
+    withoutFaults(input, { keepsHealing: true, keepsScript: true }),
+  );
+  const shown = await kindsOf(file, isOpen ? faultlessInputs : []).catch((error): string[] => {
     if (error instanceof UsageError) return [];
     throw error;
   });

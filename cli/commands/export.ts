@@ -34,17 +34,17 @@ export async function exportCommand(args: ExportArguments): Promise<number> {
 
 async function itfOf(args: ExportArguments): Promise<string> {
   const { withRecordedObservations, toItf } = await import("../../run/specification/behaviour.ts");
-  let heard: ReturnType<typeof withRecordedObservations> | undefined;
+  let observed: ReturnType<typeof withRecordedObservations> | undefined;
   const through = (scenario: Scenario): Scenario => {
     if (!hasSpecification(scenario))
       throw new UsageError(
         `--format itf exports the states of a specification, and ${scenario.name} has none here. The kv scenarios with fixed membership have one.`,
       );
-    heard = withRecordedObservations(scenario, scenario.specification!);
-    return heard.scenario;
+    observed = withRecordedObservations(scenario, scenario.specification!);
+    return observed.scenario;
   };
   const { outcome } = await tracedRun("export", args, { through, isValidating: true });
-  const { scenario, observations } = heard!; // set by `through`, which `tracedRun` has called
+  const { scenario, observations } = observed!; // set by `through`, which `tracedRun` has called
   const text = toItf(scenario.specification!, outcome, observations, scenario);
   if (text !== null) return text;
   throw new UsageError(

@@ -45,7 +45,7 @@ export type RecordTarget = {
   readonly tryArguments: string;
 };
 
-type Say = (lines: readonly string[]) => void;
+type Print = (lines: readonly string[]) => void;
 
 const ROUTES_SHOWN_MAX = 20;
 const NOTHING_RECORDED =
@@ -60,7 +60,7 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   if (!words[0])
     throw new UsageError("record needs the command that runs your tests, as in: seedbed record -- npm test");
   const terminal = makeTerminal(args);
-  const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
+  const print = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
   const root = packageOf(process.cwd()) ?? process.cwd();
   const file = checkedFile(root, args);
   outsideCallsIn(outsideFileOf(file));
@@ -72,7 +72,7 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
 
   const { end, isInterrupted, logs, isCut } = await recordCommandLine(words, root);
   if (isInterrupted || end === "SIGINT") {
-    say(["", "interrupted: nothing was written"]);
+    print(["", "interrupted: nothing was written"]);
     return EXIT.interrupted;
   }
   const command = commandWithoutSecrets(words.map(shellWord).join(" "), placeholders.fork());
@@ -80,18 +80,18 @@ export async function recordCommand(args: RecordArguments): Promise<number> {
   const { flows, notices, duplicates } = recordedFlows(sequences, command, placeholders);
   const all = sequences.flat();
   const refused = all.filter(({ status }) => status >= 400).length;
-  say(["", all.length === 0 ? NOTHING_RECORDED : `recorded ${counted(all.length, "request")}`]);
-  if (isCut) say(["a process sent more than the recorder keeps: its later requests are missing"]);
-  if (refused > 0) say([`left out ${counted(refused, "request")} with a status of 400 or more`]);
-  if (duplicates > 0) say([`left out ${counted(duplicates, "flow")} that others contain`]);
-  say([...notices, ...(all.length === 0 ? [] : keptLines(flows))]);
+  print(["", all.length === 0 ? NOTHING_RECORDED : `recorded ${counted(all.length, "request")}`]);
+  if (isCut) print(["a process sent more than the recorder keeps: its later requests are missing"]);
+  if (refused > 0) print([`left out ${counted(refused, "request")} with a status of 400 or more`]);
+  if (duplicates > 0) print([`left out ${counted(duplicates, "flow")} that others contain`]);
+  print([...notices, ...(all.length === 0 ? [] : keptLines(flows))]);
 
-  const isWritten = update(file, flows, command, end, say);
+  const isWritten = update(file, flows, command, end, print);
   const calls = logs.flat().filter(({ kind }) => kind === "outgoing");
-  say(writeOutside(outsideFileOf(file), calls.map(exchangeOf), save, placeholders));
-  if (end !== 0) return failed(end, isWritten, say);
+  print(writeOutside(outsideFileOf(file), calls.map(exchangeOf), save, placeholders));
+  if (end !== 0) return failed(end, isWritten, print);
   if (!isWritten) return EXIT.nothingMatched;
-  say([`next: ${terminal.command(args.out === undefined ? "try" : `try --flows ${shellPath(file)}`)}`]);
+  print([`next: ${terminal.command(args.out === undefined ? "try" : `try --flows ${shellPath(file)}`)}`]);
   return EXIT.held;
 }
 
@@ -103,7 +103,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
   const words = [...args.command, ...(args["--"] ?? [])];
   const isClicking = words.length === 0;
   const terminal = makeTerminal(args);
-  const say: Say = (lines) => terminal.out(lines.map((line) => `${line}\n`).join(""));
+  const print: Print = (lines) => terminal.out(lines.map((line) => `${line}\n`).join(""));
   let file = checkedFile(process.cwd(), args);
   const keeper = new SecretKeeper(
     new Placeholders(codeSearchOf(process.cwd(), ANY_CODE)),
@@ -116,7 +116,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
     startsLoggedOut: isClicking,
     onExchange: ({ method, target: url, status }) => {
       const request = `${method} ${url.split("?")[0]}`;
-      if (isWrite({ request })) say([`  ${request} -> ${status}${status >= 400 ? " (refused, so not tested)" : ""}`]);
+      if (isWrite({ request })) print([`  ${request} -> ${status}${status >= 400 ? " (refused, so not tested)" : ""}`]);
     },
   });
   const url = await proxy.listen();
@@ -130,7 +130,7 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
   const signals = isClicking ? ["SIGINT", "SIGTERM", "SIGHUP"] : ["SIGINT", "SIGTERM"];
   for (const signal of signals) process.on(signal, stop);
   try {
-    say([`recording at ${url}`, ...(isClicking ? ["Use the application there, then press Enter or Ctrl-C."] : [])]);
+    print([`recording at ${url}`, ...(isClicking ? ["Use the application there, then press Enter or Ctrl-C."] : [])]);
     if (isClicking) process.stdin.on("data", stop).on("error", stop).resume();
     const running = isClicking
       ? Promise.race([stopped, ended]).then(() => ({ end: 0, isInterrupted: false }))
@@ -143,20 +143,20 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
     const flows = clicked.flows.map((flow) => keeper.ofFlow(flow, responses));
     const notices = clicked.notices;
     const { length } = proxy.exchanges;
-    say(["", ...endings, length === 0 ? `no request reached ${url}` : `recorded ${counted(length, "request")}`]);
-    say([...proxy.omissions.lines, ...notices, ...keptLines(flows)]);
+    print(["", ...endings, length === 0 ? `no request reached ${url}` : `recorded ${counted(length, "request")}`]);
+    print([...proxy.omissions.lines, ...notices, ...keptLines(flows)]);
     try {
       flowsIn(file);
     } catch (error) {
       // The existing flows file became unreadable during the recording. Save the recording under another name, so that
       // it is not lost.
-      say([(error as Error).message]);
+      print([(error as Error).message]);
       file = path.join(path.dirname(file), `${process.pid}-${path.basename(file)}`);
     }
-    const isWritten = update(file, flows, command, end, say);
-    if (isWritten) say(keeper.save(flows));
-    if (end !== 0 && endings.length === 0) return failed(end, isWritten, say);
-    if (isWritten) say([`next: ${terminal.command(`try ${target.tryArguments} --flows ${shellPath(file)}`)}`]);
+    const isWritten = update(file, flows, command, end, print);
+    if (isWritten) print(keeper.save(flows));
+    if (end !== 0 && endings.length === 0) return failed(end, isWritten, print);
+    if (isWritten) print([`next: ${terminal.command(`try ${target.tryArguments} --flows ${shellPath(file)}`)}`]);
     return endings.length > 0 ? EXIT.unknown : isWritten ? EXIT.held : EXIT.nothingMatched;
   } finally {
     for (const signal of signals) process.off(signal, stop);
@@ -185,23 +185,23 @@ function update(
   flows: readonly Flow[],
   command: string | null,
   end: Recording["end"],
-  say: Say,
+  print: Print,
 ): boolean {
   const earlier = flowsIn(file);
   const others = earlier.filter((flow) => command === null || !isUneditedRecording(flow, command));
   // A test command that failed may have stopped early, so its flows never replace an earlier recording.
   const isWritten = flows.length > 0 && (end === 0 || others.length === earlier.length);
-  if (isWritten) say(write(file, others, flows));
-  else if (earlier.length > 0) say([`${file} is unchanged`]);
+  if (isWritten) print(write(file, others, flows));
+  else if (earlier.length > 0) print([`${file} is unchanged`]);
   return isWritten;
 }
 
 /**
  * Reports that the test command failed, and returns its exit code (128 plus the signal number if a signal ended it).
  */
-function failed(end: Recording["end"], isWritten: boolean, say: Say): number {
+function failed(end: Recording["end"], isWritten: boolean, print: Print): number {
   const how = typeof end === "number" ? `failed with exit code ${end}` : `was ended by ${end}`;
-  say([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
+  print([`the command ${how}${isWritten ? ", so the recording may be incomplete" : ""}`]);
   return typeof end === "number" ? end : 128 + os.constants.signals[end];
 }
 

@@ -163,9 +163,9 @@ async function conclude(
     return exitOfVerdict(result.verdict);
   }
   const unsure = unhashed(repro.sources);
-  const tellsEdits = repro.recorded !== undefined;
-  terminal.err(`${divergenceText(unsure, tellsEdits)}\n`);
-  return unsure.length > 0 || !tellsEdits ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
+  const recordsEdits = repro.recorded !== undefined;
+  terminal.err(`${divergenceText(unsure, recordsEdits)}\n`);
+  return unsure.length > 0 || !recordsEdits ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
 }
 
 async function printVariables(terminal: Terminal, opened: OpenedRepro): Promise<void> {

@@ -67,10 +67,10 @@ function modeOf(args: TlaCheckArguments): CheckMode | SimulateMode {
   };
 }
 
-function writeItf(file: string, { told }: EngineRun, say: (text: string) => void): void {
+function writeItf(file: string, { told }: EngineRun, print: (text: string) => void): void {
   const shown = told.violations.find(({ itf }) => itf !== undefined);
   if (shown === undefined) {
-    say(`seedbed: ${file} was not written: there is no counterexample.\n`);
+    print(`seedbed: ${file} was not written: there is no counterexample.\n`);
     return;
   }
   try {

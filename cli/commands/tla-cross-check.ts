@@ -37,7 +37,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
     return exitCodeOf(ours.told);
   }
   const timeLimitMs = timeLimitMsOf(args);
-  const tlc = await askTlc(files, jar, {
+  const tlc = await runTlcInterruptibly(files, jar, {
     timeLimitMs: timeLimitMs === undefined ? undefined : timeLimitMs - ours.wallMs,
     heapBytesMax: args.maxMemory === undefined ? undefined : memoryBytesMax(args),
   });
@@ -52,7 +52,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
 }
 
 /** Runs TLC on the model. Returns null if the user interrupted it. Throws UsageError if Java cannot be started. */
-async function askTlc(files: ModelFiles, jar: string, limits: TlcLimits): Promise<TlcResult | null> {
+async function runTlcInterruptibly(files: ModelFiles, jar: string, limits: TlcLimits): Promise<TlcResult | null> {
   let isInterrupted = false;
   let stop: () => void = () => {};
   const onSignal = (): void => {

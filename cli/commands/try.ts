@@ -100,7 +100,7 @@ async function tryOnce(
     terminal.err("injecting faults …\n");
     const campaign = { ...shared, ...limits, seeds, base, episodes: "skip" };
     const extras = { ...wanted, endsAt, earlierEpisodes: report?.episodes };
-    return campaignWithShrinking(campaign, [briefly(terminal, kinds, isAbandoned)], extras);
+    return campaignWithShrinking(campaign, [briefReporter(terminal, kinds, isAbandoned)], extras);
   };
   const { exitCode, shrunk, stored }: CampaignResult =
     refusal === null ? await withFaults() : { exitCode: ofEpisodes, shrunk: [], unshrunk: new Map() };
@@ -144,7 +144,7 @@ async function tryOnce(
  * Returns a reporter that shows progress and a short summary instead of the campaign's tables, because the explanation
  * of the failure follows.
  */
-function briefly(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boolean): Reporter {
+function briefReporter(terminal: Terminal, kinds: FailureKinds, isAbandoned: () => boolean): Reporter {
   const progress = progressReporter(terminal);
   return {
     onEvent: (event) => {

@@ -32,7 +32,7 @@ write("html/page.json", await buildBundle());
 write("list-parts.json", collectParts());
 
 const scripts = fs.readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".js"));
-await Promise.all(scripts.map((name) => quicken(path.join(dist, name))));
+await Promise.all(scripts.map((name) => optimizeSpreadsIn(path.join(dist, name))));
 await bundleCommand();
 fs.writeFileSync(path.join(dist, BUILT_HASHES), JSON.stringify(hashLayers(dist)));
 const commit = await toolCommit();
@@ -42,7 +42,7 @@ if (commit !== null) fs.writeFileSync(path.join(dist, BUILT_COMMIT), commit);
  * Rewrites the object spreads of a compiled file to a faster form, as the bundler does. Guests and programs that import
  * the package load these unbundled files.
  */
-async function quicken(file: string): Promise<void> {
+async function optimizeSpreadsIn(file: string): Promise<void> {
   const text = fs.readFileSync(file, "utf8");
   if (!text.includes("...")) return;
   fs.writeFileSync(file, (await transform(text, { supported: SUPPORTED })).code);

@@ -74,7 +74,7 @@ export function nearestOf(failing: RunOutcome, variants: readonly Variant[]): Co
 }
 
 function compared(failing: RunOutcome, variant: Variant): Measured | null {
-  if (!isMended(failing, variant.holding)) return null;
+  if (!isFixed(failing, variant.holding)) return null;
   const trace = failing.trace.filter(isOfHost);
   const other = variant.holding.trace.filter(isOfHost);
   const same = sameLength(trace, other);
@@ -86,7 +86,7 @@ function compared(failing: RunOutcome, variant: Variant): Measured | null {
  * True if the rerun does not fail, and every property that the failing run violated is now valid. The rerun's overall
  * verdict may be unknown, because a small run can test too little.
  */
-function isMended(failing: RunOutcome, { result }: RunOutcome): boolean {
+function isFixed(failing: RunOutcome, { result }: RunOutcome): boolean {
   const broken = failing.result.properties.filter(({ verdict }) => verdict === "invalid");
   const verdicts = new Map(result.properties.map(({ name, verdict }) => [name, verdict]));
   return result.verdict !== "failed" && broken.every(({ name }) => verdicts.get(name) === "valid");

@@ -56,7 +56,7 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
       if (isSample(line) && (sample === undefined || compareSeeds(line.seed, sample.seed) < 0)) sample = line;
     },
     onEnd: progress.onEnd,
-    onSummary: (whole, wish) => {
+    onSummary: (whole, options) => {
       const report = hasOwnSeeds ? whole : { ...whole, aimedSkipped: [] };
       const { style } = terminal;
       const hasPassed = report.verdict === "held" && report.determinism.differed === 0 && report.interrupted !== true;
@@ -70,12 +70,12 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
             ...(hasOwnSeeds || report.base !== null ? corpusLine(report) : []),
             ...baselineLines(report),
             ...costLines(report),
-            ...gapLines(report, wish).map((line) => style.yellow(line)),
+            ...gapLines(report, options).map((line) => style.yellow(line)),
             `${style.green.bold("held")}: ${countsLine(report)}`,
             "",
             ...nextSteps(terminal, sample, folder),
           ]
-        : formatSummary(report, style, wish);
+        : formatSummary(report, style, options);
       terminal.out(`${lines.join("\n")}\n`);
     },
   };

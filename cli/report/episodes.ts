@@ -6,17 +6,17 @@ import { remarkLines } from "./account.ts";
 import { counted } from "./style.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 
-export type EpisodeWish = {
+export type EpisodeTextOptions = {
   readonly style: ChalkInstance;
   /** Returns the command that replays a finding of a campaign's episodes. */
   readonly replay?: (finding: CampaignFinding) => string;
 };
 
-export function episodeLines(report: EpisodeReport, wish: EpisodeWish): string[] {
+export function episodeLines(report: EpisodeReport, options: EpisodeTextOptions): string[] {
   const { findings } = report;
   const found = findings.length === 0 ? "no finding" : counted(findings.length, "finding");
   return [
-    ...findings.flatMap((each) => [...oneFinding(each, wish), ""]),
+    ...findings.flatMap((each) => [...oneFinding(each, options), ""]),
     `episodes: ${found}; ${coverageText(report)}`,
   ];
 }
@@ -27,7 +27,7 @@ export function coverageText(report: EpisodeReport): string {
   return `covered ${gapsOf(report).length === 0 ? `all ${covered}` : `${covered}, which is not all`}, in ${counted(episodes, "episode")}`;
 }
 
-function oneFinding(finding: Finding | CampaignFinding, { style, replay }: EpisodeWish): string[] {
+function oneFinding(finding: Finding | CampaignFinding, { style, replay }: EpisodeTextOptions): string[] {
   const [title, ...lines] = findingLines(finding);
   const command = replay !== undefined && "seed" in finding ? [`  replay: ${replay(finding)}`] : [];
   return [style.red.bold(title), ...lines, ...command];

@@ -36,7 +36,7 @@ export type Example = {
   readonly unshrunk: string;
 };
 
-export type BlockWish = {
+export type BlockOptions = {
   readonly style: ChalkInstance;
   /** True if failures are printed with numbers, which is only the case if later commands can look them up by number. */
   readonly isNumbered: boolean;
@@ -117,13 +117,13 @@ function readable<T>(read: () => T | undefined): T | null {
 }
 
 /** Returns the blocks of all example failures, each followed by an empty line. */
-export function blockLines(report: CampaignReport, examples: readonly Example[], wish: BlockWish): string[] {
+export function blockLines(report: CampaignReport, examples: readonly Example[], options: BlockOptions): string[] {
   const more = kindGroups(report).length - examples.length;
   const rest = more <= 0 ? [] : [`and ${counted(more, "more kind")} of failure, in report.json`, ""];
-  return [...examples.flatMap((each) => [...block(report, each, wish), ""]), ...rest];
+  return [...examples.flatMap((each) => [...block(report, each, options), ""]), ...rest];
 }
 
-export function block(report: CampaignReport, example: Example, { style, isNumbered, nextOf }: BlockWish): string[] {
+export function block(report: CampaignReport, example: Example, { style, isNumbered, nextOf }: BlockOptions): string[] {
   const { kinds, run, record } = example;
   const [first] = kinds;
   const counts = kinds.map((each) => {

@@ -4,13 +4,13 @@ import {
   ANNOTATIONS_MAX,
   githubAnnotations,
   githubSummary,
-  type GithubWish,
+  type GithubTextOptions,
   MESSAGE_MAX,
   SUMMARY_BYTES_MAX,
 } from "./github.ts";
 import { line, reportOf } from "./report.fixture.ts";
 
-const wish: GithubWish = {
+const options: GithubTextOptions = {
   placeOf: () => null,
   smallestOf: () => null,
   replayCommand: (repro) => `npx seedbed replay ${repro}`,
@@ -28,7 +28,7 @@ const failedIn = (kinds: number, reason: string): CampaignReport =>
 test("runs that fail in one way are one annotation, at the scenario, that ends with the replay", () => {
   const report = reportOf([failing("1", "50 %\nlost", "x"), failing("2", "50 %\nlost", "x")]);
   const placeOf = (): { file: string; line: number } => ({ file: "deep/my,own.scenario.ts", line: 5 });
-  expect(githubAnnotations(report, { ...wish, placeOf })).toEqual([
+  expect(githubAnnotations(report, { ...options, placeOf })).toEqual([
     '::error file=deep/my%2Cown.scenario.ts,line=5,title=mine%3A x (2 runs%2C 100%25)::seed "1"%0Aown: 50 %25%0Alost%0Areplay: npx seedbed replay results/1.json',
   ]);
 });
@@ -37,15 +37,15 @@ test("a failure that was made small is shown small, whichever run it was made of
   const report = reportOf([failing("1", "long", "x"), failing("2", "long", "x")]);
   const smallestOf = (repro: string | null): readonly string[] | null =>
     repro === "results/2.json" ? ["FAIL mine", "replay: small"] : null;
-  expect(githubAnnotations(report, { ...wish, smallestOf })).toEqual([
+  expect(githubAnnotations(report, { ...options, smallestOf })).toEqual([
     "::error title=mine%3A x (2 runs%2C 100%25)::FAIL mine%0Areplay: small",
   ]);
-  expect(githubSummary(report, { ...wish, smallestOf })).toContain("```text\nFAIL mine\nreplay: small\n```");
+  expect(githubSummary(report, { ...options, smallestOf })).toContain("```text\nFAIL mine\nreplay: small\n```");
 });
 
 test("there are never more annotations than GitHub keeps, and the last one counts the others", () => {
-  expect(githubAnnotations(failedIn(ANNOTATIONS_MAX, "no"), wish)).toHaveLength(ANNOTATIONS_MAX);
-  const many = githubAnnotations(failedIn(30, "no"), wish);
+  expect(githubAnnotations(failedIn(ANNOTATIONS_MAX, "no"), options)).toHaveLength(ANNOTATIONS_MAX);
+  const many = githubAnnotations(failedIn(30, "no"), options);
   expect(many).toHaveLength(ANNOTATIONS_MAX);
   expect(many.at(-1)).toBe("::error title=seedbed::21 more are listed in the job summary");
 });
@@ -53,7 +53,7 @@ test("there are never more annotations than GitHub keeps, and the last one count
 test("a message that is too long keeps its replay command", () => {
   const lines = Array.from({ length: 200 }, (_, i) => `${i} ${"x".repeat(80)}`);
   const smallestOf = (): readonly string[] => [...lines, "replay: npx seedbed replay a.json"];
-  const [text] = githubAnnotations(failedIn(1, ""), { ...wish, smallestOf });
+  const [text] = githubAnnotations(failedIn(1, ""), { ...options, smallestOf });
   const message = text!.replace(/^.*?::.*?::/, "").replaceAll("%0A", "\n");
   expect(message).toHaveLength(MESSAGE_MAX);
   expect(message).toMatch(/\n…\nreplay: npx seedbed replay a\.json$/);
@@ -62,7 +62,7 @@ test("a message that is too long keeps its replay command", () => {
 test("two executions that differ are an error, and what was not looked at is a warning", () => {
   const report = { ...reportOf([line("kv", "1", "held")], { kv: 3 }), determinism: { checked: 4, differed: 1 } };
   expect(
-    githubAnnotations({ ...report, unreached: [{ name: "torn", scenario: "kv", runs: 2, seed: "7" }] }, wish),
+    githubAnnotations({ ...report, unreached: [{ name: "torn", scenario: "kv", runs: 2, seed: "7" }] }, options),
   ).toEqual([
     "::error title=nondeterminism::1 run differed when repeated (docs/simulation/determinism.md)",
     "::warning title=seedbed::stopped by --time-limit: 3 of 4 runs were not run (kv 3 of 4)",
@@ -71,7 +71,7 @@ test("two executions that differ are an error, and what was not looked at is a w
 });
 
 test("the summary is a table and a block for each kind of failure, whatever their text holds", () => {
-  const text = githubSummary(reportOf([failing("1", "a ``` b | <img>", "x"), line("kv", "1", "held")]), wish);
+  const text = githubSummary(reportOf([failing("1", "a ``` b | <img>", "x"), line("kv", "1", "held")]), options);
   expect(text).toMatchInlineSnapshot(`
     "## Seedbed: failed
 
@@ -99,12 +99,12 @@ test("the summary is a table and a block for each kind of failure, whatever thei
 
 test("a summary is never larger than GitHub takes", () => {
   const smallestOf = (): readonly string[] => ["é".repeat(4000)];
-  const text = githubSummary(failedIn(300, ""), { ...wish, smallestOf });
+  const text = githubSummary(failedIn(300, ""), { ...options, smallestOf });
   expect(Buffer.byteLength(text)).toBeLessThan(SUMMARY_BYTES_MAX);
   expect(text).toMatch(/\n\d+ more kinds of failure: see the stored campaign\.\n$/);
 });
 
 test("the summary of a campaign whose runs differed does not say that it held", () => {
   const report = { ...reportOf([line("mine", "1", "held")]), determinism: { checked: 1, differed: 1 } };
-  expect(githubSummary(report, wish)).toMatch(/^## Seedbed: nondeterminism\n.*1 run differed/s);
+  expect(githubSummary(report, options)).toMatch(/^## Seedbed: nondeterminism\n.*1 run differed/s);
 });

@@ -19,7 +19,7 @@ import { countsLine } from "./verdict.ts";
 import { gapRemarks } from "./untested.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
 
-export type GithubWish = {
+export type GithubTextOptions = {
   /** Turns a subcommand into the full command that the user should type, such as "list" into "npx seedbed list". */
   readonly command: (words: string) => string;
   /** Returns the file and line at which a scenario is defined in the repository, or null for a built-in scenario. */
@@ -50,12 +50,12 @@ type Finding = {
  * Returns the annotations as GitHub workflow commands, one per line. They follow the report's order, which does not
  * depend on the number of workers.
  */
-export function githubAnnotations(report: CampaignReport, wish: GithubWish): string[] {
-  const warnings = concernsOf(report, wish).map((text) => finding("seedbed", text));
-  return [...annotations("error", errorsOf(report, wish)), ...annotations("warning", warnings)];
+export function githubAnnotations(report: CampaignReport, options: GithubTextOptions): string[] {
+  const warnings = concernsOf(report, options).map((text) => finding("seedbed", text));
+  return [...annotations("error", errorsOf(report, options)), ...annotations("warning", warnings)];
 }
 
-function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
+function errorsOf(report: CampaignReport, options: GithubTextOptions): Finding[] {
   const { differed } = report.determinism;
   const overLimit = limitText(report);
   return [
@@ -67,7 +67,7 @@ function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
             `${counted(differed, "run")} differed when repeated (docs/simulation/determinism.md)`,
           ),
         ]),
-    ...findingsOf(report, wish),
+    ...findingsOf(report, options),
     ...(overLimit === null ? [] : [{ title: overLimit, lines: costLines(report), place: null }]),
   ];
 }
@@ -76,7 +76,7 @@ function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
  * Returns the job summary in Markdown: a table of scenarios, what was left untested, and each kind of failure with its
  * smallest run and replay command.
  */
-export function githubSummary(report: CampaignReport, wish: GithubWish): string {
+export function githubSummary(report: CampaignReport, options: GithubTextOptions): string {
   const shown = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const rows = shown.map(({ name, runs, corpusRuns, failed, unknown, events }) =>
     [name, ...[runs + corpusRuns, failed, unknown, events].map(grouped)].join(" | "),
@@ -87,17 +87,19 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
     ["| scenario | runs | failed | unknown | events |", "| --- | --: | --: | --: | --: |", ...rows.map(tableRow)].join(
       "\n",
     ),
-    ...kindRows(report, wish),
-    ...[...corpusLine(report), ...baselineLines(report), ...costLines(report), ...concernsOf(report, wish)].map(
+    ...kindRows(report, options),
+    ...[...corpusLine(report), ...baselineLines(report), ...costLines(report), ...concernsOf(report, options)].map(
       (text) => `- ${plainMarkdown(text.trim())}`,
     ),
     ...costRows(report),
   ];
-  const findings = errorsOf(report, wish).map(({ title, lines }) => `### ${plainMarkdown(title)}\n\n${fenced(lines)}`);
+  const findings = errorsOf(report, options).map(
+    ({ title, lines }) => `### ${plainMarkdown(title)}\n\n${fenced(lines)}`,
+  );
   return withinBytes(head, findings);
 }
 
-function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubWish): Finding[] {
+function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubTextOptions): Finding[] {
   return failureKinds(report)
     .filter(({ known }) => known === undefined)
     .map(({ scenario, kind, count, share, status, seed, isCorpus, origin, reason, repro, failures }) => {
@@ -111,7 +113,7 @@ function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand
     });
 }
 
-function kindRows(report: CampaignReport, { replayCommand }: GithubWish): string[] {
+function kindRows(report: CampaignReport, { replayCommand }: GithubTextOptions): string[] {
   const rows = failureKinds(report)
     .slice(0, KINDS_SHOWN_MAX)
     .map((each) => {
@@ -143,7 +145,7 @@ function costRows({ costs }: CampaignReport): string[] {
  * Returns the warnings that a passing job would otherwise hide, such as unknown verdicts, skipped runs and what was
  * left untested.
  */
-function concernsOf(report: CampaignReport, { command }: GithubWish): string[] {
+function concernsOf(report: CampaignReport, { command }: GithubTextOptions): string[] {
   const unknowns = report.scenarios.flatMap(({ name, unknowns: reasons }) => [
     ...reasons
       .slice(0, UNKNOWNS_SHOWN_MAX)

@@ -5,7 +5,7 @@ import { formatJunit } from "./junit.ts";
 import { line, reportOf } from "./report.fixture.ts";
 import { makeStyle } from "./style.ts";
 import { notRunLines } from "./not-run.ts";
-import { formatSummary, type SummaryWish } from "./summary.ts";
+import { formatSummary, type SummaryOptions } from "./summary.ts";
 
 const ACTIONS = ["Timeout", "Resign", "BecomeLeader", "AdvanceCommitIndex", "LoseMessage", "Duplicate", "Restart"];
 
@@ -51,7 +51,7 @@ test("each unknown run is an error under its seed", () => {
   expect(xml).toMatch(/name="seed 129".*\n *<error message="linearizable">/);
 });
 
-const wish = (isVerbose: boolean): SummaryWish => ({
+const options = (isVerbose: boolean): SummaryOptions => ({
   isVerbose,
   command: (words) => `seedbed ${words}`,
   replayCommand: (repro) => `seedbed replay ${repro}`,
@@ -60,7 +60,7 @@ const wish = (isVerbose: boolean): SummaryWish => ({
 test("the summary says what was not run, why a run is unknown, and one of a thing in the singular", () => {
   const report = reportOf([line("kv", "4", "unknown")], { kv: 2, set: 3 });
   expect(notRunLines(report)).toEqual(["stopped by --time-limit: 5 of 6 runs were not run (kv 2 of 3, all of set)"]);
-  const text = formatSummary(report, makeStyle(false, false, {}), wish(true)).join("\n");
+  const text = formatSummary(report, makeStyle(false, false, {}), options(true)).join("\n");
   expect(text).toContain('unknown: 1 run of kv: linearizable: a "<&>"');
   expect(text).toContain(": 1 run, 0 failed, 1 unknown");
   expect(text).toContain("1 worker");
@@ -90,8 +90,8 @@ test("the statistics are not wider than 80 columns, and medians are there where 
   const change = { faults, planned: 200, unstruck, specification, counts: { leaderChanges: 3, droppedMessages: 400 } };
   const many = Array.from({ length: 6 }, (_, i) => line("membership-partitions", String(i), "held", change as object));
   const style = makeStyle(false, false, {});
-  const short = formatSummary(reportOf(many), style, wish(false));
-  const long = formatSummary(reportOf(many), style, wish(true));
+  const short = formatSummary(reportOf(many), style, options(false));
+  const long = formatSummary(reportOf(many), style, options(true));
   expect(
     long.slice(0, long.indexOf("")).filter((text) => text.length > 80 && !text.startsWith("specification:")),
   ).toEqual([]);
@@ -107,18 +107,18 @@ test("a campaign of many scenarios ends with a line for each, a line of faults a
   const unstruck = { "no-target": 2 };
   const runs = names.map((name) => line(name, "1", "held", { faults, planned: 8, unstruck } as object));
   const report: CampaignReport = { ...reportOf(runs), verdict: "held" };
-  const text = formatSummary(report, makeStyle(false, false, {}), wish(false));
+  const text = formatSummary(report, makeStyle(false, false, {}), options(false));
   expect(text.length).toBeLessThanOrEqual(8 + 21);
   expect(text).toContain("faults: 66 kill; without effect: pause");
   expect(text.at(-1)).toMatch(/^held: 22 runs/);
-  const all = formatSummary(report, makeStyle(false, false, {}), wish(true)).join("\n");
+  const all = formatSummary(report, makeStyle(false, false, {}), options(true)).join("\n");
   expect(all).toContain("kill 66/88");
   expect(all).toContain("2: their target matched no host");
 });
 
 test("an unknown run comes with the command that replays it", () => {
   const report = reportOf([line("b", "2", "unknown", { repro: "b.json" })]);
-  expect(formatSummary(report, makeStyle(false, false, {}), wish(false))).toContain(
+  expect(formatSummary(report, makeStyle(false, false, {}), options(false))).toContain(
     '  first seed "2": seedbed replay b.json',
   );
 });

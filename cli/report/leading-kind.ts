@@ -6,13 +6,15 @@ import { isKindOf } from "../../campaign/failures/kinds.ts";
 import { isDeparture } from "../../checkers/verdict.ts";
 import type { PropertyResult, RunOutcome } from "../../run/result.ts";
 
-type Judged = Pick<RunOutcome, "verdicts"> & { readonly result: { readonly properties: readonly PropertyResult[] } };
+type CheckedRun = Pick<RunOutcome, "verdicts"> & {
+  readonly result: { readonly properties: readonly PropertyResult[] };
+};
 
 /**
  * Reorders a run's properties so that the violated property of `kind` comes first. If there is none, a monitor's
  * violation comes first, as in campaign/failures/signature.ts.
  */
-export function leadingWith<Run extends Judged>(run: Run, kind?: string): Run {
+export function leadingWith<Run extends CheckedRun>(run: Run, kind?: string): Run {
   const { properties } = run.result;
   const broken = properties.filter(({ verdict }) => verdict === "invalid");
   const departures = run.verdicts.flatMap(({ name, verdict }) => (isDeparture(verdict) ? name : []));

@@ -46,10 +46,10 @@ export function variablesText(names: readonly string[]): string {
 
 /**
  * Returns the message for a replay whose digest differs although no change is known. `unhashed` names code whose
- * changes cannot be detected, and `tellsEdits` is true if the repro's format records manual edits.
+ * changes cannot be detected, and `recordsEdits` is true if the repro's format records manual edits.
  */
-export function divergenceText(unhashed: readonly string[], tellsEdits: boolean): string {
-  if (unhashed.length === 0 && tellsEdits)
+export function divergenceText(unhashed: readonly string[], recordsEdits: boolean): string {
+  if (unhashed.length === 0 && recordsEdits)
     return "The digest differs although the sources, input, Seedbed version and Node version are the same: this run is not deterministic, or depends on an environment variable or a file. Use --verify-determinism to find the first difference.";
   const why =
     unhashed.length > 0

@@ -5,7 +5,7 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds.ts";
 import { CampaignProgress } from "./campaign-progress.ts";
 import { progressPrinter } from "./progress.ts";
-import { formatSummary, type SummaryWish } from "./summary.ts";
+import { formatSummary, type SummaryOptions } from "./summary.ts";
 import { type Origin, runLabel } from "../../campaign/runs/run-name.ts";
 
 export const REPORTERS = ["progress", "dot", "json", "junit", "github", "html"] as const;
@@ -37,7 +37,7 @@ export type Reporter = {
   /** Called when the campaign's runs have ended, before failures are shrunk. */
   onEnd(report: CampaignReport): void;
   /** Called last, after shrinking has ended, to print the summary. */
-  onSummary?(report: CampaignReport, wish: SummaryWish): void;
+  onSummary?(report: CampaignReport, options: SummaryOptions): void;
 };
 
 /**
@@ -53,9 +53,9 @@ const ANNOUNCED_MAX = 20;
  */
 export function makeReporters(names: readonly ReporterName[], terminal: Terminal, timeLimitMs?: number): Reporter[] {
   const beside = names.includes("json") ? { ...terminal, out: terminal.err } : terminal;
-  const onSummary: Reporter["onSummary"] = (report, wish) =>
+  const onSummary: Reporter["onSummary"] = (report, options) =>
     beside.out(
-      `${formatSummary(report, terminal.style, { ...wish, isUnconfirmed: terminal.isUnconfirmed }).join("\n")}\n`,
+      `${formatSummary(report, terminal.style, { ...options, isUnconfirmed: terminal.isUnconfirmed }).join("\n")}\n`,
     );
   const silent: Reporter = { onEvent: () => {}, onEnd: () => {} };
   const make: { readonly [name in ReporterName]: () => Reporter } = {

@@ -54,7 +54,7 @@ export function showLines(outcome: RunOutcome, filter: ShowFilter): readonly str
       .map((i) => formatRecord(trace[i]!));
     return lines.length === 0 ? null : lines;
   }
-  const answers = answersOf(outcome);
+  const answers = proofCompletionsOf(outcome);
   const violation = answers.length > 0 || outcome.result.verdict !== "failed" ? null : wrongRecord(outcome, null);
   if (answers.length === 0 && violation === null && outcome.result.verdict === "failed") return linesAbout(outcome);
   return [...answers, ...(violation === null ? [] : [violation])].flatMap((i) => [
@@ -86,7 +86,7 @@ function linesAbout(outcome: RunOutcome): readonly string[] {
 }
 
 /** Returns the trace indexes of the completions of the operations that prove the failure, in order. */
-export function answersOf({ trace, verdicts }: RunOutcome): number[] {
+export function proofCompletionsOf({ trace, verdicts }: RunOutcome): number[] {
   const proof = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
   return indexes(trace).filter((i) => {
     const { action, timeUs, data } = trace[i]!;

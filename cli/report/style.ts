@@ -7,17 +7,17 @@ import { grouped } from "../../runtime/text/numbers.ts";
 
 export { counted, grouped } from "../../runtime/text/numbers.ts";
 
-export type ColorWish = boolean | undefined;
+export type ColorPreference = boolean | undefined;
 
 /**
  * Creates the chalk instance for terminal output. Its colour level is set explicitly, because chalk ignores NO_COLOR.
  */
-export function makeStyle(wish: ColorWish, isTerminal: boolean, env: NodeJS.ProcessEnv): ChalkInstance {
-  return new Chalk({ level: isColored(wish, isTerminal, env) ? 1 : 0 });
+export function makeStyle(preference: ColorPreference, isTerminal: boolean, env: NodeJS.ProcessEnv): ChalkInstance {
+  return new Chalk({ level: isColored(preference, isTerminal, env) ? 1 : 0 });
 }
 
-function isColored(wish: ColorWish, isTerminal: boolean, env: NodeJS.ProcessEnv): boolean {
-  if (wish !== undefined) return wish;
+function isColored(preference: ColorPreference, isTerminal: boolean, env: NodeJS.ProcessEnv): boolean {
+  if (preference !== undefined) return preference;
   if (env["NO_COLOR"] !== undefined && env["NO_COLOR"] !== "") return false;
   const forced = env["FORCE_COLOR"];
   if (forced !== undefined) return forced !== "0" && forced !== "false";

@@ -6,15 +6,15 @@ import { formatSummary } from "./summary.ts";
 test("a campaign whose runs differed does not say that it held", () => {
   const determinism = { checked: 1, differed: 1 };
   const report = { ...reportOf([line("mine", "1", "held")]), verdict: "unknown", determinism };
-  const wish = { isVerbose: false, command: (words) => words, replayCommand: () => "" };
-  const text = formatSummary(report, new Chalk({ level: 0 }), wish).join("\n");
+  const options = { isVerbose: false, command: (words) => words, replayCommand: () => "" };
+  const text = formatSummary(report, new Chalk({ level: 0 }), options).join("\n");
   expect(text).toMatch(/^nondeterminism: 1 run differed when repeated; 1 run, 0 failed/m);
   expect(text).not.toContain("held:");
 });
 
 function summaryOf(report, isVerbose = false): string {
-  const wish = { isVerbose, command: (words) => words, replayCommand: () => "" };
-  return formatSummary(report, new Chalk({ level: 0 }), wish).join("\n");
+  const options = { isVerbose, command: (words) => words, replayCommand: () => "" };
+  return formatSummary(report, new Chalk({ level: 0 }), options).join("\n");
 }
 
 test("the last line counts the runs of the corpus, as the table does", () => {

@@ -28,7 +28,7 @@ import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
 import { uncalledLine } from "./uncalled.ts";
 
-export type SummaryWish = {
+export type SummaryOptions = {
   readonly isVerbose: boolean;
   /** Turns a subcommand into the full command that the user should type, such as "list" into "npx seedbed list". */
   readonly command: (words: string) => string;
@@ -47,8 +47,8 @@ export type SummaryWish = {
 const WIDTH_MAX = 100;
 const IDLE_SCENARIOS_MAX = 3;
 
-export function formatSummary(report: CampaignReport, style: ChalkInstance, wish: SummaryWish): string[] {
-  const { isVerbose, replayCommand, blocks = [], places = [] } = wish;
+export function formatSummary(report: CampaignReport, style: ChalkInstance, options: SummaryOptions): string[] {
+  const { isVerbose, replayCommand, blocks = [], places = [] } = options;
   // Leave out scenarios without a run. An interrupted campaign reports those separately as not run.
   const scenarios = report.scenarios.filter(({ runs, corpusRuns }) => runs + corpusRuns > 0);
   const lines = isVerbose ? [...statisticsLines(report, scenarios, style), ""] : [];
@@ -69,17 +69,17 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   return [
     ...lines,
     ...(isRealTime(report) ? [] : scenarios.map(testedLine)),
-    ...(report.verdict === "failed" ? [] : [...faultsLine(scenarios), ...checkedLine(report, wish)]),
+    ...(report.verdict === "failed" ? [] : [...faultsLine(scenarios), ...checkedLine(report, options)]),
     ...(report.verdict === "held" ? uncalledLine(scenarios, isVerbose) : []),
     ...codeCoverageLines(report.codeCoverage, isVerbose),
-    ...together([...(hasCorpus ? corpusLine(report) : []), ...corpusConcerns(report, wish.command)]),
+    ...together([...(hasCorpus ? corpusLine(report) : []), ...corpusConcerns(report, options.command)]),
     ...together(knownLines(report)),
     ...together(baselineLines(report)),
     ...costLines(report),
-    ...gapLines(report, wish).map((line) => style.yellow(line)),
+    ...gapLines(report, options).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style, replayCommand)),
     ...places,
-    ...verdictLines(report, style, wish.isUnconfirmed),
+    ...verdictLines(report, style, options.isUnconfirmed),
   ];
 }
 
@@ -87,7 +87,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
  * Returns the lines about everything that was skipped, left untested or tested too little. Unless verbose, the notes
  * are joined into one line, and most of the rest into another.
  */
-export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryWish): readonly string[] {
+export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryOptions): readonly string[] {
   const { scenarios, unreached } = report;
   const gaps = [
     ...notRunLines(report),
@@ -195,7 +195,10 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
   return parts.length === 0 ? [] : [`faults: ${parts.join("; ")}`];
 }
 
-function checkedLine({ scenarios, determinism }: CampaignReport, { checked = [], isVerbose }: SummaryWish): string[] {
+function checkedLine(
+  { scenarios, determinism }: CampaignReport,
+  { checked = [], isVerbose }: SummaryOptions,
+): string[] {
   const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
   // List property names with a dot last, because they check details of a protocol.
   const plainFirst = checked.toSorted((x, y) => Number(x.includes(".")) - Number(y.includes(".")));

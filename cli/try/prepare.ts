@@ -32,7 +32,7 @@ import { Environment } from "../../services/project/environment.ts";
 import { FlowsFile } from "./flows-file.ts";
 import { addressesOf, foundLines, hasPort, routelessLines, troubleLines, unservedLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
-import { lookAt, lookAtNumbered } from "./look.ts";
+import { probeInChild, probeNumbered } from "./probe-process.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
 import { writesIn } from "../../services/discovery/unsent.ts";
 import { projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
@@ -104,7 +104,7 @@ export function prepare(
   const file = `${stem}.scenario.mjs`;
   const own = `${stem}.client.mjs`;
   const scenario = path.relative(process.cwd(), file);
-  const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
+  const print = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
 
   const { replicas = 1, env = {} } = Object.values(programs)[0]!;
   const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
@@ -112,10 +112,10 @@ export function prepare(
     entries.length + steps.length + args.files.length + (args.acceptGaps?.length ?? 0) === 1 &&
     isEarlierScenario(file, flags)
   ) {
-    say([`using ${scenario} of an earlier version; delete it to probe the service again`]);
+    print([`using ${scenario} of an earlier version; delete it to probe the service again`]);
     return { scenario, retention: null, isFailing: false, failing: [] };
   }
-  if (!isRepeated) say(environment.notices);
+  if (!isRepeated) print(environment.notices);
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);
   const flowsFile = new FlowsFile(stem);
@@ -124,7 +124,7 @@ export function prepare(
   const imported: ReturnType<typeof findFlows> = usesFlows
     ? findFlows(project.root, args.flows, environment.placeholders)
     : { flows: [], notices: [] };
-  if (!isRepeated) say(imported.notices);
+  if (!isRepeated) print(imported.notices);
   const known = {
     ...(usesFlows ? { flows: flowsFile.own, drafts: flowsFile.newAmong(imported.flows) } : {}),
     ...(given === null ? projectFilesOf(project.root) : {}),
@@ -139,7 +139,7 @@ export function prepare(
       engine: choice.engine,
       outside: outsideFilesOf(project.root),
     };
-    const found = (isNumbered ? lookAtNumbered : lookAt)(request, limitMs);
+    const found = (isNumbered ? probeNumbered : probeInChild)(request, limitMs);
     if (!("refusal" in found)) return found;
     choice.fallBack(found.refusal);
     return look(setup, mayMigrate);
@@ -152,7 +152,9 @@ export function prepare(
   };
   const first = look({ setup: steps }, steps.length === 0);
   const last =
-    steps.length > 0 ? { ...first, setup: steps } : migrated(first, { project, environment, look, say, choices });
+    steps.length > 0
+      ? { ...first, setup: steps }
+      : migrated(first, { project, environment, look, say: print, choices });
   const lacksReplay =
     steps.length + last.setup.length === 0 && first.tables.missing.length > 0 && first.trouble === null;
   const { setup, ...looked } = lacksReplay ? { ...look({ setup: [] }), setup: [] } : last;
@@ -160,7 +162,7 @@ export function prepare(
   const advice = postgresLines(looked);
   const engine = choice.lines(looked);
   if (looked.trouble !== null && looked.missing.length === 0) {
-    say(engine);
+    print(engine);
     throw new UsageError([...troubleLines(looked), ...advice, ...choices(looked), REAL_PROCESSES].join("\n"));
   }
   // If the user named programs and all of them listen, they may be part of a larger project, so search only their
@@ -171,10 +173,10 @@ export function prepare(
   const tests = usesFlows && !flowsFile.own.some(isRecorded) ? commandToRecord(project.root) : null;
   const out = args.programs.length === 0 ? "" : `--out ${shellPath(path.relative(".", flowsFile.file))} `;
   const record = tests === null ? null : terminal.command(`record ${out}-- ${tests}`);
-  say([...foundLines(looked, coverage), ...flowLines(looked), ...engine]);
+  print([...foundLines(looked, coverage), ...flowLines(looked), ...engine]);
   for (const { script, entry } of unstartedIn(project)) {
     const file = path.relative(".", entry);
-    say([escapeControls(`limit: the script "${script}" (${file}) is not started, so its races are not tested`)]);
+    print([escapeControls(`limit: the script "${script}" (${file}) is not started, so its races are not tested`)]);
   }
   const keeper = new SecretKeeper(environment.placeholders, flowsFile.own);
   const hidden = mapTexts(flagged, (value, [name]) => keeper.ofVariable(name!, value));
@@ -216,9 +218,9 @@ export function prepare(
   requireLoadable(safe);
   const texts = { [file]: scenarioText(safe), ...(generated === null ? {} : { [own]: generated }) };
   writeGenerated(texts);
-  say(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));
-  if (usesFlows) say(flowsFile.write(flows));
-  say(keeper.save([safe, flows]));
+  print(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));
+  if (usesFlows) print(flowsFile.write(flows));
+  print(keeper.save([safe, flows]));
 
   const then = `then run ${terminal.command(`campaign ${shellPath(scenario)}`)}`;
   const unserved = unservedLines(looked);
@@ -226,23 +228,23 @@ export function prepare(
     throw new UsageError(
       [...unserved, ...choices(looked), `Add an emulator of your own to the hosts of ${scenario}, ${then}`].join("\n"),
     );
-  if (!hasPort(looked)) say([...troubleLines(looked), ...advice, ...choices(looked)]);
+  if (!hasPort(looked)) print([...troubleLines(looked), ...advice, ...choices(looked)]);
   if (args.isForFlows) return { scenario, retention: null, isFailing: false, failing: [] };
   const refusals = refusalLines(looked);
   if (refusals.length > 0 && !hasWrites)
     throw new UsageError([...refusals, `Or do without those routes: ${then.slice(5)}`, REAL_PROCESSES].join("\n"));
-  say(refusals.length === 0 ? [] : [...refusals, REAL_PROCESSES]);
+  print(refusals.length === 0 ? [] : [...refusals, REAL_PROCESSES]);
   const failures = failuresOf(looked).filter((each) => refusalOf(each) === undefined);
   const failing = failures.map(({ route }) => route);
   const fix =
     looked.missing.length > 0 ? `check whether the service needs ${addressesOf(looked)} for this` : guessAdvice(looked);
   if (failures.length > 0)
-    say([...failingLines(failures), "", ...advice, ...(fix === null || !hasWrites ? [] : [`Perhaps ${fix}.`])]);
-  else if (looked.tables.missing.length > 0 && hasPort(looked)) say(advice);
-  if (looked.misdirected?.length || (failures.length + looked.missing.length > 0 && !hasWrites)) say(choices(looked));
+    print([...failingLines(failures), "", ...advice, ...(fix === null || !hasWrites ? [] : [`Perhaps ${fix}.`])]);
+  else if (looked.tables.missing.length > 0 && hasPort(looked)) print(advice);
+  if (looked.misdirected?.length || (failures.length + looked.missing.length > 0 && !hasWrites)) print(choices(looked));
   if (failures.length > 0 && !hasWrites) {
-    say([...coverage.gaps].map(([route, gap]) => escapeControls(`untested: ${route}: ${gap}`)));
-    if (advice.length === 0) say([`next: ${fix ?? "change these settings or fix the service"},`, `  ${then}`]);
+    print([...coverage.gaps].map(([route, gap]) => escapeControls(`untested: ${route}: ${gap}`)));
+    if (advice.length === 0) print([`next: ${fix ?? "change these settings or fix the service"},`, `  ${then}`]);
     return { scenario, retention: null, isFailing: true, failing };
   }
   const isHttp = Object.values(looked.spoken).some(({ speaks }) => speaks === "http");
@@ -255,7 +257,7 @@ export function prepare(
       ].join("\n"),
     );
   const routeless = isHttp ? routelessLines(looked, terminal.command(`flows ${shellPath(scenario)}`), record) : [];
-  say(routeless);
+  print(routeless);
   if (routeless.length > 0 && requestsOf(looked).length === 0 && !looked.jobs?.length)
     return { scenario, retention: null, isFailing: false, failing, isEmpty: true };
   if (args.durable && draft.remembers === null)

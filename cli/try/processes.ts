@@ -58,7 +58,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   const rule = ruleOf(args.acceptGaps);
   const launch = launchOf(args);
   const { root, files, env, ...commands } = launch;
-  const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
+  const print = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
   const name = projectNameOf(root);
   const scenario = `${name}.processes.scenario.mjs`;
   demandUnedited([scenario]);
@@ -83,7 +83,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   };
   const drafts = generated.newAmong(imported?.flows ?? []).map((flow) => keeper.ofFlow(flow));
   const { documents } = projectFilesOf(root);
-  say(imported?.notices ?? []);
+  print(imported?.notices ?? []);
 
   const { prepared, probed } = await withProgress(terminal, async (onProgress) => {
     const prepared = await prepare(launch, { isIsolated: isolation, onProgress });
@@ -103,8 +103,8 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
     documented,
   });
   const failures = failuresOf(probed);
-  say(kindsOf(probed).map((kind) => `${kind}: a private ${SERVERS[kind].title} ${requireInstalled(kind).version}`));
-  say([...flowLines(probed), ...failingLines(failures)]);
+  print(kindsOf(probed).map((kind) => `${kind}: a private ${SERVERS[kind].title} ${requireInstalled(kind).version}`));
+  print([...flowLines(probed), ...failingLines(failures)]);
   const record = terminal.command(`record ${launchText(args)}`);
   if (coverage.reached.size === 0) {
     const next = `No write request works, so nothing can be tested. Check --prepare, or record what you do in a browser:\n  ${record}`;
@@ -144,24 +144,24 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
     routes: mapTexts(routes, (text) => keeper.inText(text)),
   };
   writeGenerated({ [scenario]: processesText(definition) }, "processes");
-  say([`wrote ${scenario}`, ...generated.write(kept), ...keeper.replacedLines, ...keeper.save([settings, kept])]);
+  print([`wrote ${scenario}`, ...generated.write(kept), ...keeper.replacedLines, ...keeper.save([settings, kept])]);
 
   const campaign = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color, exhaustive, isolation, runTimeout };
   const { exitCode, report } = await runEpisodes(campaign, terminal, { prepared });
-  say(accountLines(report?.account));
+  print(accountLines(report?.account));
   if (exitCode === EXIT.interrupted) return exitCode;
-  if (exitCode === EXIT.unknown) say((report?.account?.objections ?? []).map((each) => `unknown: ${each}`));
+  if (exitCode === EXIT.unknown) print((report?.account?.objections ?? []).map((each) => `unknown: ${each}`));
   const next =
     exitCode === EXIT.failed || failures.length > 0
       ? "fix or accept the findings, and run"
       : exitCode === EXIT.held
         ? "run this in CI:"
         : "close or accept the gaps, and run";
-  say([
+  print([
     "",
     `next: ${next}`,
     `  ${terminal.command(`campaign ${shellPath(scenario)}${isolation ? "" : " --no-isolation"}`)}`,
   ]);
-  if (coverage.gaps.size > 0) say(["To reach more routes, record them:", `  ${record}`]);
+  if (coverage.gaps.size > 0) print(["To reach more routes, record them:", `  ${record}`]);
   return failures.length > 0 ? EXIT.failed : exitCode;
 }

@@ -91,9 +91,9 @@ async function detailsOf(
   // all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
   const explanation = run.origin === "episodes" ? text : withinOneScreen(text, smallest, linesMax);
-  const told = code === 1 ? explanation : `${runLabel(run)}: ${reason}`;
+  const description = code === 1 ? explanation : `${runLabel(run)}: ${reason}`;
   return [
-    told,
+    description,
     "",
     `replay: ${seedbedCommand()} replay ${shellPath(smallest)}`,
     `report: ${seedbedCommand()} report ${shellPath(smallest)} --open`,

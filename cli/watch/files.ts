@@ -66,7 +66,7 @@ export class WatchedFiles {
    * Resolves once files have changed and then stayed the same for one poll, or to null if `signal` is aborted without a
    * change. New files next to the test's files are ignored while the callback returns true.
    */
-  async nextChange(isMended: () => boolean, signal: AbortSignal): Promise<Change | null> {
+  async nextChange(ignoresNewFiles: () => boolean, signal: AbortSignal): Promise<Change | null> {
     let before = "";
     let restMs = POLL_MS;
     // Most watched paths are in packages. They are polled on a slower schedule, so that they do not delay the user's
@@ -78,7 +78,7 @@ export class WatchedFiles {
       const isWhole = before !== "" || signal.aborted || startMs >= packagesDueMs;
       const polled = [...this.#watched.values()].filter(({ file }) => isWhole || !isInPackages(file));
       const now = polled.map((it) => ({ it, stamp: stampOf(it) })).filter(({ it, stamp }) => it.stamp !== stamp);
-      const changed = now.filter(({ it }) => !this.#isOutput(it.file) && !(it.how === "beside" && isMended()));
+      const changed = now.filter(({ it }) => !this.#isOutput(it.file) && !(it.how === "beside" && ignoresNewFiles()));
       const state = changed.map(({ it, stamp }) => `${it.file} ${stamp}`).join();
       if (state !== "" && (state === before || signal.aborted)) {
         const needsNewProcesses = this.#hasCommonJs || changed.some(({ it, stamp }) => !isReadAgain(it, stamp));

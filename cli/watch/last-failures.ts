@@ -16,22 +16,22 @@ import type { Scenario } from "../../run/scenario.ts";
 import { counted } from "../../runtime/text/numbers.ts";
 
 /**
- * A failure from an earlier round of `--watch`. `demands` is a hash of the scenario's faults, settings, plan and script
- * at that time.
+ * A failure from an earlier round of `--watch`. `requirementsHash` is a hash of the scenario's faults, settings,
+ * plan and script at that time.
  */
 export type LastFailure = {
   readonly kind: string;
   readonly repro: Repro;
-  readonly demands: string;
+  readonly requirementsHash: string;
   readonly shrunk?: Repro;
 };
 
-type Say = (line: string) => void;
+type Print = (line: string) => void;
 
 export class LastFailures {
   open: readonly LastFailure[];
   /** For each scenario of this round, the hash of its faults, settings, plan and script. */
-  #demands: ReadonlyMap<string, string> = new Map();
+  #requirementsHash: ReadonlyMap<string, string> = new Map();
 
   constructor(open: readonly LastFailure[]) {
     this.open = open;
@@ -41,13 +41,16 @@ export class LastFailures {
    * Returns the repros to rerun in this round. Drops failures whose scenario is gone or has changed its faults or
    * settings. Throws UsageError if a scenario cannot be loaded.
    */
-  async repros(choice: RunChoice, say: Say): Promise<Repro[]> {
+  async repros(choice: RunChoice, print: Print): Promise<Repro[]> {
     const selected = await select(choice);
-    this.#demands = new Map(selected.map(({ scenario }) => [scenario.name, demandsOf(scenario, choice)]));
+    this.#requirementsHash = new Map(
+      selected.map(({ scenario }) => [scenario.name, requirementsHashOf(scenario, choice)]),
+    );
     for (const failure of this.open) {
-      const demands = this.#demands.get(failure.repro.scenario);
-      const why = demands === undefined ? "its scenario is gone" : "the scenario's faults or settings have changed";
-      if (demands !== failure.demands) this.#drop(failure, `not run again, because ${why}`, say);
+      const requirementsHash = this.#requirementsHash.get(failure.repro.scenario);
+      const why =
+        requirementsHash === undefined ? "its scenario is gone" : "the scenario's faults or settings have changed";
+      if (requirementsHash !== failure.requirementsHash) this.#drop(failure, `not run again, because ${why}`, print);
     }
     return this.open.map(({ repro }) => repro);
   }
@@ -56,7 +59,7 @@ export class LastFailures {
    * Processes one run result of the round, and drops an earlier failure that now passes or cannot run. Returns false
    * only if it cannot run.
    */
-  take(line: RunLine, say: Say): boolean {
+  take(line: RunLine, print: Print): boolean {
     const isOwn = ({ repro }: LastFailure): boolean =>
       repro.scenario === line.scenario && corpusIdOf(repro) === line.corpusId;
     const failure = line.isCorpus ? this.open.find(isOwn) : undefined;
@@ -64,8 +67,8 @@ export class LastFailures {
     const refusal = refusalOf(line);
     const { nearRuns = 0, unknownRuns = 0, isCut } = line.entry ?? {};
     const near = counted(nearRuns - unknownRuns, "variation");
-    if (refusal !== undefined) this.#drop(failure, `not run again: ${refusal.replace(/\s*\n\s*/g, " ")}`, say);
-    else if (line.verdict === "held" && !isCut) this.#drop(failure, `gone: its run and ${near} of it hold`, say);
+    if (refusal !== undefined) this.#drop(failure, `not run again: ${refusal.replace(/\s*\n\s*/g, " ")}`, print);
+    else if (line.verdict === "held" && !isCut) this.#drop(failure, `gone: its run and ${near} of it hold`, print);
     return refusal === undefined;
   }
 
@@ -78,7 +81,7 @@ export class LastFailures {
       const own = this.open.filter((each) => each.repro.scenario === row.scenario);
       if (own.some((each) => corpusIdOf(each.repro) === corpusIdOf(repro))) continue;
       const others = this.open.filter((each) => !own.includes(each) || each.kind !== row.kind);
-      this.open = [...others, { kind: row.kind, repro, demands: this.#demands.get(row.scenario)! }];
+      this.open = [...others, { kind: row.kind, repro, requirementsHash: this.#requirementsHash.get(row.scenario)! }];
     }
   }
 
@@ -89,13 +92,13 @@ export class LastFailures {
     });
   }
 
-  #drop(failure: LastFailure, why: string, say: Say): void {
-    say(`${failure.repro.scenario}: the last failure (${failure.kind}) is ${why}`);
+  #drop(failure: LastFailure, why: string, print: Print): void {
+    print(`${failure.repro.scenario}: the last failure (${failure.kind}) is ${why}`);
     this.open = this.open.filter((each) => each !== failure);
   }
 }
 
-function demandsOf({ faults, settings, plan, script }: Scenario, choice: RunChoice): string {
+function requirementsHashOf({ faults, settings, plan, script }: Scenario, choice: RunChoice): string {
   const parts = [faults, settings, plan, script, choice.plan?.value];
   return hashJson(JSON.stringify(parts, (_, value) => (typeof value === "function" ? `${value}` : value)));
 }

@@ -40,14 +40,14 @@ export class RoundsProcess {
           results: [],
           scenarios: [],
           failures: round.failures,
-          isFit: false,
+          isReusable: false,
         });
       child.once("exit", onExit).once("message", (message: RoundEnd) => {
         child.off("exit", onExit);
         resolve(message);
       });
     });
-    if (!end.isFit) await this.close();
+    if (!end.isReusable) await this.close();
     return end;
   }
 

@@ -35,8 +35,8 @@ type Outcome = {
   readonly results: readonly RunResult[];
 };
 
-/** The result of a round of `--watch`. If `isFit` is false, the next round needs a new process. */
-export type RoundEnd = Outcome & { readonly failures: readonly LastFailure[]; readonly isFit: boolean };
+/** The result of a round of `--watch`. If `isReusable` is false, the next round needs a new process. */
+export type RoundEnd = Outcome & { readonly failures: readonly LastFailure[]; readonly isReusable: boolean };
 
 /** Runs the rounds that the parent process requests, and exits when the parent disconnects. */
 export async function serveRounds(args: CampaignArguments): Promise<number> {
@@ -62,7 +62,7 @@ export async function serveRounds(args: CampaignArguments): Promise<number> {
     if (round.checkFolder !== undefined) process.on("SIGTERM", () => void leave());
     const failures = new LastFailures(round.failures);
     const outcome = await conduct({ ...args, base: round.base }, failures, stop.signal, round);
-    process.send?.({ ...outcome, failures: failures.open, isFit: !hasGrown() } satisfies RoundEnd, () => {});
+    process.send?.({ ...outcome, failures: failures.open, isReusable: !hasGrown() } satisfies RoundEnd, () => {});
   }
   return leave();
 }
@@ -83,7 +83,7 @@ async function conduct(
   const misfit = new AbortController();
   const signal = AbortSignal.any([stop, misfit.signal]);
   const terminal = silentAfter(signal, { ...makeTerminal(args), isUnconfirmed: isWarm });
-  const say = (line: string): void => {
+  const printLine = (line: string): void => {
     if (terminal.isLive) terminal.status("");
     terminal.err(`${line}\n`);
   };
@@ -91,12 +91,12 @@ async function conduct(
   if (checkFolder === undefined) await renewRunners();
   if (args.plan !== undefined) noteRead(path.resolve(args.plan));
   try {
-    const lastFailures = await failures.repros(choiceOf(args), say);
+    const lastFailures = await failures.repros(choiceOf(args), printLine);
     const results: RunResult[] = [];
     const onLine = (line: RunLine): void => {
       // Do not record a run without a digest for comparison: it was killed, which depends on the machine's load.
       if (line.digest !== null) results.push(resultOf(line));
-      if (!failures.take(line, say)) misfit.abort();
+      if (!failures.take(line, printLine)) misfit.abort();
     };
     const round = { terminal, signal, lastFailures, earlier: failures.open, onLine };
     const asCheck = checkFolder && { watch: false, shrink: false, out: fs.mkdtempSync(checkFolder + path.sep) };
@@ -110,7 +110,7 @@ async function conduct(
     return { exitCode, scenarios: stored?.scenarios.map(({ name }) => name) ?? [], results };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    say(`seedbed: ${error.message}`);
+    printLine(`seedbed: ${error.message}`);
     return { exitCode: EXIT.usage, scenarios: [], results: [] };
   }
 }

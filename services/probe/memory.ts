@@ -22,7 +22,7 @@ const REST_US = 400_000_000;
 const PATIENCE_US = 5_000_000;
 /** Processor time for all paths: a handler may compute for long. */
 const BUDGET_MS = 80_000;
-/** On a busy machine, the measurement must still end before cli/try/look.ts kills this process. */
+/** On a busy machine, the measurement must still end before cli/try/probe-process.ts kills this process. */
 const UPTIME_MS_MAX = 240_000;
 /** A round that keeps more needs no confirmation, and the next ones might exhaust the heap. */
 const ROUND_BYTES_MAX = 100_000_000;

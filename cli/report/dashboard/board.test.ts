@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { formatLine, type RunLine } from "../../../campaign/store/run-line.ts";
 import { line } from "../report.fixture.ts";
 import { Board } from "./board.ts";
-import { headLines, itemsOf, taskLines, tasksOf, treeLines, windowed } from "./layout.ts";
+import { headLines, itemsOf, failureRowLines, failureRowsOf, treeLines, windowed } from "./layout.ts";
 
 const home = process.cwd();
 const repro = fs.readFileSync(path.resolve("corpus/kv.jsonl"), "utf8").split("\n")[0]!;
@@ -27,12 +27,12 @@ test("a failure is open, then kept, and fixed when its line of the corpus holds 
   const failed = line("kv", "7", "failed", { signature: "linearizable: two values", repro: file });
   campaign("a", [line("kv", "1", "held"), failed, line("kv", "8", "failed", { ...failed, seed: "8" })]);
   const board = new Board("runs");
-  const state = (): string | undefined => board.campaigns().find(({ name }) => name === "a")!.tasks[0]?.state;
+  const state = (): string | undefined => board.campaigns().find(({ name }) => name === "a")!.failureRows[0]?.state;
   expect(state()).toBe("open");
   fs.mkdirSync("corpus");
   fs.writeFileSync("corpus/kv.jsonl", `${repro}\n`);
   expect(state()).toBe("kept");
-  const corpusId = board.campaigns()[0]!.tasks[0]!.id;
+  const corpusId = board.campaigns()[0]!.failureRows[0]!.id;
   campaign("b", [line("kv", "7", "held", { isCorpus: true, corpusId })]);
   expect(state()).toBe("fixed");
 });
@@ -57,7 +57,7 @@ test("every line fits its column, and the selected one stays in sight", () => {
       "novelty  ██▁ max 1/run",
     ]
   `);
-  expect(taskLines(tasksOf(selected), 0, 34)).toEqual([
+  expect(failureRowLines(failureRowsOf(selected), 0, 34)).toEqual([
     { text: "fixed linearizable: two values (2…", color: "green", isSelected: true },
   ]);
 });
@@ -68,7 +68,7 @@ test("a store that was moved keeps its failures, and damage hides neither them n
   fs.appendFileSync(path.join(folder, "results.jsonl"), "damaged\nlines\n");
   const campaigns = new Board("runs").campaigns();
   expect(campaigns.map(({ damage }) => damage)).toEqual([expect.stringContaining("line 3 is damaged"), null, null]);
-  expect(taskLines(campaigns[0]!.tasks, 0, 40)[0]!.text).toBe("fixed own:  [2J (1 run)");
+  expect(failureRowLines(campaigns[0]!.failureRows, 0, 40)[0]!.text).toBe("fixed own:  [2J (1 run)");
   const other = itemsOf(campaigns, null).find(({ scenario }) => scenario === "other")!;
   expect(headLines(other, 40)[2]!.text).toBe("failures ▁ max 0/run");
 });

@@ -19,7 +19,7 @@ import { Series } from "./series.ts";
  * A kind of failure, as the dashboard lists it. Its `state` is "open" if it is not in the corpus, "kept" if it is, and
  * "fixed" if it is and passed in the newest campaign that ran it.
  */
-export type Task = FailureKind & {
+export type FailureRow = FailureKind & {
   /** The path of the failure's smallest repro. `id` is the hash by which the corpus identifies that repro. */
   readonly file: string;
   readonly id: string;
@@ -48,11 +48,11 @@ export type CampaignRow = {
   /** The error that prevented reading all of the campaign's results, or null if there was none. */
   readonly damage: string | null;
   readonly scenarios: readonly ScenarioRow[];
-  readonly tasks: readonly Task[];
+  readonly failureRows: readonly FailureRow[];
   readonly series: RunSeries;
 };
 
-type Read = Omit<CampaignRow, "tasks" | "state"> & {
+type Read = Omit<CampaignRow, "failureRows" | "state"> & {
   readonly kinds: readonly FailureKind[];
   /** For each corpus entry that the campaign ran, by id: whether the run passed. */
   readonly corpus: ReadonlyMap<string, boolean>;
@@ -76,7 +76,7 @@ export class Board {
     const kept = new Set([...failing].flatMap(keptOf));
     const held = new Map<string, boolean>();
     for (const { corpus } of read) for (const [id, isHeld] of corpus) if (!held.has(id)) held.set(id, isHeld);
-    const stateOf = (ids: readonly string[]): Task["state"] => {
+    const stateOf = (ids: readonly string[]): FailureRow["state"] => {
       const known = ids.filter((id) => kept.has(id));
       if (known.length === 0) return "open";
       return known.some((id) => held.get(id) === true) ? "fixed" : "kept";
@@ -84,7 +84,7 @@ export class Board {
     return read.map(({ kinds, corpus: _corpus, ...campaign }) => ({
       ...campaign,
       state: stateIn(campaign.folder),
-      tasks: kinds.flatMap((kind) => {
+      failureRows: kinds.flatMap((kind) => {
         const files = reprosOf(kind);
         const ids = files.map((file) => hashJson(readRepro(file).input));
         return files.length === 0 ? [] : [{ ...kind, file: files[0]!, id: ids[0]!, state: stateOf(ids) }];

@@ -4,7 +4,7 @@
  */
 import { printable } from "../../../runtime/text/printable.ts";
 import { compact, counted, grouped } from "../style.ts";
-import type { CampaignRow, Task } from "./board.ts";
+import type { CampaignRow, FailureRow } from "./board.ts";
 
 /** An item in the dashboard's tree: a campaign (`scenario` is null) or one of its scenarios. */
 export type Item = { readonly id: string; readonly campaign: CampaignRow; readonly scenario: string | null };
@@ -63,13 +63,13 @@ export function headLines({ campaign, scenario }: Item, width: number): Line[] {
   ];
 }
 
-export function tasksOf({ campaign, scenario }: Item): readonly Task[] {
-  return campaign.tasks.filter(({ first }) => scenario === null || first.scenario === scenario);
+export function failureRowsOf({ campaign, scenario }: Item): readonly FailureRow[] {
+  return campaign.failureRows.filter(({ first }) => scenario === null || first.scenario === scenario);
 }
 
-export function taskLines(tasks: readonly Task[], selected: number, width: number): Line[] {
+export function failureRowLines(failureRows: readonly FailureRow[], selected: number, width: number): Line[] {
   const colors = { open: "red", kept: "yellow", fixed: "green" } as const;
-  return tasks.map(({ state, kind, runs }, i) => ({
+  return failureRows.map(({ state, kind, runs }, i) => ({
     text: fitted(`${state.padEnd(6)}${kind} (${counted(runs, "run")})`, width),
     color: colors[state],
     isSelected: i === selected,

@@ -1,8 +1,8 @@
 /** Renders the dashboard with Ink, using the lines from layout.ts, and handles key presses. */
 import type { ReactNode } from "react";
 import { importPackage } from "../../../runtime/packages/packages.ts";
-import type { Board, CampaignRow, Task } from "./board.ts";
-import { headLines, itemsOf, type Line, taskLines, tasksOf, treeLines, windowed } from "./layout.ts";
+import type { Board, CampaignRow, FailureRow } from "./board.ts";
+import { headLines, itemsOf, type Line, failureRowLines, failureRowsOf, treeLines, windowed } from "./layout.ts";
 import { findDashboardPackages } from "./packages.ts";
 import { printable } from "../../../runtime/text/printable.ts";
 
@@ -12,9 +12,9 @@ const { createElement: element, useEffect, useState } = await importPackage<type
 
 export type DashboardActions = {
   /** Adds the failure to the corpus, and returns the message to display. */
-  readonly keep: (task: Task) => string;
+  readonly keep: (failure: FailureRow) => string;
   /** Returns the command that replays the failure. */
-  readonly replay: (task: Task) => string;
+  readonly replay: (failure: FailureRow) => string;
 };
 
 const KEYS = "arrows: move   tab: switch pane   k: add failure to corpus   q: quit";
@@ -47,31 +47,32 @@ function Dashboard({ board, actions }: { readonly board: Board; readonly actions
   const [selected, setSelected] = useState<string | null>(null);
   /** The index of the selected failure, or -1 while the tree of campaigns has the focus. */
   const [at, setAt] = useState(-1);
-  const [said, setSaid] = useState("");
+  const [message, setMessage] = useState("");
   const items = itemsOf(campaigns, selected);
   const item = items.find(({ id }) => id === selected) ?? items[0];
-  const tasks = item === undefined ? [] : tasksOf(item);
-  const task = tasks[at];
+  const failureRows = item === undefined ? [] : failureRowsOf(item);
+  const failure = failureRows[at];
 
   useInput((input, key) => {
     const step = key.downArrow ? 1 : key.upArrow ? -1 : 0;
     if (input === "q" || key.escape) exit();
-    else if (key.tab) setAt(at < 0 && tasks.length > 0 ? 0 : -1);
-    else if (step !== 0 && at >= 0) setAt(Math.min(tasks.length - 1, Math.max(0, at + step)));
+    else if (key.tab) setAt(at < 0 && failureRows.length > 0 ? 0 : -1);
+    else if (step !== 0 && at >= 0) setAt(Math.min(failureRows.length - 1, Math.max(0, at + step)));
     else if (step !== 0 && item !== undefined) setSelected(items[items.indexOf(item) + step]?.id ?? item.id);
-    else if (input === "k" && task !== undefined) {
-      setSaid(actions.keep(task));
+    else if (input === "k" && failure !== undefined) {
+      setMessage(actions.keep(failure));
       refresh();
       return;
     }
-    setSaid("");
+    setMessage("");
   });
 
   const left = Math.min(46, Math.floor(width * 0.42));
   const right = width - left - 2;
   const head = item === undefined ? [] : headLines(item, right);
-  const failures = taskLines(tasks, at, right);
-  const footer = error ?? (said || (task === undefined ? (item?.campaign.damage ?? "") : actions.replay(task)));
+  const failures = failureRowLines(failureRows, at, right);
+  const footer =
+    error ?? (message || (failure === undefined ? (item?.campaign.damage ?? "") : actions.replay(failure)));
   // Make the footer tall enough to show a whole command, so that the user can copy it. The extra line allows for word
   // wrapping.
   const footerLines = Math.max(FOOTER_LINES_MIN, Math.ceil(footer.length / width) + 1);

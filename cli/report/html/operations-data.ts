@@ -9,10 +9,12 @@ type Source = Pick<RunOutcome, "history" | "trace" | "verdicts"> & { readonly re
 
 export function operationsOf({ history, trace, verdicts, result }: Source, hosts: readonly string[]): PageOperation[] {
   const points = pointsOf(history, verdicts);
-  return withEnds(answeredOf(history, clientHosts(trace, hosts)), trace, hosts, result.virtualUs).map((operation) => ({
-    ...operation,
-    pointUs: points.get(keyOf(operation)) ?? null,
-  }));
+  return withEnds(pairedOperationsOf(history, clientHosts(trace, hosts)), trace, hosts, result.virtualUs).map(
+    (operation) => ({
+      ...operation,
+      pointUs: points.get(keyOf(operation)) ?? null,
+    }),
+  );
 }
 
 /**
@@ -60,7 +62,7 @@ function clientHosts(trace: readonly TraceRecord[], hosts: readonly string[]): R
  * down, so that it does not seem to overlap that client's later operations.
  */
 function withEnds(
-  operations: readonly Answered[],
+  operations: readonly Paired[],
   trace: readonly TraceRecord[],
   hosts: readonly string[],
   endUs: number,
@@ -74,33 +76,33 @@ function withEnds(
 }
 
 type Ended = Omit<PageOperation, "pointUs">;
-type Answered = Omit<Ended, "untilUs">;
+type Paired = Omit<Ended, "untilUs">;
 
-function answeredOf(history: readonly HistoryEvent[], hosts: ReadonlyMap<number, number>): Answered[] {
-  const operations: Answered[] = [];
+function pairedOperationsOf(history: readonly HistoryEvent[], hosts: ReadonlyMap<number, number>): Paired[] {
+  const operations: Paired[] = [];
   const open = new Map<number, { readonly place: number; readonly invocation: HistoryEvent }>();
   for (const event of history) {
     const { type, process, timeUs } = event;
     if (type === "invoke") {
       open.set(process, { place: operations.length, invocation: event });
       const host = hosts.get(process) ?? -1;
-      operations.push({ process, host, text: questionOf(event), outcome: "info", callUs: timeUs, returnUs: null });
+      operations.push({ process, host, text: invocationText(event), outcome: "info", callUs: timeUs, returnUs: null });
       continue;
     }
     const asked = open.get(process);
     if (asked === undefined) continue;
     open.delete(process);
-    const text = `${questionOf(asked.invocation)} ${answerOf(event, asked.invocation)}`;
+    const text = `${invocationText(asked.invocation)} ${completionText(event, asked.invocation)}`;
     operations[asked.place] = { ...operations[asked.place]!, text, outcome: type, returnUs: timeUs };
   }
   return operations;
 }
 
-function questionOf({ f, key, value }: HistoryEvent): string {
+function invocationText({ f, key, value }: HistoryEvent): string {
   return [f, key, value === null ? undefined : show(value)].filter((word) => word !== undefined).join(" ");
 }
 
-function answerOf({ type, f, value, result, error }: HistoryEvent, invocation: HistoryEvent): string {
+function completionText({ type, f, value, result, error }: HistoryEvent, invocation: HistoryEvent): string {
   if (type !== "ok") return `${type}${error === undefined ? "" : `: ${show(error)}`}`;
   const said = result ?? value;
   // A null result means success for a write, but "no value" for a read.

@@ -13,7 +13,7 @@ import { describeRecord } from "../../../explain/trace/describe.ts";
 import type { PageActivity, PageExplanation, PageService } from "./page-data.ts";
 import { noiseOf, pollingIn } from "./polling.ts";
 
-const TOLD =
+const ACTIVITY_ACTIONS =
   /^(?:host\.(?:print|log|boot|kill|power-loss|stop|pause|resume)|nemesis\.(?:strike|heal)|client\.(?:fail|info))$/;
 /** The labels of explanation steps that can be a failure's cause, most informative first. */
 const CAUSES = [OVERWRITES, LAST_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
@@ -55,12 +55,13 @@ export function serviceOf(
     return { ...rowAt(at, request), kind: polling.has(exchange) ? "polling" : "request", peer, code, response };
   };
   // The rows of the explanation's steps, keyed by the exchange or the record index that each step describes.
-  const told = new Map<Exchange | number, PageActivity>();
+  const stepRows = new Map<Exchange | number, PageActivity>();
   const steps = (explanation?.lines ?? []).flatMap(({ text, step }): PageActivity[] => {
     if (step === null) return [];
     const { event, mark } = step;
     const exchange = exchanges.find(
-      (each) => each.record.event === event && !told.has(each) && text.includes(each.request.slice(0, REQUEST_START)),
+      (each) =>
+        each.record.event === event && !stepRows.has(each) && text.includes(each.request.slice(0, REQUEST_START)),
     );
     if (exchange !== undefined) polling.delete(exchange);
     const at = exchange?.at ?? recordOfStep(trace, event, text);
@@ -73,15 +74,15 @@ export function serviceOf(
       exchange === undefined
         ? { ...rowAt(at, own), mark }
         : { ...rowOf(exchange), text: name + exchange.request, mark };
-    told.set(exchange ?? at, row);
+    stepRows.set(exchange ?? at, row);
     return [row];
   });
   const others = trace.slice(from, to).flatMap((record, i) => {
     const isChecksum = String(record.data?.["message"]).startsWith(REPLY_OF);
-    const text = TOLD.test(record.action) && !isChecksum ? textOf(record) : "";
-    return told.get(from + i) ?? (text === "" ? [] : [rowAt(from + i, text)]);
+    const text = ACTIVITY_ACTIONS.test(record.action) && !isChecksum ? textOf(record) : "";
+    return stepRows.get(from + i) ?? (text === "" ? [] : [rowAt(from + i, text)]);
   });
-  const activity = [...exchanges.map((each) => told.get(each) ?? rowOf(each)), ...others]
+  const activity = [...exchanges.map((each) => stepRows.get(each) ?? rowOf(each)), ...others]
     .filter(({ record }) => record !== null)
     .sort((x, y) => x.record! - y.record!);
   const cause = CAUSES.map((mark) => steps.findIndex((step) => step.mark.startsWith(mark))).find((i) => i >= 0) ?? null;

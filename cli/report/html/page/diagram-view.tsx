@@ -75,7 +75,7 @@ export function DiagramView(props: {
     onView(reframed(view, at - at * factor, at + (1 - at) * factor));
   };
   const recordAt = (x: number, y: number): number | null =>
-    meantBy(model, { view, width, scrollTop, isShown }, { x, y });
+    recordAtPoint(model, { view, width, scrollTop, isShown }, { x, y });
   const onPointerDown = (event: PointerEvent): void => {
     if (event.button !== 0) return;
     const startX = event.offsetX;
@@ -150,7 +150,11 @@ type Place = {
  * Returns the record that a point in the diagram selects: the nearest record in that lane, the start of a fault, or an
  * event on the failure rate curve. Null if there is none.
  */
-function meantBy(model: RunModel, place: Place, { x, y }: { readonly x: number; readonly y: number }): number | null {
+function recordAtPoint(
+  model: RunModel,
+  place: Place,
+  { x, y }: { readonly x: number; readonly y: number },
+): number | null {
   const timeUs = timeAt(place, x);
   const reachUs = timeAt(place, x + REACH_PIXELS) - timeUs;
   if (y >= headOf(model))
@@ -164,14 +168,14 @@ function meantBy(model: RunModel, place: Place, { x, y }: { readonly x: number; 
       ({ startUs, endUs }, i) =>
         model.faultRows[i] === row && startUs - reachUs / 4 <= timeUs && (endUs ?? model.endUs) + reachUs / 4 >= timeUs,
     );
-    return fault === undefined ? null : strikeAt(model, fault.startUs);
+    return fault === undefined ? null : faultRecordAt(model, fault.startUs);
   }
   const { curve = [] } = model.page.explanation ?? {};
   const near = curve.find((point) => Math.abs(point.timeUs - timeUs) < reachUs);
   return y > AXIS && y < AXIS + CURVE && near !== undefined ? model.firstOf(near.event) : null;
 }
 
-function strikeAt(model: RunModel, timeUs: number): number | null {
+function faultRecordAt(model: RunModel, timeUs: number): number | null {
   for (let i = model.firstAt(timeUs); model.timeUs[i] === timeUs; i++)
     if (model.actionOf(i) === "nemesis.strike") return i;
   return null;

@@ -20,14 +20,14 @@ export function draw(context: CanvasRenderingContext2D, model: RunModel, picture
   context.rect(GUTTER, 0, width - GUTTER, height);
   context.clip();
   drawLanes(painter);
-  drawStruck(painter);
+  drawAffectedHosts(painter);
   drawOperations(painter);
   drawArrows(painter);
   drawLosses(painter);
   drawRecords(painter);
   drawMissing(painter);
   drawFolds(painter, picture.height);
-  drawParting(painter);
+  drawDivergence(painter);
   drawSelection(painter);
   drawSteps(painter);
   context.restore();
@@ -66,7 +66,7 @@ export function roleColor(role: string, colors: Colors): string | null {
 }
 
 /** Draws a line under the lane of each host that a fault affects, for the fault's duration. */
-function drawStruck(painter: Painter): void {
+function drawAffectedHosts(painter: Painter): void {
   const { context, model, picture, y, firstHost, lastHost } = painter;
   context.fillStyle = picture.colors.fault;
   for (const { startUs, endUs, hosts, effects } of model.page.faults) {
@@ -117,7 +117,7 @@ function drawMissing(painter: Painter): void {
 }
 
 /** Draws a dashed line at the time at which the passing run diverges from this run. */
-function drawParting({ context, model, picture, x, head }: Painter): void {
+function drawDivergence({ context, model, picture, x, head }: Painter): void {
   const { comparison } = model.page;
   if (comparison === null) return;
   const left = x(comparison.timeUs);

@@ -6,15 +6,15 @@ import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 
 /** Default time limit for probing. Compiling large programs and the first start of Postgres take most of this time. */
-const LOOK_MS_MAX = 300_000;
+const PROBE_MS_MAX = 300_000;
 const OUTPUT_BYTES_MAX = 10_000_000;
 
 /**
  * Probes the application in a child process. Throws UsageError if a program cannot be loaded or the probe times out.
  * `runMsMax` can raise the time limit.
  */
-export function lookAt(request: LookRequest, runMsMax = 0): Looked | Refused {
-  const timeout = Math.max(LOOK_MS_MAX, runMsMax);
+export function probeInChild(request: LookRequest, runMsMax = 0): Looked | Refused {
+  const timeout = Math.max(PROBE_MS_MAX, runMsMax);
   const { status, signal, stdout, stderr, error } = spawnSync(
     process.execPath,
     ownProgram("../../services/probe/main", import.meta.url),
@@ -40,9 +40,9 @@ export function lookAt(request: LookRequest, runMsMax = 0): Looked | Refused {
  * Probes a single program on hosts named n1, n2, …, because its replicas or a user's client may rely on those names. If
  * the program turns out to need servers, its host gets the program's own name again.
  */
-export function lookAtNumbered(request: LookRequest, runMsMax = 0): Looked | Refused {
+export function probeNumbered(request: LookRequest, runMsMax = 0): Looked | Refused {
   const [name, program] = Object.entries(request.programs)[0]!;
-  const looked = lookAt({ ...request, programs: { n: program } }, runMsMax);
+  const looked = probeInChild({ ...request, programs: { n: program } }, runMsMax);
   if ("refusal" in looked || Object.keys(looked.hosts).length === 1 || Object.hasOwn(looked.hosts, name)) return looked;
   const renamed = <T>(all: { readonly [host: string]: T }): { [host: string]: T } =>
     Object.fromEntries(Object.entries(all).map(([host, value]) => [host === "n" ? name : host, value]));
