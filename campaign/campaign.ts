@@ -13,7 +13,7 @@ import type { ConductedOptions } from "./campaign-options.ts";
 import { ENTRY_PROPERTY } from "./corpus/report.ts";
 import { CorpusSearch, isSearchable } from "./corpus/search.ts";
 import { Executor, type Task } from "./workers/executor.ts";
-import { ExcusedRuns } from "./corpus/excused-runs.ts";
+import { ToleratedRuns } from "./corpus/tolerated-runs.ts";
 import { IndexSet } from "./store/index-set.ts";
 import { campaignJobOf } from "./workers/job.ts";
 import { isKnown } from "./failures/kinds.ts";
@@ -46,14 +46,14 @@ export class Campaign {
   #nextId = 0;
   readonly #killed: KilledRuns;
   readonly #repeats: Repeats;
-  readonly #excused: ExcusedRuns;
+  readonly #tolerated: ToleratedRuns;
   #search!: CorpusSearch;
   #timeLimit!: TimeLimit;
   #stopReason: StopReason | null = null;
   /** True once a run has ended with an internal error of Seedbed, rather than of the system or the scenario. */
   #hasBug = false;
   #done = 0;
-  readonly #showsLittle: (done: number) => boolean;
+  readonly #isBelowNoveltyLimit: (done: number) => boolean;
   #failed = 0;
 
   constructor(options: ConductedOptions, executor: Executor = new Executor(options)) {
@@ -62,14 +62,14 @@ export class Campaign {
     this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
     this.aggregate = options.aggregate ?? new Aggregate(scenarios.map(({ scenario }) => scenario.name));
     const firstLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
-    this.#showsLittle = noveltyLimit(this.aggregate, { newPerRunMin, firstLook });
+    this.#isBelowNoveltyLimit = noveltyLimit(this.aggregate, { newPerRunMin, firstLook });
     const files = scenarios.map(({ ref }) => ref.file);
     this.#records = new Records(options.store, files, options.bug);
     this.#executor = executor;
     this.#repeats = new Repeats(options, this.#executor, this.aggregate.determinism);
     const refusal = (): string | null => this.#refusalToRepeat();
     this.#killed = new KilledRuns({ ...options, executor: this.#executor, refusal, onResult: this.#onResult });
-    this.#excused = new ExcusedRuns(options, this.#executor, this.#records, () => this.#search.known);
+    this.#tolerated = new ToleratedRuns(options, this.#executor, this.#records, () => this.#search.known);
   }
 
   async execute(): Promise<Conclusion> {
@@ -87,7 +87,7 @@ export class Campaign {
       while (this.#stopReason === null && !order.isOver) {
         await this.#someRuns(order.rounds());
         await this.#killed.repeatAll();
-        for (const { task, line, details, properties } of await this.#excused.release(() => this.#stopReason))
+        for (const { task, line, details, properties } of await this.#tolerated.release(() => this.#stopReason))
           this.#record(task, line, details, properties);
         if (!order.isOver) await this.#repeats.verify();
       }
@@ -174,8 +174,8 @@ export class Campaign {
       search: this.#search,
       timeLimit: this.#timeLimit,
       isStopped: () => this.#stopReason !== null,
-      isBacklogged: () => this.#killed.isDue || this.#repeats.isFull || this.#excused.isFull,
-      withoutFault: () => (this.#killed.waiting.size + this.#excused.length > 0 ? [] : this.aggregate.withoutFault()),
+      isBacklogged: () => this.#killed.isDue || this.#repeats.isFull || this.#tolerated.isFull,
+      withoutFault: () => (this.#killed.waiting.size + this.#tolerated.length > 0 ? [] : this.aggregate.withoutFault()),
       hasResult: (index) => this.#finished.has(index),
       taskAt: (index) => {
         const task = this.#task(index);
@@ -225,7 +225,7 @@ export class Campaign {
     if (task.run.refusal !== undefined) this.#refuse(task, task.run.refusal);
     else if (result.type === "killed") this.#onKilled(task, result);
     else if (result.type === "error") this.#onError(task, result);
-    else if (!this.#excused.holds(task, result))
+    else if (!this.#tolerated.holds(task, result))
       this.#record(task, this.#records.lineOf(task, result), result.details, result.summary.properties);
   }
 
@@ -288,9 +288,9 @@ export class Campaign {
     if (hasFailed && (failuresOf === undefined || violates)) this.#failed++;
     if (hasFailed) this.#timeLimit.reserve(this.#options.reserveMs ?? 0);
     this.aggregate.add(line);
-    this.#excused.count(line);
+    this.#tolerated.count(line);
     this.#repeats.noteOnce(sharedStateOf(line));
-    this.#lookForNew();
+    this.#stopAtNoveltyLimit();
     const isWanted = this.#options.isVerifyingAll === true || isSampled(line.scenario, line.seed);
     // The determinism check repeats the planned input. So skip a result that comes from another input: a corpus entry's
     // second run or variation, or a seed's repetition without faults.
@@ -300,11 +300,11 @@ export class Campaign {
     if (index < this.#plan.length) (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }
 
-  #lookForNew(): void {
+  #stopAtNoveltyLimit(): void {
     // Do not stop while corpus entries still lack a result. `#search` is not set yet while the results of an
     // interrupted campaign are read.
     if (this.#search?.mayWait ?? this.aggregate.corpusLines.length < this.#plan.corpusLength) return;
-    if (this.#showsLittle(this.#done)) this.#stop("novelty");
+    if (this.#isBelowNoveltyLimit(this.#done)) this.#stop("novelty");
   }
 
   /**

@@ -21,7 +21,7 @@ import { withQueue } from "./queue/with-queue.ts";
 import { validationNotices } from "./summary/validation-notices.ts";
 import type { FailureKind } from "./failures/kinds.ts";
 import { type Elsewhere, Executor } from "./workers/executor.ts";
-import { realTimeCrewOf } from "./workers/real-time.ts";
+import { realTimeWorkersOf } from "./workers/real-time.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./store/resume.ts";
 import type { RunLine } from "./store/run-line.ts";
 import { withSpareRunner } from "./workers/runner-process.ts";
@@ -112,7 +112,7 @@ async function conduct(request: CampaignRequest): Promise<CampaignResult> {
     onNotice("Nothing matched: there is no scenario or seed to run.");
     return NOTHING_MATCHED;
   }
-  const crew = realTimeCrewOf(request, chosen.selected);
+  const realTimeWorkers = realTimeWorkersOf(request, chosen.selected);
   const refs = chosen.selected.map(({ ref }) => ref);
   const measurement = request.coverage === undefined ? undefined : await Measurement.prepare(request.coverage, refs);
   // The queue is opened first, so that a wrong address leaves no folder behind.
@@ -122,7 +122,7 @@ async function conduct(request: CampaignRequest): Promise<CampaignResult> {
       const files = refs.flatMap(({ file }) => file ?? []);
       if (chosen.runs.size > 0)
         return await withPinnedFiles(files, () =>
-          runAndShrink(request, chosen, opened, { coordinator, measurement, crew }),
+          runAndShrink(request, chosen, opened, { coordinator, measurement, realTimeWorkers }),
         );
       storeReport(opened.store, emptyReport(chosen), request.reportFiles);
       onNotice("Nothing matched: this shard has no runs. Its folder was written, because merge needs it.");
@@ -157,24 +157,24 @@ function emptyReport({ selected, runs, base, text }: ChosenRuns): CampaignReport
   return conclude({ ...idle, base, seedsText: text, plan: runs, aggregate }).report;
 }
 
-type Means = {
+type RunResources = {
   readonly coordinator: Coordinator | undefined;
   readonly measurement: Measurement | undefined;
-  readonly crew: Elsewhere | undefined;
+  readonly realTimeWorkers: Elsewhere | undefined;
 };
 
 async function runAndShrink(
   request: CampaignRequest,
   chosen: ChosenRuns,
   { store, lines }: OpenStore,
-  { coordinator, measurement, crew }: Means,
+  { coordinator, measurement, realTimeWorkers }: RunResources,
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
-  await onStep?.({ type: "started", folder, isSimulated: crew === undefined });
+  await onStep?.({ type: "started", folder, isSimulated: realTimeWorkers === undefined });
   const startMs = performance.now();
   // Failures of real processes are not shrunk, because their repros already contain only the failing episodes.
-  const shrinkBudgetMs = crew ? 0 : (request.shrinking?.budgetMs ?? 0);
+  const shrinkBudgetMs = realTimeWorkers ? 0 : (request.shrinking?.budgetMs ?? 0);
   const executor = new Executor({ runMsMax: running.runMsMax, signal });
   const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), executor);
   let needsLink = request.out === undefined && request.resume === undefined;
@@ -197,7 +197,7 @@ async function runAndShrink(
     measurement,
     ...(signal === undefined ? {} : { signal }),
     ...(coordinator === undefined ? {} : { elsewhere: coordinator }),
-    ...(crew && { elsewhere: crew }),
+    ...(realTimeWorkers && { elsewhere: realTimeWorkers }),
     onEvent: (event) => {
       if (event.type === "run") {
         // Point the `latest` link at this campaign only once it has a result to show.
@@ -216,7 +216,7 @@ async function runAndShrink(
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
   const found = controls.findings.length === 0 ? {} : { controlFindings: controls.findings };
-  const failureKinds = ended.report.failureKinds?.map((row) => controls.withCalmExample(row)) ?? [];
+  const failureKinds = ended.report.failureKinds?.map((row) => controls.withFaultFreeExample(row)) ?? [];
   const whole = { ...ended.report, failureKinds, ...found, ...(codeCoverage && { codeCoverage }) };
   const completed = {
     report: request.completeReport?.(whole) ?? whole,

@@ -34,7 +34,7 @@ test.each([
 ])("the rerun of a rejection with %s names its call, once, and keeps digest and kind", async (reason, text) => {
   const jobs = scenarioOf(`jobs.sweep(() => ${reason});`);
   const first = await execute(jobs, { seed: "1" });
-  const crew = {
+  const executor = {
     runRounds: async (_runners, [tasks], take) => {
       for (const task of tasks) {
         const details = await execute(jobs, task.job.input, task.job);
@@ -44,7 +44,7 @@ test.each([
     },
   };
   const events = [];
-  const repeats = new Repeats({ onEvent: (event) => events.push(event) }, crew, { checked: 0, differed: 0 });
+  const repeats = new Repeats({ onEvent: (event) => events.push(event) }, executor, { checked: 0, differed: 0 });
   const run = { entry: { scenario: jobs }, input: { seed: "1" } };
   for (const index of [0, 1]) repeats.traces.add({ index, run, job: {} }, first.result.input, first.result);
   await repeats.writeTraces({ writeTrace: () => {} }, false);

@@ -74,8 +74,10 @@ onSign((sign) => {
 process.on("message", (message: ToRunner) => {
   if (message.type === "stop") isStopping = true;
   else if (message.type === "measure") selection = message.selection;
-  else if (message.type === "forget") [queue.length, isForgetting] = [0, true];
-  else queue.push(message.job);
+  else if (message.type === "forget") {
+    queue.length = 0;
+    isForgetting = true;
+  } else queue.push(message.job);
   if (!isRunning) void work();
 });
 process.on("disconnect", () => process.exit(0));

@@ -66,7 +66,7 @@ test.each([
     { type: "done", summary: (await execute(scenario, input, { isSerial })).result },
   ];
   const entry = { ref: { name: "counter", file: "test.mjs" }, scenario };
-  const controls = new Controls([entry], () => {}, { laboratory: () => ({ run, close() {} }) });
+  const controls = new Controls([entry], () => {}, { batchRunner: () => ({ run, close() {} }) });
   controls.onEvent({ type: "failure", line: details.result, details });
   await controls.settled();
   expect(controls.findings).toMatchObject([{ needsOverlap }]);

@@ -21,10 +21,10 @@ export function canRunWithoutFaults({ plan, faults, script }: Scenario): boolean
 export async function followErrors(scenario: Scenario, outcome: RunOutcome, execute: Execute): Promise<RunOutcome> {
   if (!outcome.hasDoubtfulErrors || outcome.result.verdict === "failed" || !canRunWithoutFaults(scenario))
     return outcome;
-  const calm = await execute(withoutFaults(outcome.result.input), { soleProperty: CALLS_SUCCEED });
-  const failed = calm.result.properties.find(({ verdict }) => verdict === "invalid");
+  const faultFree = await execute(withoutFaults(outcome.result.input), { soleProperty: CALLS_SUCCEED });
+  const failed = faultFree.result.properties.find(({ verdict }) => verdict === "invalid");
   if (failed === undefined) return outcome;
   const reason = `${failed.reason}\n${NOTE}this is the seed's run without its faults, after which a call had thrown.`;
-  const properties = calm.result.properties.map((each) => (each === failed ? { ...each, reason } : each));
-  return { ...calm, result: { ...calm.result, properties } };
+  const properties = faultFree.result.properties.map((each) => (each === failed ? { ...each, reason } : each));
+  return { ...faultFree, result: { ...faultFree.result, properties } };
 }

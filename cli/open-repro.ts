@@ -24,7 +24,7 @@ import { GO_PROGRAM } from "../runtime/engine/undecided.ts";
 import { toolVersion } from "../runtime/sources/version.ts";
 import { isSameHash } from "../runtime/sources/line-endings.ts";
 import { recordedAs } from "../campaign/workers/job.ts";
-import type { RunsAs } from "../campaign/shrink/laboratory.ts";
+import type { RunsAs } from "../campaign/shrink/batch-runner.ts";
 import { episodeNumber, runsEpisodes } from "../run/episodes/episodes.ts";
 
 export type OpenedRepro = {

@@ -6,7 +6,7 @@ import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
 import type { ControlFinding } from "../campaign/failures/control-findings.ts";
 import { kindsOf } from "../campaign/failures/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
-import type { Laboratory, RunsAs } from "../campaign/shrink/laboratory.ts";
+import type { BatchRunner, RunsAs } from "../campaign/shrink/batch-runner.ts";
 import type { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
@@ -61,11 +61,11 @@ export function failingIn({ result, history, verdicts, faultWindows }: RunOutcom
 /** `run` is one for which `failingIn` is not null. Null when it was stopped before the end. */
 export async function explainRun(run: ExplainableRun, options: AskOptions): Promise<Explanation | null> {
   const { workers, signal } = options;
-  const laboratory = new Executor({ entry: run.runnerEntry, signal }).laboratory({ workers });
+  const batchRunner = new Executor({ entry: run.runnerEntry, signal }).batchRunner({ workers });
   try {
-    return await explainIn(laboratory, run, options);
+    return await explainIn(batchRunner, run, options);
   } finally {
-    laboratory.close();
+    batchRunner.close();
   }
 }
 
@@ -88,7 +88,7 @@ export function recordWhole({
 }
 
 export async function explainIn(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   { outcome, scenario, execute, as: recordedAs, controls = [] }: ExplainableRun,
   { signal, onProgress, hasAllSteps, onRecorded, onTraced }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
@@ -106,14 +106,18 @@ export async function explainIn(
   onRecorded?.(recording);
   const onRerun = (reruns: number, spent: number): void =>
     onProgress?.(`explaining: ${counted(reruns, "rerun")}, ${Math.round(spent * 100)}% of the budget`);
-  const explanation = await explain(laboratory, { scenario, as, failing, trace: recording.outcome.trace }, { onRerun });
+  const explanation = await explain(
+    batchRunner,
+    { scenario, as, failing, trace: recording.outcome.trace },
+    { onRerun },
+  );
   if (explanation === null) return null;
   const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
   const contrasts: Contrast[] = [];
   const faults = [...explanation.faults];
   let spent = 0;
   let passing = 0;
-  const needsNoFault = await failsWithoutFaults(laboratory, as, failing, explanation);
+  const needsNoFault = await failsWithoutFaults(batchRunner, as, failing, explanation);
   for (const suspect of needsNoFault ? [] : suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
     if (signal.aborted) return null;
     if (spent > CONTRAST_EVENTS_MAX || passing === FAULTS_TOLD_MAX) break;
@@ -153,7 +157,7 @@ export async function explainIn(
  * one. It is skipped if reruns under other schedules have shown that a fault is needed.
  */
 async function failsWithoutFaults(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   as: RunsAs,
   { input, details }: Failing,
   { faults }: Explanation,
@@ -161,6 +165,6 @@ async function failsWithoutFaults(
   if (unplannedIn(details).length > 0) return false;
   if (faults.length === 0 || faults.some((each) => each.isNeeded && each.without.failed === 0)) return false;
   const bounded = { ...as, eventsMax: details.result.events + CONTRAST_EVENTS_MAX };
-  const [result] = await laboratory.run(bounded, [withoutFaults(input)]);
+  const [result] = await batchRunner.run(bounded, [withoutFaults(input)]);
   return result !== undefined && failingLike(result, kindsOf(details)) !== null;
 }

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { kindsOf } from "../campaign/failures/signature.ts";
 import { loadUserFile } from "../campaign/load-file.ts";
 import { failingOf } from "../campaign/shrink/failing.ts";
-import { detailsOf, localLaboratory } from "../campaign/shrink/local-laboratory.fixture.ts";
+import { detailsOf, localBatchRunner } from "../campaign/shrink/local-batch-runner.fixture.ts";
 import { everyPass } from "../campaign/shrink/passes.ts";
 import { shrink } from "../campaign/shrink/shrink.ts";
 import { failureLines } from "../cli/report/failure.ts";
@@ -110,7 +110,7 @@ test("a storm's failure shrinks to one fault in a few attempts, and names its th
   const details = await detailsOf(execute, forgetful, { seed: "1", settings: { storm: "restarts", loadFactor: 1 } });
   const limits = { pass: everyPass(forgetful), attemptsMax: 2 };
   const { smallest, record } = await shrink(
-    localLaboratory(execute, forgetful),
+    localBatchRunner(execute, forgetful),
     {},
     failingOf(details),
     kindsOf(details),

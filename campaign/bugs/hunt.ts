@@ -24,7 +24,7 @@ import type { Mutant } from "./mutant.ts";
 import { kaplanMeierMedian } from "./statistics.ts";
 import { Executor } from "../workers/executor.ts";
 
-export type HuntJudge = "checks" | "specification";
+export type HuntOracle = "checks" | "specification";
 
 export type HuntOptions = {
   readonly seedsMax: number;
@@ -41,7 +41,7 @@ export type HuntOptions = {
    */
   readonly isEnough?: (starts: readonly HuntStart[]) => boolean;
   /** What decides whether a run fails: all checks (the default), or only the scenario's specification. */
-  readonly by?: HuntJudge;
+  readonly by?: HuntOracle;
   readonly onProgress?: (text: string) => void;
   readonly signal?: AbortSignal;
 };

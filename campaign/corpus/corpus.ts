@@ -37,7 +37,7 @@ const NEIGHBOURS_OF_OWN = 3;
  * out. Throws UsageError for a line that is not a repro, or is a repro of another scenario.
  */
 export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): PlannedRun[] {
-  noticeStrangers(corpusFolder(), selected, notice);
+  noticeMisnamedFiles(corpusFolder(), selected, notice);
   return selected.flatMap((entry) => {
     const entries = filesOf(entry).flatMap((file) => {
       const found = entriesIn(file);
@@ -153,7 +153,7 @@ export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
 }
 
 /** Reports files in corpus/ that seem meant for a scenario but are misnamed, and so are never read. */
-function noticeStrangers(files: readonly string[], selected: readonly Cataloged[], notice: Notice): void {
+function noticeMisnamedFiles(files: readonly string[], selected: readonly Cataloged[], notice: Notice): void {
   const names = selected.map(({ scenario }) => scenario.name);
   const known = new Set<string>([...names, ...LISTED.map(({ name }) => name)]);
   for (const file of files) {

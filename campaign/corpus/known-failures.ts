@@ -16,14 +16,14 @@ export const UNCONFIRMED_PROPERTY = "known-failure";
  * One kind of failure that a known-failure entry of the corpus tolerates. `shownAs` has the current names of the stored
  * `kind`. It is empty unless the entry has reproduced that kind in this campaign.
  */
-type Excuse = { readonly repro: Repro; readonly kind: string; readonly shownAs: readonly string[] };
+type KnownKind = { readonly repro: Repro; readonly kind: string; readonly shownAs: readonly string[] };
 type Reasons = NonNullable<RunLine["known"]>;
 
 export class KnownFailures {
-  readonly #excuses: Excuse[] = [];
+  readonly #kinds: KnownKind[] = [];
 
-  add(excuse: Excuse): void {
-    this.#excuses.push(excuse);
+  add(knownKind: KnownKind): void {
+    this.#kinds.push(knownKind);
   }
 
   /**
@@ -31,19 +31,19 @@ export class KnownFailures {
    * ordinary corpus entry was kept is not tolerated in that entry's runs, because its bug may be back. The exception is
    * a variation of the entry, if another of its variations was kept as a known failure.
    */
-  reasons(run: Omit<PlannedRun, "input">, found: Kinds, counts = (_excuse: Excuse): boolean => true): Reasons {
+  reasons(run: Omit<PlannedRun, "input">, found: Kinds, counts = (_kind: KnownKind): boolean => true): Reasons {
     const { entry, kept } = run;
-    const applies = ({ repro, kind }: Excuse, names: readonly string[]): boolean =>
+    const applies = ({ repro, kind }: KnownKind, names: readonly string[]): boolean =>
       kept === undefined ||
       kept.kept?.known !== undefined ||
       ![kind, ...names].some((name) => isOwnKind(kept, name)) ||
       (run.isNeighbour === true && repro.input.seed === kept.input.seed && inputsOf(repro).some(isNeighbour));
-    const own = this.#excuses.filter((each) => each.repro.scenario === entry.scenario.name && counts(each));
+    const own = this.#kinds.filter((each) => each.repro.scenario === entry.scenario.name && counts(each));
     const reasons = (found.kinds ?? []).flatMap((kind) => {
       const names = namesOf(found, kind);
       // In 0.6.0, several steps of a script could share a name. So if the entry's own run failed at a script step,
       // match only that step, and not the stored name.
-      const isNamed = (each: Excuse): boolean =>
+      const isNamed = (each: KnownKind): boolean =>
         names.includes(each.kind) && !(isKindOf(kind, SCRIPT_PROPERTY) && each.shownAs.length > 0);
       const matching = own.filter((each) => isNamed(each) || each.shownAs.includes(kind));
       return matching.filter((each) => applies(each, names)).map(({ repro }) => [kind, repro.kept!.known!]);
@@ -58,7 +58,7 @@ export class KnownFailures {
   mark(run: PlannedRun, line: RunLine): RunLine {
     const { kinds = [] } = line;
     const hasFaults = run.isCorpus || Object.keys(line.faults).length + (run.input.choices?.length ?? 0) > 0;
-    const fits = ({ repro, kind }: Excuse): boolean => hasFaults || !needsFaults(repro, kind);
+    const fits = ({ repro, kind }: KnownKind): boolean => hasFaults || !needsFaults(repro, kind);
     const known = this.reasons(run, line, fits);
     const denied = Object.entries(this.reasons(run, line)).filter(([kind]) => !Object.hasOwn(known, kind));
     const marked = {

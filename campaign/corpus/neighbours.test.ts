@@ -4,7 +4,7 @@ import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import { resolveInput } from "../../run/resolve.ts";
 import { loadScenario } from "../catalog.ts";
 import { neighbourOf, type Origin } from "./neighbours.ts";
-import { aimedAnew } from "../shrink/plans.ts";
+import { withUnresolvedTargets } from "../shrink/plans.ts";
 
 const kv = await loadScenario({ name: "kv", file: null });
 const drawn = resolveInput(kv, { seed: "1" });
@@ -52,7 +52,7 @@ test("a trigger fires at nearby events, at the first one from about its time on,
   const kills = faultsAt(0);
   expect(new Set(kills.flatMap(({ struck }) => struck?.at?.ordinal ?? []))).toEqual(new Set([1, 2, 3, 4]));
   expect(kills.map(({ when }) => when)).toContainEqual({ ...kill.when, target: "n2", count: 1, afterUs: 895_000 });
-  expect(kills).toContainEqual(aimedAnew(plan).faults[0]);
+  expect(kills).toContainEqual(withUnresolvedTargets(plan).faults[0]);
   expect(kills.some(({ when }) => when!.afterUs! < 850_000)).toBe(true);
   expect(kills.every(({ struck }) => struck === undefined || struck.timeUs === SETUP_US)).toBe(true);
 });
@@ -70,7 +70,8 @@ test("a shrunk run gets time for faults that come later", () => {
 });
 
 test("the script of a directed scenario stays, and finds its targets again", () => {
-  for (const input of neighbours([full], { ...kv, plan: () => plan })) expect(input.plan).toEqual(aimedAnew(plan));
+  for (const input of neighbours([full], { ...kv, plan: () => plan }))
+    expect(input.plan).toEqual(withUnresolvedTargets(plan));
 });
 
 test("both origins are searched in any order, and one without a plan gets only other schedules", () => {

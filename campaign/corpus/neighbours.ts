@@ -12,7 +12,7 @@ import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { Random } from "../../sim/random.ts";
-import { aimedAnew, anchoredFaults } from "../shrink/plans.ts";
+import { withUnresolvedTargets, anchoredFaults } from "../shrink/plans.ts";
 import { isCorrection } from "../../run/definition/corrections.ts";
 import { settingsSpec } from "../../run/settings.ts";
 
@@ -83,13 +83,13 @@ export function neighbourOf(origins: readonly Origin[], number: number, scenario
   const plan = input.plan as Plan;
   const chaosUs = input.settings?.["chaosUs"];
   if (scenario.plan !== undefined || plan.faults.length === 0 || typeof chaosUs !== "number")
-    return { ...reseeded, plan: aimedAnew(plan) };
+    return { ...reseeded, plan: withUnresolvedTargets(plan) };
   // Extend the chaos phase of a shrunk run. Shrinking ends it right at the failure, which leaves no time for an event
   // that now happens later.
   const addedUs = isShrunk && move.shift !== "none" ? SHIFT_US_MAX : 0;
   const settings = { ...reseeded.settings, chaosUs: chaosUs + addedUs };
   // A scenario's own timing may forbid early faults. The time of the first planned fault is known to be allowed.
-  const firstUs = Math.min(...aimedAnew(plan).faults.map(timeOf));
+  const firstUs = Math.min(...withUnresolvedTargets(plan).faults.map(timeOf));
   const startUs = Math.max(SETUP_US, scenario.faults.timing === undefined ? 0 : firstUs);
   const window = { startUs, endUs: chaosEndUs(settings) };
   return { ...reseeded, settings, plan: movedPlan(plan, move, new Random(seed, "faults"), window) };
@@ -108,7 +108,7 @@ function movedPlan(plan: Plan, { aim, shift }: Move, random: Random, window: Fau
   const drawUs = (): number => random.logarithmic(SHIFT_US_MIN, SHIFT_US_MAX) * random.pick([-1, 1]);
   const fromUs = timeOf(random.pick(plan.faults));
   const togetherUs = drawUs();
-  const faults = (aim === "anew" ? aimedAnew(plan) : plan).faults.map((fault, i) => {
+  const faults = (aim === "anew" ? withUnresolvedTargets(plan) : plan).faults.map((fault, i) => {
     // Skip the first alternative, which replaces the trigger with a fixed time and would miss the event.
     const anchored = aim === "anchored" ? anchoredFaults(fault).slice(1) : [];
     const aimed = anchored.length === 0 ? fault : random.pick(anchored);

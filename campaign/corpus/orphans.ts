@@ -42,11 +42,11 @@ export async function orphansOf(selected: readonly Cataloged[]): Promise<{ orpha
     }
     if (elsewhere.includes(name)) continue;
     const own = selected.flatMap(({ ref }) => (ref.file === null ? [] : ref.name));
-    const heirs = [there, [...own, ...elsewhere]]
+    const newNames = [there, [...own, ...elsewhere]]
       .map((names) => [...new Set(names)].filter((each) => each !== null && corpusFilesOf(each, folders).length === 0))
       .find((names) => names.length === 1);
-    const [from, to] = [file, path.join(path.dirname(file), `${heirs?.[0] ?? "NEW-NAME"}.jsonl`)].map(shellPath);
-    const posix = heirs === undefined ? `cat ${from} >> ${to} && rm ${from}` : `mv ${from} ${to}`;
+    const [from, to] = [file, path.join(path.dirname(file), `${newNames?.[0] ?? "NEW-NAME"}.jsonl`)].map(shellPath);
+    const posix = newNames === undefined ? `cat ${from} >> ${to} && rm ${from}` : `mv ${from} ${to}`;
     const command = process.platform === "win32" ? `move its lines to ${to}` : posix;
     orphans.push(`no scenario is called ${name}, so ${file} never runs. Delete it, or after a rename: ${command}`);
   }

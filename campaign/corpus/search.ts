@@ -61,7 +61,7 @@ export function isSearchable(run: PlannedRun): run is PlacedEntry["run"] {
 export class CorpusSearch {
   readonly #options: SearchOptions;
   readonly #searches: readonly Search[];
-  readonly #inHand: Map<number, { readonly search: Search; readonly number: number }> = new Map();
+  readonly #dispatched: Map<number, { readonly search: Search; readonly number: number }> = new Map();
   /** The kinds of failure that are tolerated. Complete once all known-failure entries have finished running. */
   readonly known: KnownFailures = new KnownFailures();
   #isCut = false;
@@ -107,9 +107,9 @@ export class CorpusSearch {
 
   /** Records the result of a task that this search dispatched. Returns false, and does nothing, for any other task. */
   take(task: Task, result: PoolResult): boolean {
-    const { search, number } = this.#inHand.get(task.job.id) ?? {};
+    const { search, number } = this.#dispatched.get(task.job.id) ?? {};
     if (search === undefined || number === undefined) return false;
-    this.#inHand.delete(task.job.id);
+    this.#dispatched.delete(task.job.id);
     search.results++;
     if (result.type === "done") this.#wallMs += result.wallMs;
     const details = result.type === "done" ? result.details : null;
@@ -152,7 +152,7 @@ export class CorpusSearch {
    * replaces the result of its corpus entry.
    */
   release({ job }: Task): boolean {
-    const { search } = this.#inHand.get(job.id) ?? {};
+    const { search } = this.#dispatched.get(job.id) ?? {};
     if (search === undefined) return true;
     const isRecorded = search.index >= 0;
     search.index = -1;
@@ -166,7 +166,7 @@ export class CorpusSearch {
   cut(): (task: Task) => boolean {
     this.#isCut = true;
     return ({ job }) => {
-      const { search, number = 0 } = this.#inHand.get(job.id) ?? {};
+      const { search, number = 0 } = this.#dispatched.get(job.id) ?? {};
       return search !== undefined && number >= search.recorded.length;
     };
   }
@@ -176,7 +176,7 @@ export class CorpusSearch {
     if (open.length > 0 && this.#options.stopReason() === null)
       yield this.#tasks(open, ({ recorded }) => recorded.length);
     while (open.length > 0) {
-      const going = open.filter((search) => this.#goesOn(search));
+      const going = open.filter((search) => this.#continues(search));
       for (const search of open) if (!going.includes(search)) onEnded(search);
       open = going;
       const count = Math.ceil(this.roundRuns / open.length);
@@ -192,12 +192,12 @@ export class CorpusSearch {
         if (search.isFinished || (this.#isCut && number >= search.recorded.length)) break;
         search.handedOut++;
         const task = this.#options.taskOf(search.index, runOf(search, number));
-        this.#inHand.set(task.job.id, { search, number });
+        this.#dispatched.set(task.job.id, { search, number });
         yield task;
       }
   }
 
-  #goesOn(search: Search): boolean {
+  #continues(search: Search): boolean {
     if (this.#options.stopReason() !== null) return false;
     return isWhole(search) && !this.#isCut && this.#endOf(search) === undefined && !this.#isExhausted(search);
   }
@@ -266,7 +266,7 @@ export class CorpusSearch {
     const hasSame = kept.kinds?.some((kind) => shownAs(attempt, kind).length > 0) ?? hasOwn(attempt);
     const isOtherKind = this.#isNew(attempt) && !hasSame;
     // If a recorded run fails with a tolerated kind, that may be the entry's own bug under a new description.
-    const isExcused = [...search.attempts].some(
+    const isTolerated = [...search.attempts].some(
       ([at, each]) =>
         at < runs && each.kinds.length > 0 && !this.#isNew(each) && (at < search.recorded.length || hasOwn(each)),
     );
@@ -275,7 +275,7 @@ export class CorpusSearch {
     const reason = kept.kept?.known ?? (isKnownNear ? reasons[0] : undefined);
     return {
       ...(isOtherKind && { isOtherKind }),
-      ...(isExcused && !isKnownEntry(search) && { isSuspended: true }),
+      ...(isTolerated && !isKnownEntry(search) && { isSuspended: true }),
       ...(reason !== undefined && { reason }),
     };
   }

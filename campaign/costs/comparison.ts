@@ -16,8 +16,8 @@ import { type BaselineFile, INPUT_FLAGS, type SavedScenario, samplesIn } from ".
 import type { BaselineRuns } from "./baseline-runs.ts";
 import { compareCosts, SEEDS_MIN } from "./compare.ts";
 import { type CostReport, type CostRow, isOverLimit, type Outlier } from "./cost-report.ts";
-import { findOutliers, judgeOutlier, LIMIT_MIN, RERUNS } from "./outliers.ts";
-import { type BaselineRun, drawer, type Pair } from "./pairs.ts";
+import { findOutliers, classifyOutlier, LIMIT_MIN, RERUNS } from "./outliers.ts";
+import { type BaselineRun, baselineRunMaker, type Pair } from "./pairs.ts";
 import { renewalCommand } from "./renewal.ts";
 import { MARKS_MAX, type Sample } from "./samples.ts";
 import { quoted } from "../../runtime/command/errors.ts";
@@ -92,7 +92,7 @@ async function pairUp({ ref, saved }: Subject, choice: RunChoice, runs: Baseline
   const own = (before: Sample): Sample | null | undefined => runs.conclusion.aggregate.samples.like(ref.name, before);
   const samples = samplesIn(saved);
   const missing = samples.filter((before) => own(before) === undefined);
-  const draw = missing.length === 0 ? null : await drawer(ref, saved, choice);
+  const draw = missing.length === 0 ? null : await baselineRunMaker(ref, saved, choice);
   const drawn = new Map(missing.map((before) => [before, draw?.(before)]));
   await runs.execute([...drawn.values()].flatMap((run) => run ?? []));
   return samples.map((before): Pair => {
@@ -114,7 +114,7 @@ async function followUp(
 ): Promise<Outlier[]> {
   const seeds = new Set(found.flatMap(({ seed, status }) => (status === "open" ? seed : [])));
   if (seeds.size === 0) return found;
-  const draw = await drawer(ref, saved, choice);
+  const draw = await baselineRunMaker(ref, saved, choice);
   let outliers = found;
   for (const seed of seeds) {
     const before = samplesIn(saved).find((each) => each.seed === seed)!; // the baseline has every outlier
@@ -127,7 +127,7 @@ async function followUp(
     await runs.execute(reruns);
     const samples = reruns.flatMap((rerun) => runs.resultOf(rerun) ?? []);
     outliers = outliers.map((each) =>
-      each.seed === seed && each.status === "open" ? judgeOutlier(each, before, samples, limit) : each,
+      each.seed === seed && each.status === "open" ? classifyOutlier(each, before, samples, limit) : each,
     );
     if (outliers.some(({ status }) => status === "confirmed")) break;
   }

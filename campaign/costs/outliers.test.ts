@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { costLines, costTable } from "../../cli/report/costs.ts";
 import { compareCosts } from "./compare.ts";
-import { findOutliers, judgeOutlier } from "./outliers.ts";
+import { findOutliers, classifyOutlier } from "./outliers.ts";
 
 const sample = (syncs, seed = "0", operations = 100) => ({ seed, operations, costs: { syncs } });
 
@@ -69,7 +69,7 @@ test.each([
   [[900, 900, 200, 200, 200], "unconfirmed"],
   [[900, 200, 200], "open"],
 ])("reruns with %j syncs leave an outlier %s", (reruns, status) => {
-  const judged = judgeOutlier(
+  const judged = classifyOutlier(
     compared([1_200]).outliers[0],
     sample(200),
     reruns.map((syncs) => sample(syncs)),

@@ -55,7 +55,7 @@ export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], l
  * Returns the outlier with the status that its reruns give it. `reruns` have the seed's input and different timing. The
  * status stays "open" unless a majority of the reruns agree.
  */
-export function judgeOutlier(
+export function classifyOutlier(
   outlier: Outlier,
   before: Sample,
   reruns: readonly Sample[],

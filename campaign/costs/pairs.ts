@@ -27,7 +27,7 @@ export type Draw = (before: Sample) => BaselineRun | null;
  * the baseline's release, and the baseline's timing profile, because an edit can change the learned timing and so every
  * plan.
  */
-export async function drawer(ref: ScenarioRef, saved: SavedScenario, choice: RunChoice): Promise<Draw> {
+export async function baselineRunMaker(ref: ScenarioRef, saved: SavedScenario, choice: RunChoice): Promise<Draw> {
   const { profile } = saved;
   const given = await loadScenario(ref);
   const scenario = profile !== undefined && needsProfile(given) ? fittedTo(given, profile) : await learnTiming(given);

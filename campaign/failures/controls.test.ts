@@ -28,7 +28,7 @@ async function findingsOf(details, marks, summaryOf) {
     return summaries.map((summary) => (summary ? { type: "done", summary } : { type: "killed" }));
   });
   const controls = new Controls([{ ref: { name: "roles", file: "roles.ts" }, scenario: roles }], () => {}, {
-    laboratory: () => ({ run, close: () => {} }),
+    batchRunner: () => ({ run, close: () => {} }),
   });
   controls.onEvent({ type: "failure", line: { ...details.result, marks }, details });
   await controls.settled();

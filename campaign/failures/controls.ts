@@ -12,7 +12,7 @@ import type { Cataloged } from "../catalog.ts";
 import { type ControlFinding, hasNoFault } from "./control-findings.ts";
 import { type FailureKindReport, kindsOfLine } from "./kinds.ts";
 import type { RunSummary } from "../workers/protocol.ts";
-import type { RunsAs } from "../shrink/laboratory.ts";
+import type { RunsAs } from "../shrink/batch-runner.ts";
 import { unplannedIn } from "../../run/unplanned-faults.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
@@ -58,7 +58,7 @@ export class Controls {
   readonly #rerunWithoutFaults: Set<string> = new Set();
   readonly #rerunOnDisks: Set<string> = new Set();
   /** The earliest seed that failed without any fault, keyed by scenario and kind of failure. */
-  readonly #calm: Map<string, Failure["line"]> = new Map();
+  readonly #faultFree: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
 
   constructor(scenarios: readonly Cataloged[], onEvent: (event: CampaignEvent) => void, executor: Executor) {
@@ -80,21 +80,21 @@ export class Controls {
   /**
    * Adds to a kind's report row a second example that failed without any fault, because one kind may cover two bugs.
    */
-  withCalmExample(row: FailureKindReport): FailureKindReport {
-    const line = this.#calm.get(`${row.scenario} ${row.kind}`);
+  withFaultFreeExample(row: FailureKindReport): FailureKindReport {
+    const line = this.#faultFree.get(`${row.scenario} ${row.kind}`);
     if (!line?.repro || line.repro === row.repro || row.known !== undefined) return row;
     const { reason } = line.properties.find(({ name }) => name === row.property) ?? row;
     return { ...row, withoutFaults: { ...referenceTo(line), reason, repro: line.repro } };
   }
 
-  #noteCalm({ line, details }: Failure): void {
+  #noteFaultFree({ line, details }: Failure): void {
     if (!hasNoFault(details) || line.repro === null || line.isCorpus) return;
     for (const key of kindsOfLine(line).map((kind) => `${line.scenario} ${kind}`))
-      if (compareSeeds(line.seed, this.#calm.get(key)?.seed ?? line.seed) <= 0) this.#calm.set(key, line);
+      if (compareSeeds(line.seed, this.#faultFree.get(key)?.seed ?? line.seed) <= 0) this.#faultFree.set(key, line);
   }
 
   async #check(failure: Failure): Promise<void> {
-    this.#noteCalm(failure);
+    this.#noteFaultFree(failure);
     const { scenario, isCorpus, episodes } = failure.line;
     const entry = this.#scenarios.find(({ ref }) => ref.name === scenario);
     if (entry === undefined || isCorpus || episodes !== undefined) return;
@@ -111,15 +111,15 @@ export class Controls {
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
     this.#rerunWithoutFaults.add(ref.name);
     const as = runsAs(ref, result);
-    const [calm] = hadNone ? [result] : await this.#run(as, [withoutFaults(result.input)]);
-    const properties = calm === undefined ? [] : violated(calm);
+    const [faultFree] = hadNone ? [result] : await this.#run(as, [withoutFaults(result.input)]);
+    const properties = faultFree === undefined ? [] : violated(faultFree);
     if (properties.length === 0) return null;
     // Try serial calls only for ready workloads with writes. The operations of other scenarios may wait for each other,
     // or only observe the system.
     const mayBeSerial = readyOperations(scenario) && scenario.floors?.writes?.length && as.knownLoop === undefined;
-    const input = mayBeSerial && calm!.operations.ok > 0 ? serialInput(result.input, calm!) : null;
-    const needsOverlap = input === null ? undefined : await this.#needsOverlap(as, result.input, input, calm!);
-    const reason = otherReason(calm!, result);
+    const input = mayBeSerial && faultFree!.operations.ok > 0 ? serialInput(result.input, faultFree!) : null;
+    const needsOverlap = input === null ? undefined : await this.#needsOverlap(as, result.input, input, faultFree!);
+    const reason = otherReason(faultFree!, result);
     return { properties, ...(needsOverlap !== undefined && { needsOverlap }), ...(reason && { reason }) };
   }
 
@@ -127,15 +127,20 @@ export class Controls {
    * Returns true if the failure needs overlapping calls, false if it also occurs with serial calls, and undefined if
    * the reruns are inconclusive. Several seeds are used, because two single runs could differ by chance.
    */
-  async #needsOverlap(as: RunsAs, failed: RunInput, serial: RunInput, calm: RunSummary): Promise<boolean | undefined> {
-    const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => violated(calm).includes(name));
+  async #needsOverlap(
+    as: RunsAs,
+    failed: RunInput,
+    serial: RunInput,
+    faultFree: RunSummary,
+  ): Promise<boolean | undefined> {
+    const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => violated(faultFree).includes(name));
     const reseeded = (input: RunInput): RunInput[] =>
       OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/overlap-${i}` }));
     for (const input of [serial, ...reseeded(serial)]) {
       const [run] = await this.#run({ ...as, isSerial: true }, [input]);
       if (run !== undefined && failsAlike(run)) return false;
       // A run that completed far fewer calls may not have reached the failure, so it is inconclusive.
-      if (run?.verdict !== "held" || 2 * run.operations.ok < calm.operations.ok) return undefined;
+      if (run?.verdict !== "held" || 2 * run.operations.ok < faultFree.operations.ok) return undefined;
     }
     let failures = 0;
     for (const input of reseeded(withoutFaults(failed))) {
@@ -174,11 +179,11 @@ export class Controls {
     // Wait one turn of the event loop. If this failure ends the campaign, its worker is then free, and already has the
     // scenario compiled.
     await setImmediate();
-    const laboratory = this.#executor.laboratory({ workers: 1, use: "any" });
+    const batchRunner = this.#executor.batchRunner({ workers: 1, use: "any" });
     try {
-      return (await laboratory.run(as, inputs)).flatMap((result) => (result?.type === "done" ? result.summary : []));
+      return (await batchRunner.run(as, inputs)).flatMap((result) => (result?.type === "done" ? result.summary : []));
     } finally {
-      laboratory.close();
+      batchRunner.close();
     }
   }
 }
@@ -186,15 +191,15 @@ export class Controls {
 type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap" | "reason">;
 
 /**
- * Returns the first lines of a violation in the run without faults (`calm`) that the original failure does not have, or
+ * Returns the first lines of a violation that the run without faults has and the original failure does not, or
  * undefined if there is none.
  */
-function otherReason(calm: RunSummary, failed: RunSummary): string[] | undefined {
+function otherReason(faultFree: RunSummary, failed: RunSummary): string[] | undefined {
   const reasonsOf = ({ properties }: RunSummary): string[][] =>
     properties.filter(({ verdict }) => verdict === "invalid").map(({ reason }) => reason.split("\n"));
   const kindOf = ([first = ""]: readonly string[]): string => sentenceKind(first, new Set());
   const shown = reasonsOf(failed).map(kindOf);
-  const lines = reasonsOf(calm).find((each) => !shown.includes(kindOf(each)));
+  const lines = reasonsOf(faultFree).find((each) => !shown.includes(kindOf(each)));
   return lines?.filter((line) => !line.startsWith(NOTE)).slice(0, REASON_LINES);
 }
 

@@ -47,7 +47,7 @@ export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[
 }
 
 /** Returns the kinds of failure in a group that also occurred without any fault, each with that run as its example. */
-export function calmExamples(group: KindGroup): FailureKindReport[] {
+export function faultFreeExamples(group: KindGroup): FailureKindReport[] {
   if (placeIn(group[0].reason) !== undefined) return [];
   return group.flatMap(({ isCorpus: _, origin: __, ...row }) =>
     row.withoutFaults ? { ...row, ...row.withoutFaults } : [],
@@ -65,7 +65,7 @@ export function numberedRepros(report: Report): string[] {
     // A report of an earlier release has no `failureKinds`, so use its list of failed runs.
     ...(report.failureKinds === undefined ? report.scenarios.flatMap(({ failures }) => failures) : []),
     ...report.scenarios.flatMap(({ unknowns }) => unknowns.filter(({ property }) => property !== ENTRY_PROPERTY)),
-    ...kindGroups(report).flatMap(calmExamples),
+    ...kindGroups(report).flatMap(faultFreeExamples),
   ];
   return [...new Set(runs.flatMap(({ repro }) => repro ?? []))];
 }

@@ -14,14 +14,14 @@ export class RepeatedError {
   /** How often each error occurred, keyed by its first line without numbers and without the ", found …" part. */
   readonly #counts: Map<string, number> = new Map();
   #runs = 0;
-  #fruitlessRuns = 0;
+  #runsWithoutSuccess = 0;
   /** A run with the repeated error, or null until the error has occurred often enough. */
   example: RunLine | null = null;
 
   add(line: RunLine): void {
     if (line.isCorpus || this.example !== null) return;
     this.#runs++;
-    if (isFruitless(line) && ++this.#fruitlessRuns === this.#runs && this.#runs >= REPEATED_ERRORS_MIN)
+    if (hasNoSuccess(line) && ++this.#runsWithoutSuccess === this.#runs && this.#runs >= REPEATED_ERRORS_MIN)
       this.example = line;
     const error = line.properties.find(({ name }) => name === SCENARIO_PROPERTY);
     if (error === undefined) return;
@@ -36,13 +36,13 @@ export class RepeatedError {
  * Returns true if no operation succeeded in a run, and the scenario itself seems to be the cause. Faults alone can
  * leave a run unknown, and then other seeds may still find a failure.
  */
-function isFruitless(line: RunLine): boolean {
+function hasNoSuccess(line: RunLine): boolean {
   const { operations, verdict, faults, properties, episodes } = line;
   // A program that throws while it loads ends its run before the first fault.
   const cannotStart = line.virtualUs <= SETUP_US && properties.some(({ name }) => name === "no-uncaught-error");
   if (operations.ok > 0 || (operations.fail + operations.info === 0 && !cannotStart) || episodes !== undefined)
     return false;
   if (verdict !== "unknown") return verdict === "failed" && !isKnown(line);
-  const isCalm = Object.values(faults).every(({ effective }) => effective === 0);
-  return isCalm || properties.some(({ reason }) => reason.includes(UNANSWERED));
+  const isFaultFree = Object.values(faults).every(({ effective }) => effective === 0);
+  return isFaultFree || properties.some(({ reason }) => reason.includes(UNANSWERED));
 }

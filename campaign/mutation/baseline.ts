@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../../runtime/command/errors.ts";
-import type { Bench } from "./bench.ts";
+import type { TrialContext } from "./context.ts";
 import type { Outcome } from "./protocol.ts";
 import type { Subject } from "./subject.ts";
 import { runLabel } from "../runs/run-name.ts";
@@ -113,9 +113,9 @@ export function reasonOf({ properties: [first] }: Outcome): string {
 export class BaselineError extends UsageError {
   readonly index: number;
 
-  constructor(bench: Bench, index: number, outcome: Outcome) {
-    const { scenario, input } = bench.jobAt(index);
-    const run = runLabel({ ...bench.runs.at(index), seed: input.seed }, String);
+  constructor(context: TrialContext, index: number, outcome: Outcome) {
+    const { scenario, input } = context.jobAt(index);
+    const run = runLabel({ ...context.runs.at(index), seed: input.seed }, String);
     super(`${scenario.name} fails without mutants, with ${run}: ${reasonOf(outcome)}`);
     this.index = index;
   }
@@ -126,12 +126,12 @@ export class BaselineError extends UsageError {
  * cannot be loaded.
  */
 export async function runUnmutated(
-  bench: Bench,
+  context: TrialContext,
   subject: Subject,
   index: number,
   onLoad: (entry: BaselineEntry) => void = () => {},
 ): Promise<BaselineEntry> {
-  const job = bench.jobAt(index);
+  const job = context.jobAt(index);
   const scenario = job.scenario.name;
   const loading = await subject.load(job.scenario, UNMUTATED_MS_MAX);
   if (loading !== null && loading.verdict !== "held")
@@ -145,7 +145,7 @@ export async function runUnmutated(
  * if a run fails.
  */
 export async function extendBaseline(
-  bench: Bench,
+  context: TrialContext,
   baseline: Baseline,
   {
     subject,
@@ -159,11 +159,11 @@ export async function extendBaseline(
     baseline.add(kept);
     onEntry(kept);
   };
-  for (let done = 0; done < count && !baseline.isEnough(bench.budgetMs); done++) {
+  for (let done = 0; done < count && !baseline.isEnough(context.budgetMs); done++) {
     const next = pending.next();
     if (next.done === true) return;
-    const entry = await runUnmutated(bench, subject, next.value, add);
-    if (entry.verdict !== "held" && entry.verdict !== "unknown") throw new BaselineError(bench, next.value, entry);
+    const entry = await runUnmutated(context, subject, next.value, add);
+    if (entry.verdict !== "held" && entry.verdict !== "unknown") throw new BaselineError(context, next.value, entry);
     add(entry);
   }
 }
@@ -172,10 +172,10 @@ export async function extendBaseline(
  * Repeats one run of each scenario on resuming, and throws UsageError if its result differs. This detects changes that
  * the source hashes do not cover, such as a guest's files.
  */
-export async function demandSameRuns(bench: Bench, baseline: Baseline, subject: Subject): Promise<void> {
+export async function demandSameRuns(context: TrialContext, baseline: Baseline, subject: Subject): Promise<void> {
   const samples = new Map([...baseline.runs.values()].toReversed().map((run) => [run.scenario, run]));
   for (const { scenario, index, digest, programs } of samples.values()) {
-    const again = await runUnmutated(bench, subject, index!);
+    const again = await runUnmutated(context, subject, index!);
     if (again.digest === digest && isDeepStrictEqual(again.programs, programs)) continue;
     throw new UsageError(
       `--resume: the code of ${scenario} has changed since this mutation test began. Start a new one.`,
@@ -187,7 +187,11 @@ export async function demandSameRuns(bench: Bench, baseline: Baseline, subject: 
  * Yields, in order, the indexes of the planned runs that the baseline has not executed, optionally for one scenario
  * only.
  */
-export function* runsBeyond({ runs }: Pick<Bench, "runs">, baseline: Baseline, scenario?: string): Generator<number> {
+export function* runsBeyond(
+  { runs }: Pick<TrialContext, "runs">,
+  baseline: Baseline,
+  scenario?: string,
+): Generator<number> {
   for (let index = 0; index < runs.length; index++) {
     if (baseline.runs.has(index)) continue;
     if (scenario === undefined || runs.at(index).entry.scenario.name === scenario) yield index;

@@ -5,7 +5,7 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import { writeOverlay } from "../../runtime/loader/overlay.mjs";
 import { plannedJobOf } from "../workers/job.ts";
 import { Baseline, type BaselineEntry, demandSameRuns, extendBaseline, runsBeyond, runUnmutated } from "./baseline.ts";
-import { type Bench, inParallel } from "./bench.ts";
+import { type TrialContext, inParallel } from "./context.ts";
 import type { Mutant } from "./mutant.ts";
 import { demandUnedited, listed, type Prepared } from "./prepare.ts";
 import type { Outcome } from "./protocol.ts";
@@ -52,7 +52,7 @@ export async function conductMutation(prepared: Prepared, conduct: Conduct): Pro
 class MutationTest {
   readonly #prepared: Prepared;
   readonly #conduct: Conduct;
-  readonly #bench: Bench;
+  readonly #context: TrialContext;
   readonly #baseline: Baseline;
   readonly #trials: Map<string, Trial> = new Map();
   readonly #stop: AbortController = new AbortController();
@@ -66,7 +66,7 @@ class MutationTest {
     setMaxListeners(0, signal);
     const shared = { overlay: conduct.store.scratch, mutants: mutants.length, files: texts.size, signal };
     const noticed = new Set<string>();
-    this.#bench = {
+    this.#context = {
       runs,
       budgetMs: choice.budgetMs,
       jobAt: (index) => plannedJobOf(runs.at(index), { validation: choice.validate }, false),
@@ -96,7 +96,7 @@ class MutationTest {
     signal.addEventListener("abort", () => this.#stop.abort());
     const texts = [...this.#prepared.instrumented].map(([file, text]) => [path.resolve(file), text] as const);
     writeOverlay(store.scratch, new Map(texts));
-    const unmutated = this.#bench.subject(null);
+    const unmutated = this.#context.subject(null);
     try {
       await this.#runBaseline(unmutated);
       this.#findUnloaded();
@@ -112,7 +112,7 @@ class MutationTest {
 
   async #runBaseline(first: Subject): Promise<void> {
     const { store, workers, onEvent } = this.#conduct;
-    const bench = this.#bench;
+    const context = this.#context;
     const baseline = this.#baseline;
     const tell = (isDone: boolean): void =>
       onEvent({ type: "baseline", runs: baseline.runs.size, cpuMs: baseline.cpuMs, isDone });
@@ -120,16 +120,16 @@ class MutationTest {
       store.append({ baseline: entry });
       tell(false);
     };
-    const pending = runsBeyond(bench, baseline);
+    const pending = runsBeyond(context, baseline);
     // Use a single process first, since it builds what all processes share. That work must not count against a mutant's
     // budget, even in a resumed test.
-    if (baseline.runs.size === 0) await extendBaseline(bench, baseline, { subject: first, pending, onEntry }, 1);
-    else if (this.#trials.size < this.#prepared.mutants.length) await demandSameRuns(bench, baseline, first);
+    if (baseline.runs.size === 0) await extendBaseline(context, baseline, { subject: first, pending, onEntry }, 1);
+    else if (this.#trials.size < this.#prepared.mutants.length) await demandSameRuns(context, baseline, first);
     const idle = [first];
     const work = async (): Promise<void> => {
-      const subject = idle.pop() ?? bench.subject(null);
+      const subject = idle.pop() ?? context.subject(null);
       try {
-        await extendBaseline(bench, baseline, { subject, pending, onEntry });
+        await extendBaseline(context, baseline, { subject, pending, onEntry });
       } finally {
         if (subject !== first) subject.close();
       }
@@ -147,7 +147,7 @@ class MutationTest {
         `No scenario loads ${listed(files)}. --files must name files that the scenarios import or run as guests; if they use a build, name its output.`,
       );
     if (this.#unloaded.length > 0)
-      this.#bench.notice(`no scenario loads ${listed(this.#unloaded)}: mutants there count as never reached`);
+      this.#context.notice(`no scenario loads ${listed(this.#unloaded)}: mutants there count as never reached`);
   }
 
   /** Returns a function that executes runs without a mutant, one at a time in one process, and caches each outcome. */
@@ -155,7 +155,7 @@ class MutationTest {
     const outcomes = new Map<number, Promise<Outcome>>();
     let last: Promise<unknown> = Promise.resolve();
     return (index) => {
-      const outcome = outcomes.get(index) ?? last.then(() => runUnmutated(this.#bench, subject, index));
+      const outcome = outcomes.get(index) ?? last.then(() => runUnmutated(this.#context, subject, index));
       if (!outcomes.has(index)) last = outcome;
       outcomes.set(index, outcome);
       return outcome;
@@ -170,7 +170,7 @@ class MutationTest {
         const [number, mutant] = next;
         this.#stop.signal.throwIfAborted();
         onEvent({ type: "trying", mutant, done: this.#trials.size });
-        const trial = await tryMutant(this.#bench, this.#baseline, number, unmutated);
+        const trial = await tryMutant(this.#context, this.#baseline, number, unmutated);
         demandUnedited(this.#prepared);
         store.append({ mutant: mutant.id, trial });
         this.#trials.set(mutant.id, trial);

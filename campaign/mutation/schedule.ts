@@ -1,6 +1,6 @@
 /** The order in which runs are tried on one mutant. */
 import { type Baseline, runsBeyond } from "./baseline.ts";
-import type { Bench } from "./bench.ts";
+import type { TrialContext } from "./context.ts";
 
 /**
  * Yields the indexes of the runs to try on a mutant. First come the baseline's runs that reach the mutant, taking the
@@ -8,7 +8,11 @@ import type { Bench } from "./bench.ts";
  * baseline runs of those scenarios come last: they can still differ if the mutated code runs once per process, as when
  * it fills a cache.
  */
-export function* scheduleOf(bench: Pick<Bench, "runs">, baseline: Baseline, mutant: number): Generator<number> {
+export function* scheduleOf(
+  context: Pick<TrialContext, "runs">,
+  baseline: Baseline,
+  mutant: number,
+): Generator<number> {
   const known = new Map<string, number[]>();
   for (const { scenario, index } of baseline.reaching(mutant)) {
     if (!known.has(scenario)) known.set(scenario, []);
@@ -20,7 +24,7 @@ export function* scheduleOf(bench: Pick<Bench, "runs">, baseline: Baseline, muta
 
   let sources = [...known].map(([scenario, { length }]) => {
     const stride = baseline.runsOf(scenario) / length;
-    return { fresh: runsBeyond(bench, baseline, scenario), stride, due: stride };
+    return { fresh: runsBeyond(context, baseline, scenario), stride, due: stride };
   });
   while (sources.length > 0) {
     const source = sources.reduce((first, each) => (each.due < first.due ? each : first));

@@ -31,7 +31,7 @@ function setUp(hits: number[], withMutant: (index: number, cpuMsMax: number) => 
   for (const [index, count] of hits.entries())
     baseline.add({ ...outcome("held"), scenario: NAMES[index % 3], index, hits: count > 0 ? [[0, count]] : [] });
   const notices: string[] = [];
-  const bench = {
+  const context = {
     runs,
     budgetMs: 500,
     jobAt: (index) => ({ index, scenario: runs.at(index).entry.ref, input: runs.at(index).input }),
@@ -39,28 +39,28 @@ function setUp(hits: number[], withMutant: (index: number, cpuMsMax: number) => 
     notice: (message) => notices.push(message),
   };
   const attempt = (unmutated = (_index: number) => outcome("held")) =>
-    tryMutant(bench, baseline, 0, async (index) => unmutated(index));
-  return { bench, baseline, notices, attempt };
+    tryMutant(context, baseline, 0, async (index) => unmutated(index));
+  return { context, baseline, notices, attempt };
 }
 
 const REACHED = [1, 0, 0, 9, 2, 0];
 
 test("runs that reach a mutant come first, then new seeds of their scenarios by their rate", () => {
-  const { bench, baseline } = setUp(REACHED);
-  expect([...scheduleOf(bench, baseline, 0)]).toEqual([3, 4, 0, 6, 9, 7, 12, 10, 13, 1]);
+  const { context, baseline } = setUp(REACHED);
+  expect([...scheduleOf(context, baseline, 0)]).toEqual([3, 4, 0, 6, 9, 7, 12, 10, 13, 1]);
 });
 
 test("of runs that reach a mutant equally often, the quicker comes first", () => {
-  const { bench, baseline } = setUp([1, 0, 0, 0, 0, 0]);
+  const { context, baseline } = setUp([1, 0, 0, 0, 0, 0]);
   baseline.add({ ...outcome("held"), scenario: "a", index: 6, hits: [[0, 1]], cpuMs: 10 });
-  expect([...scheduleOf(bench, baseline, 0)].slice(0, 2)).toEqual([6, 0]);
+  expect([...scheduleOf(context, baseline, 0)].slice(0, 2)).toEqual([6, 0]);
 });
 
 test("a mutant that is executed while modules load gets every scenario, and one that nothing reaches gets no run", async () => {
-  const { bench, baseline, attempt } = setUp([0, 0, 0, 0, 0, 0]);
+  const { context, baseline, attempt } = setUp([0, 0, 0, 0, 0, 0]);
   expect(await attempt()).toMatchObject({ status: "unreached", runs: 0 });
   baseline.add({ ...outcome("held"), scenario: "a", index: null, hits: [[0, 1]] });
-  expect([...scheduleOf(bench, baseline, 0)]).toEqual([...Array(15).keys()]);
+  expect([...scheduleOf(context, baseline, 0)]).toEqual([...Array(15).keys()]);
 });
 
 test("a survivor spends its budget, and tells how many digests changed", async () => {

@@ -1,7 +1,7 @@
 /** Runs the campaign on one mutant until the budget is spent, or until a run fails that passes without the mutant. */
 import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/verdict/run-error.ts";
 import { type Baseline, reasonOf } from "./baseline.ts";
-import type { Bench } from "./bench.ts";
+import type { TrialContext } from "./context.ts";
 import type { Outcome } from "./protocol.ts";
 import { scheduleOf } from "./schedule.ts";
 import type { Subject } from "./subject.ts";
@@ -46,22 +46,22 @@ const EXCEPTIONS: readonly string[] = ["no-uncaught-error", "guest-runs", SCENAR
 const BOUNDED = "bounded";
 
 export async function tryMutant(
-  bench: Bench,
+  context: TrialContext,
   baseline: Baseline,
   mutant: number,
   unmutated: Unmutated,
 ): Promise<Trial> {
   const isStatic = baseline.statics.has(mutant);
   const counts = { runs: 0, reachingRuns: 0, unknownRuns: 0, comparedRuns: 0, changedRuns: 0, isStatic, cpuMs: 0 };
-  const subject = bench.subject(mutant);
+  const subject = context.subject(mutant);
   const attempt = async (index: number, usualMs: number): Promise<Outcome> => {
-    const outcome = await loadAndRun(subject, bench.jobAt(index), baseline.slowest.loadMs, usualMs);
+    const outcome = await loadAndRun(subject, context.jobAt(index), baseline.slowest.loadMs, usualMs);
     counts.cpuMs += outcome.cpuMs;
     return outcome;
   };
   try {
-    for (const index of scheduleOf(bench, baseline, mutant)) {
-      const { scenario, input } = bench.jobAt(index);
+    for (const index of scheduleOf(context, baseline, mutant)) {
+      const { scenario, input } = context.jobAt(index);
       const usualMs = baseline.slowest.runMs;
       let outcome = await attempt(index, usualMs);
       const without = baseline.runs.get(index) ?? (causeOf(outcome) === null ? undefined : await unmutated(index));
@@ -77,11 +77,11 @@ export async function tryMutant(
         counts.comparedRuns++;
         if (outcome.digest !== without.digest) counts.changedRuns++;
         if (without.verdict !== "held" && without.verdict !== "unknown")
-          bench.notice(
+          context.notice(
             `${scenario.name} fails without mutants, in run ${input.seed}, which is skipped: ${reasonOf(without)}`,
           );
       }
-      if (counts.cpuMs >= bench.budgetMs) break;
+      if (counts.cpuMs >= context.budgetMs) break;
     }
     return { status: counts.runs === 0 ? "unreached" : "survived", kill: null, ...counts };
   } finally {
@@ -91,7 +91,7 @@ export async function tryMutant(
 
 async function loadAndRun(
   subject: Subject,
-  job: ReturnType<Bench["jobAt"]>,
+  job: ReturnType<TrialContext["jobAt"]>,
   loadMs: number,
   runMs: number,
 ): Promise<Outcome> {

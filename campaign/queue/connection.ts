@@ -57,7 +57,7 @@ const PROBE_MS = 5_000;
 const RESTART_MS = 10_000;
 const RETRY_MS = 250;
 /** How long to wait for Redis during shutdown, since it may be unreachable. */
-export const FAREWELL_MS = 3_000;
+export const SHUTDOWN_MS_MAX = 3_000;
 
 /** The return value of ioredis's `reconnectOnError` that means: reconnect, and resend the command. */
 const RESEND = 2;

@@ -21,7 +21,7 @@ import {
   type Connection,
   explainJobError,
   explainReply,
-  FAREWELL_MS,
+  SHUTDOWN_MS_MAX,
   isPermanent,
   queueName,
   takeOver,
@@ -36,7 +36,7 @@ const CHUNK_RUNS = 16;
  * Maximum number of outstanding chunks. It keeps that many workers busy, and easily fits in Redis and in this process.
  */
 const CHUNKS_MAX = 256;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const HEARTBEAT_MS = 1_000;
 /** If no result has arrived after this long, a notice reminds the user to start workers. */
 const SILENCE_MS = 10_000;
@@ -136,14 +136,14 @@ export class Coordinator implements Elsewhere {
       while (!this.#isStopped && this.#waiting.size < CHUNKS_MAX) {
         const chunk = take(source, CHUNK_RUNS);
         if (chunk.length === 0) break;
-        await this.#hand(chunk);
+        await this.#enqueue(chunk);
       }
       if (this.#waiting.size === 0 || this.#isStopped) return;
-      await delay(LOOK_MS);
+      await delay(POLL_MS);
       if (this.#refusal !== null) throw this.#refusal;
       for (const [id, chunk] of this.#waiting) {
         if (this.#isStopped) return;
-        const answer = await this.#answerTo(id, chunk);
+        const answer = await this.#resultOf(id, chunk);
         if (answer !== null) await this.#take(chunk, answer, listener);
       }
       if (this.#isStopped) return;
@@ -174,7 +174,7 @@ export class Coordinator implements Elsewhere {
     clearInterval(this.#heartbeat);
     this.stop("interrupted");
     // Ignore errors. All results are already stored, so an unreachable or full Redis changes no verdict.
-    await untilAborted(this.#clear(), AbortSignal.timeout(FAREWELL_MS)).catch(() => {});
+    await untilAborted(this.#clear(), AbortSignal.timeout(SHUTDOWN_MS_MAX)).catch(() => {});
     this.#connection.redis.disconnect();
   }
 
@@ -184,7 +184,7 @@ export class Coordinator implements Elsewhere {
     await this.#queue.close();
   }
 
-  async #hand(tasks: readonly Task[]): Promise<void> {
+  async #enqueue(tasks: readonly Task[]): Promise<void> {
     const id = `chunk-${this.#next++}`;
     this.#waiting.set(id, tasks);
     await this.#add(id, tasks);
@@ -195,7 +195,7 @@ export class Coordinator implements Elsewhere {
   }
 
   /** Returns the result of a chunk, or null if it has none yet. A chunk that was lost or failed is enqueued again. */
-  async #answerTo(id: string, chunk: readonly Task[]): Promise<ChunkResult | null> {
+  async #resultOf(id: string, chunk: readonly Task[]): Promise<ChunkResult | null> {
     const job = await this.#queue.getJob(id).catch((error: unknown) => Promise.reject(explainJobError(error)));
     if (job !== undefined && job.finishedOn === undefined) return null;
     const value = job?.returnvalue ?? null;
@@ -227,7 +227,7 @@ export class Coordinator implements Elsewhere {
     }
     // Enqueue each run without a result on its own, to separate a run that kills its worker from those that never
     // started.
-    for (const task of unanswered) await this.#hand([task]);
+    for (const task of unanswered) await this.#enqueue([task]);
   }
 }
 
@@ -243,7 +243,7 @@ async function waitForOthers(redis: Connection["redis"], campaign: Announcement)
         "--queue: another campaign is using this queue. Wait for it to finish, or use another database: redis://host/1",
       );
     }
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
 }
 

@@ -18,7 +18,7 @@ import {
   type Connection,
   explainJobError,
   explainReply,
-  FAREWELL_MS,
+  SHUTDOWN_MS_MAX,
   isPermanent,
   queueName,
   untilAborted,
@@ -41,7 +41,7 @@ export type WorkOptions = {
   readonly notice: (message: string) => void;
 };
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /**
  * The duration of a worker's lock on a chunk. A worker that does not renew it is considered dead, and the chunk is
  * retried.
@@ -77,7 +77,7 @@ async function followCampaigns(connection: Connection, options: WorkOptions): Pr
     } else {
       if (!hasWaited) notice("waiting for a campaign --queue");
       hasWaited = true;
-      await delay(LOOK_MS);
+      await delay(POLL_MS);
     }
   }
 }
@@ -127,7 +127,7 @@ async function workFor(campaign: Announcement, connection: Connection, options: 
   } finally {
     end.abort();
     chunks.close();
-    await untilAborted(worker.close(true), AbortSignal.timeout(FAREWELL_MS));
+    await untilAborted(worker.close(true), AbortSignal.timeout(SHUTDOWN_MS_MAX));
   }
 }
 
@@ -147,7 +147,7 @@ function firstFailure(worker: ChunkWorker, { address }: Connection, notice: Work
 
 async function waitForEnd(id: string, redis: Connection["redis"], signal: AbortSignal): Promise<void> {
   for (;;) {
-    await delay(LOOK_MS, undefined, { signal });
+    await delay(POLL_MS, undefined, { signal });
     const now = await announced(redis);
     // Keep waiting if there is no announcement. Redis lost it, and the coordinator will renew it, or the coordinator
     // was killed, and another will take over.

@@ -62,10 +62,10 @@ const CANDIDATES_MAX = 1_000;
 const COMBINATION_CANDIDATES_MAX = 10_000;
 
 /** The settings that distinguish the different kinds of runs without faults. */
-const CALM_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
+const FAULT_FREE_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
 
 /** Settings that one of the first `seedsMax` runs of a campaign should have together. */
-type Wish = { readonly settings: Combination; readonly seedsMax: number };
+type CoverageGoal = { readonly settings: Combination; readonly seedsMax: number };
 
 export type Covering = {
   /** The scenario's requested seeds, as far as they are known before the campaign starts. */
@@ -84,16 +84,16 @@ export type Covering = {
  * Returns the combinations of settings that a campaign's first seeds should have. A range of seeds is meant to be
  * exact, so it gets only the runs without faults, and its summary merely names the values that it lacks.
  */
-function wishesOf(scenario: Scenario, covering: Covering): Wish[] {
-  const early = (settings: Combination): Wish => ({ settings, seedsMax: EARLY_SEEDS });
-  const calm = calmWishes(scenario, covering).map(early);
-  if (covering.isRange) return calm;
+function goalsOf(scenario: Scenario, covering: Covering): CoverageGoal[] {
+  const early = (settings: Combination): CoverageGoal => ({ settings, seedsMax: EARLY_SEEDS });
+  const faultFree = faultFreeGoals(scenario, covering).map(early);
+  if (covering.isRange) return faultFree;
   const ofValues = coveredSettings(scenario).flatMap(({ name, values }) =>
     values.map((value) => ({ [name]: [value] })),
   );
   const covers = covering.seeds.length >= COVERING_SEEDS_MIN ? (scenario.covers ?? []) : [];
   const declared = covers.map((settings) => ({ settings, seedsMax: EARLIEST_SEEDS }));
-  return [...ofValues.map(early), ...calm, ...declared];
+  return [...ofValues.map(early), ...faultFree, ...declared];
 }
 
 /**
@@ -101,7 +101,7 @@ function wishesOf(scenario: Scenario, covering: Covering): Wish[] {
  * them only for seeds that end in certain numbers. So this asks for those that as many counted seeds would have, and at
  * least for the first.
  */
-function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
+function faultFreeGoals(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
   const hasEdition = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
   if (!hasEdition || !canRunWithoutFaults(scenario)) return [];
   const spec = settingsSpec(scenario);
@@ -110,28 +110,29 @@ function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Combination
     return (setting?.kind !== "integer" && fixed[name] === undefined && setting?.inRuns) || {};
   };
   const numbers = Object.entries(inRuns("hasFaults")).flatMap(([number, value]) => (value ? [] : Number(number)));
-  const wishes = numbers
+  const goals = numbers
     .filter((number, i) => i === 0 || number < seeds.length)
     .map((number) => {
-      const names = CALM_SETTINGS.filter((name) => inRuns(name)[number] !== undefined);
+      const names = FAULT_FREE_SETTINGS.filter((name) => inRuns(name)[number] !== undefined);
       return Object.fromEntries(names.map((name) => [name, [inRuns(name)[number]!]]));
     });
-  return [{ hasFaults: [false] }, ...wishes];
+  return [{ hasFaults: [false] }, ...goals];
 }
 
 /** Returns extra runs whose seeds draw the wanted settings that no early seed has and that `--set` does not fix. */
 export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[] {
   const { seeds, prefix, fixed, given, inputOf } = covering;
-  const isFree = ({ settings }: Wish): boolean => Object.keys(settings).every((name) => fixed[name] === undefined);
+  const isFree = ({ settings }: CoverageGoal): boolean =>
+    Object.keys(settings).every((name) => fixed[name] === undefined);
   requireCoveredSettings(entry.scenario);
-  const open = new Set(wishesOf(entry.scenario, covering).filter(isFree));
+  const open = new Set(goalsOf(entry.scenario, covering).filter(isFree));
   const fulfil = (seed: string, position = 0): boolean => {
     const settings = resolveSettings(entry.scenario, seed, fixed, given);
-    const isMet = (wish: Wish): boolean =>
-      position < wish.seedsMax &&
-      Object.entries(wish.settings).every(([name, values]) => values.includes(settings[name]!));
+    const isMet = (goal: CoverageGoal): boolean =>
+      position < goal.seedsMax &&
+      Object.entries(goal.settings).every(([name, values]) => values.includes(settings[name]!));
     const met = [...open].filter(isMet);
-    for (const wish of met) open.delete(wish);
+    for (const goal of met) open.delete(goal);
     return met.length > 0;
   };
   for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i), i);
@@ -139,7 +140,7 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   // Insist on `covers` only if no settings or fault kinds were given, since those may rule a combination out on
   // purpose.
   const isUnrestricted = given === "nothing" && Object.keys(fixed).length === 0;
-  const firstUnmet = (): Wish | undefined =>
+  const firstUnmet = (): CoverageGoal | undefined =>
     isUnrestricted ? [...open].find(({ settings }) => entry.scenario.covers?.includes(settings)) : undefined;
   for (let i = 0; open.size > 0 && i < (firstUnmet() ? COMBINATION_CANDIDATES_MAX : CANDIDATES_MAX); i++) {
     const seed = `${prefix}/cover/${i}`;

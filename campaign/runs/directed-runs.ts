@@ -12,7 +12,7 @@ import { contextOf, planContext } from "../../run/resolve.ts";
 import { type FaultVariant, policyOf } from "../../run/definition/fault-policy.ts";
 import { resolveSettings, type Settings, type SettingValue } from "../../run/settings.ts";
 
-const STRIKE_US = 1_200_000;
+const INJECTION_US = 1_200_000;
 
 /**
  * Returns one run per fault kind, with a plan that is certain to show its effect, in the first scenario that allows the
@@ -32,7 +32,7 @@ export function directedRuns(selected: readonly Cataloged[], base: string): Plan
       clients: context.clients,
       groups: groups ?? [],
       targets: targets ?? [],
-      atUs: Math.max(STRIKE_US, entry.scenario.faults.timing?.(context.settings).startUs ?? 0),
+      atUs: Math.max(INJECTION_US, entry.scenario.faults.timing?.(context.settings).startUs ?? 0),
     };
     const plan = directedPlan(kind, { random: new Random(seed, "directed"), ...options });
     runs.push({ entry, input: { seed, settings, plan }, isCorpus: false, origin: "directed" });

@@ -27,7 +27,7 @@ export type MutationContext = {
 type Mutation = (input: WholeInput, context: MutationContext) => WholeInput;
 
 /** The mutations to pick from. Those that add or replace faults are listed twice, to make them twice as likely. */
-const MUTATIONS: readonly Mutation[] = [strike, strike, splice, splice, heal, retime, delayMessages];
+const MUTATIONS: readonly Mutation[] = [addFault, addFault, splice, splice, heal, retime, delayMessages];
 
 /** Maximum number of faults in a mutated plan. Otherwise faults would accumulate until no operation completes. */
 const FAULTS_MAX = 40;
@@ -47,7 +47,7 @@ export function mutate(parent: WholeInput, context: MutationContext): WholeInput
 }
 
 /** Adds one fault shortly after `context.timeUs`. */
-function strike(input: WholeInput, context: MutationContext): WholeInput {
+function addFault(input: WholeInput, context: MutationContext): WholeInput {
   const drawn = drawFaults(input, context);
   if (drawn.length === 0) return input;
   const fault = context.random.pick(drawn);

@@ -11,7 +11,7 @@ import { resolveInput } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
-import { Novelty, type Showing, stateThing } from "../summary/novelty.ts";
+import { Novelty, type RunCoverage, stateItem } from "../summary/novelty.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { mutate } from "./mutate.ts";
 import { pickWeighted } from "./weighted.ts";
@@ -19,7 +19,7 @@ import { pickWeighted } from "./weighted.ts";
 /**
  * The parts of a run's result that guide the search. A stored result line has them all, so a campaign can be resumed.
  */
-export type Feedback = Showing & Pick<RunLine, "verdict" | "events" | "virtualUs" | "counts">;
+export type Feedback = RunCoverage & Pick<RunLine, "verdict" | "events" | "virtualUs" | "counts">;
 
 type Parent = {
   readonly input: RunInput;
@@ -62,7 +62,7 @@ export class Parents {
     const { states = [], counts, virtualUs } = parent.feedback;
     const visits = states.filter(([, , timeUs]) => timeUs < chaosEndUs(input.settings));
     const [, event, timeUs] =
-      visits.length === 0 ? [0, 0, 0] : pickWeighted(random, visits, ([state]) => this.#rarity(stateThing(state)));
+      visits.length === 0 ? [0, 0, 0] : pickWeighted(random, visits, ([state]) => this.#rarity(stateItem(state)));
     const messages = ((counts["messages"] ?? 0) * timeUs) / Math.max(1, virtualUs);
     return mutate(input, { scenario, random, event, timeUs, messages });
   }
@@ -72,10 +72,10 @@ export class Parents {
    * discoveries, from getting all the children.
    */
   #energy({ discoveries, children }: Parent): number {
-    return Math.sqrt(discoveries.reduce((sum, thing) => sum + this.#rarity(thing), 0)) / (1 + children);
+    return Math.sqrt(discoveries.reduce((sum, item) => sum + this.#rarity(item), 0)) / (1 + children);
   }
 
-  #rarity(thing: string): number {
-    return 1 / Math.max(1, this.#novelty.runsWith(thing));
+  #rarity(item: string): number {
+    return 1 / Math.max(1, this.#novelty.runsWith(item));
   }
 }

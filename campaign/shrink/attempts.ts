@@ -9,7 +9,7 @@ import type { PlannedOperation } from "../../run/scenario.ts";
 import { Random } from "../../sim/random.ts";
 import { hashJson } from "../failures/repro.ts";
 import { type Failing, partsOf } from "./failing.ts";
-import { aimedAnew } from "./plans.ts";
+import { withUnresolvedTargets } from "./plans.ts";
 import type { Stage } from "./stages.ts";
 
 export type Attempt = {
@@ -28,7 +28,7 @@ export type Attempt = {
    * True if the attempt is accepted provisionally, after a short run that looks only for the failure. A later full run
    * confirms several such attempts together.
    */
-  readonly isHasty?: boolean;
+  readonly isProvisional?: boolean;
   readonly stage?: Stage;
   /**
    * Returns the next attempt, or null at the end. `found` is this attempt's run if it still fails, and null otherwise.
@@ -50,18 +50,18 @@ export type Pass = (failing: Failing, then: Then) => Attempt | null;
 /**
  * Returns how many other schedules to try before rejecting a reduction from the input `from` to the smaller `input`.
  */
-type Patience = (input: WholeInput, from: WholeInput) => number;
+type RetryCount = (input: WholeInput, from: WholeInput) => number;
 
-const NEIGHBOURS = 3;
-const NEIGHBOURS_MAX = 200;
+const RETRIES_MIN = 3;
+const RETRIES_MAX = 200;
 
 /**
  * Allows more retries the more a reduction would remove from a large run, because what remains is quick to run, and
  * success saves many steps.
  */
-const inProportion: Patience = (input, from) => {
+const inProportion: RetryCount = (input, from) => {
   const share = 1 - leftOf(input, from);
-  return Math.max(NEIGHBOURS, Math.round(Math.min(NEIGHBOURS_MAX, partsOf(from)) * share ** 3));
+  return Math.max(RETRIES_MIN, Math.round(Math.min(RETRIES_MAX, partsOf(from)) * share ** 3));
 };
 
 /** Returns the fraction of the faults and operations of `from` that remain in `input`. */
@@ -73,7 +73,7 @@ function leftOf(input: WholeInput, from: WholeInput): number {
  * Wraps a pass so that a rejected attempt is retried under other schedules, in which latencies, ties and timeouts are
  * drawn again. A failure that depends on its schedule often survives a removal under a different schedule.
  */
-export function stubbornly(pass: Pass, patience: Patience = inProportion): Pass {
+export function withRetries(pass: Pass, retryCount: RetryCount = inProportion): Pass {
   return (failing, then) => {
     // Remember the attempt that `then` returns. It belongs to the next pass, and must not get this pass's retries.
     let rest: Attempt | null | undefined;
@@ -81,21 +81,21 @@ export function stubbornly(pass: Pass, patience: Patience = inProportion): Pass 
       rest = then(left);
       return rest;
     });
-    const insist = (attempt: Attempt | null, now: Failing): Attempt | null => {
+    const retrying = (attempt: Attempt | null, now: Failing): Attempt | null => {
       if (attempt === null || attempt === rest) return attempt;
-      const count = patience(attempt.input, now.input);
-      const tryOne = (neighbour: number): Attempt => ({
+      const count = retryCount(attempt.input, now.input);
+      const tryOne = (retry: number): Attempt => ({
         part: attempt.part,
-        isRetry: neighbour > 0,
-        input: neighbour === 0 ? attempt.input : neighbourOf(attempt.input, neighbour, now),
+        isRetry: retry > 0,
+        input: retry === 0 ? attempt.input : rescheduled(attempt.input, retry, now),
         next: (found) => {
-          if (found !== null) return insist(attempt.next(found), found);
-          return neighbour >= count ? insist(attempt.next(null), now) : tryOne(neighbour + 1);
+          if (found !== null) return retrying(attempt.next(found), found);
+          return retry >= count ? retrying(attempt.next(null), now) : tryOne(retry + 1);
         },
       });
       return tryOne(0);
     };
-    return insist(first, failing);
+    return retrying(first, failing);
   };
 }
 
@@ -109,18 +109,18 @@ const KEPT_SHARES: readonly number[] = [0, 3 / 4, 1 / 2, 7 / 8];
  * the failing run, because a rare failure often depends on a state reached long before. Half of the retries resolve the
  * faults' targets again, so that a fault on the leader hits the leader of the new schedule.
  */
-function neighbourOf(input: WholeInput, number: number, now: Failing): WholeInput {
+function rescheduled(input: WholeInput, number: number, now: Failing): WholeInput {
   const isAsBefore = (name: string): boolean => input.settings[name] === now.input.settings[name];
   const isNear = leftOf(input, now.input) > 1 / 2 && isAsBefore("chaosUs") && isAsBefore("isSliced");
   const share = isNear ? KEPT_SHARES[number % KEPT_SHARES.length]! : 0; // the index is in range
   const atEvent = 1 + Math.floor(share * now.details.result.events);
-  const plan = number % 8 < 4 ? input.plan : aimedAnew(input.plan);
+  const plan = number % 8 < 4 ? input.plan : withUnresolvedTargets(input.plan);
   const before = input.reseeds.filter((reseed) => reseed.atEvent < atEvent);
   const seed = `${input.seed}~${number}`;
   // Without faults and with constant latencies, reseeding changes little, so mostly vary the order of the calls
   // instead.
   const isRigid = input.plan.faults.length === 0 && input.settings["isSteady"] === true;
-  const isMoved = number > NEIGHBOURS && (isRigid ? number % 4 !== 0 : number % 5 === 0);
+  const isMoved = number > RETRIES_MIN && (isRigid ? number % 4 !== 0 : number % 5 === 0);
   const workload = isMoved ? movedCalls(input, new Random(seed, "calls")) : input.workload;
   return { ...input, plan, workload, reseeds: [...before, { atEvent, seed }] };
 }
@@ -218,7 +218,7 @@ export function untilNothingChanges(pass: Pass): Pass {
 }
 
 /** Sets these fields on every attempt of a pass, unless a nested pass has already set them. */
-export function marked(pass: Pass, fields: Pick<Attempt, "isFirstStep" | "isHasty" | "stage">): Pass {
+export function marked(pass: Pass, fields: Pick<Attempt, "isFirstStep" | "isProvisional" | "stage">): Pass {
   return (failing, then) => {
     let rest: Attempt | null | undefined;
     const mark = (attempt: Attempt | null): Attempt | null =>
@@ -241,7 +241,7 @@ export function lookAhead(first: Attempt, count: number, isSkipped: IsSkipped): 
     isSkipped(attempt) || ahead.some(({ input }) => keyOf(input) === keyOf(attempt.input));
   while (ahead.length < count) {
     const next = skipped(ahead.at(-1)!.next(null), isKnown);
-    if (next === null || next.stage !== first.stage || next.isHasty !== first.isHasty) break;
+    if (next === null || next.stage !== first.stage || next.isProvisional !== first.isProvisional) break;
     ahead.push(next);
   }
   return ahead;

@@ -12,7 +12,7 @@ import { SPECIFICATION_PROPERTY } from "../../run/specification/validation.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import { isSameSignature, kindsOf, type Signature, signaturesOf } from "../failures/signature.ts";
 import { type Failing, failingOf, proofOf } from "./failing.ts";
-import type { Laboratory, RunsAs } from "./laboratory.ts";
+import type { BatchRunner, RunsAs } from "./batch-runner.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 
@@ -78,13 +78,13 @@ function isOfLiveness({ details }: Failing): boolean {
 }
 
 export class Candidates {
-  readonly #laboratory: Laboratory;
+  readonly #batchRunner: BatchRunner;
   readonly #as: RunsAs;
   readonly #kept: readonly Signature[];
   readonly #isBrief: boolean;
 
-  constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, kept: readonly Signature[]) {
-    this.#laboratory = laboratory;
+  constructor(batchRunner: BatchRunner, as: RunsAs, failing: Failing, kept: readonly Signature[]) {
+    this.#batchRunner = batchRunner;
     const { result } = failing.details;
     this.#as = { ...as, ...knownLoopOf(result), eventsMax: Math.ceil(result.events * TIMES_MAX) };
     this.#kept = kept;
@@ -107,7 +107,7 @@ export class Candidates {
    * Runs provisional attempts with short runs only. Returns for each input its failing run, null if it is rejected, or
    * undefined if the search was stopped first.
    */
-  runHastily(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (Failing | null | undefined)[]> {
+  runProvisionally(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (Failing | null | undefined)[]> {
     return this.#seek(inputs, smallest, isOfLiveness(smallest) ? { patienceUs: PATIENCE_US } : {}, true);
   }
 
@@ -115,7 +115,7 @@ export class Candidates {
     inputs: readonly WholeInput[],
     smallest: Failing,
     options: Pick<RunsAs, "patienceUs">,
-    isHasty = false,
+    isProvisional = false,
   ): Promise<(Failing | null | undefined)[]> {
     const as = { ...seeking(this.#as, this.#kept[0]!.property, smallest), ...options }; // `#kept` is never empty
     const results = (await this.#runBriefly(as, inputs)).map((result) => result && suspected(result, smallest));
@@ -124,7 +124,7 @@ export class Candidates {
     const [like] = signaturesOf(smallest.details).filter(({ property }) => property === as.soughtProperty);
     const alike = (result: PoolResult): Failing | null => {
       if (result.type !== "done" || result.details === null || like === undefined) return null;
-      if (isHasty && proofOf(result.details).length > 0) return null;
+      if (isProvisional && proofOf(result.details).length > 0) return null;
       return signaturesOf(result.details).some((each) => isSameSignature(each, like))
         ? failingOf(result.details)
         : null;
@@ -157,15 +157,15 @@ export class Candidates {
    * Runs a failing input again with the checker's full step budget. Returns null unless it still fails in the same way.
    */
   async prove({ input }: Failing): Promise<Failing | null> {
-    const [result] = await this.#laboratory.run(this.#as, [input]);
+    const [result] = await this.#batchRunner.run(this.#as, [input]);
     return result === undefined ? null : failingIn(result, this.#kept);
   }
 
   async #runBriefly(as: RunsAs, inputs: readonly WholeInput[]): Promise<(PoolResult | undefined)[]> {
-    if (!this.#isBrief) return [...(await this.#laboratory.run(as, inputs))];
-    const results = [...(await this.#laboratory.run({ ...as, stepsShare: STEPS_SHARE }, inputs))];
+    if (!this.#isBrief) return [...(await this.#batchRunner.run(as, inputs))];
+    const results = [...(await this.#batchRunner.run({ ...as, stepsShare: STEPS_SHARE }, inputs))];
     for (const [i, input] of inputs.entries())
-      if (needsMoreSteps(results[i])) [results[i]] = await this.#laboratory.run(as, [input]);
+      if (needsMoreSteps(results[i])) [results[i]] = await this.#batchRunner.run(as, [input]);
     return results;
   }
 }

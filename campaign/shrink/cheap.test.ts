@@ -6,7 +6,7 @@ import { CALM, totals } from "../hard-histories.fixture.ts";
 import { inTurn, untilNothingChanges } from "./attempts.ts";
 import { ownKey } from "./evidence.ts";
 import { calledIn, failingOf } from "./failing.ts";
-import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
+import { detailsOf, localBatchRunner } from "./local-batch-runner.fixture.ts";
 import { shrink } from "./shrink.ts";
 import { firstFailing, smallInputs } from "./small-runs.ts";
 import { untilFailure } from "./time.ts";
@@ -14,7 +14,7 @@ import { untilFailure } from "./time.ts";
 async function failureOf(scenario, runSize) {
   const details = await detailsOf(execute, scenario, { seed: "1", settings: { ...CALM, runSize } });
   expect(details.result.verdict).toBe("failed");
-  return { failing: failingOf(details), kept: kindsOf(details), laboratory: localLaboratory(execute, scenario) };
+  return { failing: failingOf(details), kept: kindsOf(details), batchRunner: localBatchRunner(execute, scenario) };
 }
 
 test("attempts need no proof, and the result is one that is proved", async () => {
@@ -24,13 +24,13 @@ test("attempts need no proof, and the result is one that is proved", async () =>
     keys: ["a", "b"],
     limits: { checkerStepsMax: 400_000 },
   });
-  const { failing, kept, laboratory } = await failureOf(scenario, 27);
+  const { failing, kept, batchRunner } = await failureOf(scenario, 27);
   const limits = { pass: inTurn([untilFailure, ownKey]) };
   const asked = [];
   const watched = (isAnswered) => ({
     workers: 1,
     run: async (as, inputs) => {
-      const results = as.stepsShare !== undefined || isAnswered ? await laboratory.run(as, inputs) : [undefined];
+      const results = as.stepsShare !== undefined || isAnswered ? await batchRunner.run(as, inputs) : [undefined];
       asked.push(`${as.stepsShare === undefined ? "whole" : "brief"} ${results[0]?.summary.verdict}`);
       return results;
     },
@@ -53,14 +53,14 @@ test("a round whose attempts succeed with an equal input is not repeated", () =>
 
 test("a large failure is looked for among small runs, unless it is small or the test has none", async () => {
   const scenario = totals({ wrongFromUs: 2_000_000, lostEach: Infinity });
-  const { failing, kept, laboratory } = await failureOf(scenario, 100);
+  const { failing, kept, batchRunner } = await failureOf(scenario, 100);
   const search = { kept, hasTime: () => true };
-  const small = await firstFailing(laboratory, {}, smallInputs(scenario, failing), search);
+  const small = await firstFailing(batchRunner, {}, smallInputs(scenario, failing), search);
   expect(small.input).toMatchObject({ seed: "1~small-0", settings: { runSize: 7, hasFaults: false } });
   expect(smallInputs(scenario, small)).toEqual([]);
   expect(smallInputs(totals({ edition: undefined }), failing)).toEqual([]);
   const other = [{ property: "liveness", anomaly: "" }];
   expect(
-    await firstFailing(laboratory, {}, smallInputs(scenario, failing).slice(0, 2), { ...search, kept: other }),
+    await firstFailing(batchRunner, {}, smallInputs(scenario, failing).slice(0, 2), { ...search, kept: other }),
   ).toBeNull();
 });

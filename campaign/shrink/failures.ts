@@ -15,7 +15,7 @@ import { firstFailing, smallInputs } from "./small-runs.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
-import type { Executor, LaboratoryOptions } from "../workers/executor.ts";
+import type { Executor, BatchRunnerOptions } from "../workers/executor.ts";
 import { recordedAs } from "../workers/job.ts";
 
 export type ShrunkFailure = FailureKind & {
@@ -50,7 +50,7 @@ export type FailureLimits = {
   readonly onNotice?: (message: string) => void;
   readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
   /** Called for each run that the shrinker executes. */
-  readonly onRun?: LaboratoryOptions["onRun"];
+  readonly onRun?: BatchRunnerOptions["onRun"];
 };
 
 /** Returns true if the example run of a kind of failure violates this property. */
@@ -72,8 +72,8 @@ export async function shrinkFailures(
   const { executor, earlier = [], onProgress, onRun } = given;
   const timeout = AbortSignal.timeout(firstStepsMs);
   const provenance = new Provenance();
-  const laboratory = executor.laboratory({ workers, use: "any", onRun, signals: [timeout] });
-  const nowMs = (): number => (isProcessorTime ? laboratory.processorMs() : performance.now());
+  const batchRunner = executor.batchRunner({ workers, use: "any", onRun, signals: [timeout] });
+  const nowMs = (): number => (isProcessorTime ? batchRunner.processorMs() : performance.now());
   const endMs = nowMs() + budgetMs;
   const firstUntilMs = nowMs() + firstStepsMs;
   try {
@@ -90,14 +90,14 @@ export async function shrinkFailures(
         results.shrunk.push({ ...kind, file, record, details });
       };
       const before = earlier.find((each) => each.kind === kind.kind && isShrunkFrom(each.shrunk, repro))?.shrunk;
-      const again = before && (await reproduce(laboratory, as, before, true));
+      const again = before && (await reproduce(batchRunner, as, before, true));
       if (again?.kind === "failing" && again.signatures.map(describeSignature).includes(kind.kind)) {
         given.onNotice?.(`${repro.scenario}: the last failure (${kind.kind}) is unchanged, so it is not shrunk again`);
         store(again.failing, before!.shrunk!);
         continue;
       }
       const startMs = nowMs();
-      const found = await reproduce(laboratory, as, repro, true);
+      const found = await reproduce(batchRunner, as, repro, true);
       if (found.kind !== "failing") {
         const reason = timeout.aborted ? "no time was left" : unshrunkText(found, repro.property).replace(/\.$/, "");
         results.unshrunk.set(kind.first.repro, reason);
@@ -120,12 +120,12 @@ export async function shrinkFailures(
       };
       const kept = keptFirst(found.signatures, kind.kind);
       const inputs = smallInputs(entry.scenario, found.failing);
-      const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < untilMs });
-      const { smallest, record } = await shrink(laboratory, as, small ?? found.failing, kept, limits);
+      const small = await firstFailing(batchRunner, as, inputs, { kept, hasTime: () => nowMs() < untilMs });
+      const { smallest, record } = await shrink(batchRunner, as, small ?? found.failing, kept, limits);
       store(smallest, small === null ? record : { ...record, originalSeed: repro.input.seed });
     }
   } finally {
-    laboratory.close();
+    batchRunner.close();
   }
 }
 

@@ -21,14 +21,14 @@ export const mergedClients: Pass = removing(
 );
 
 /**
- * Returns the input without the clients `from` to `to - 1`, or null if they cannot be removed. `heirOf` returns the
- * client that takes over a removed client's operations, or null to drop them.
+ * Returns the input without the clients `from` to `to - 1`, or null if they cannot be removed. `successorOf` returns
+ * the client that takes over a removed client's operations, or null to drop them.
  */
 function withoutClients(
   failing: Failing,
   from: number,
   to: number,
-  heirOf: (process: number) => number | null,
+  successorOf: (process: number) => number | null,
 ): WholeInput | null {
   const { input } = failing;
   const count = Number(input.settings["clients"]) - (to - from);
@@ -36,10 +36,10 @@ function withoutClients(
   if (count < 1 || "scriptUs" in input.settings) return null;
   const isGone = (process: number): boolean => process >= from && process < to;
   const called = calledIn(failing);
-  const kept = called.filter(({ planned }) => !isGone(planned.process) || heirOf(planned.process) !== null);
+  const kept = called.filter(({ planned }) => !isGone(planned.process) || successorOf(planned.process) !== null);
   const workload = workloadOf(called, kept, (process) => {
-    const heir = isGone(process) ? heirOf(process)! : process; // not null for a kept operation
-    return heir < from ? heir : heir - (to - from);
+    const successor = isGone(process) ? successorOf(process)! : process; // not null for a kept operation
+    return successor < from ? successor : successor - (to - from);
   });
   return renamed({ ...withSettings(input, { clients: count }), workload }, renumbered("c", from, to));
 }

@@ -6,7 +6,7 @@ import { FATE_LOST } from "../../sim/fates.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { kindsOf } from "../failures/signature.ts";
 import { failingOf } from "./failing.ts";
-import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
+import { detailsOf, localBatchRunner } from "./local-batch-runner.fixture.ts";
 import { singleMessages } from "./messages.ts";
 import { type Shrunk, shrink } from "./shrink.ts";
 
@@ -44,9 +44,9 @@ const LOSS = { kind: "loss", perMillion: 1_000_000 };
 
 async function shrunk(subject: Scenario, fault: object, { workers = 1, attemptsMax = 1000 } = {}): Promise<Shrunk> {
   const details = await detailsOf(execute, subject, inputWith(fault));
-  const laboratory = localLaboratory(execute, subject, workers);
+  const batchRunner = localBatchRunner(execute, subject, workers);
   const as = { scenario: { name: "x", file: null } };
-  return shrink(laboratory, as, failingOf(details)!, kindsOf(details), { pass: singleMessages, attemptsMax });
+  return shrink(batchRunner, as, failingOf(details)!, kindsOf(details), { pass: singleMessages, attemptsMax });
 }
 
 test("a fault gives way to the messages whose loss matters, with any number of workers", async () => {

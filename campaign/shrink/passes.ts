@@ -16,8 +16,17 @@ import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
-import { inTurn, marked, type Pass, removing, replacing, trying, stubbornly, untilNothingChanges } from "./attempts.ts";
-import { bluntFault } from "./blunt.ts";
+import {
+  inTurn,
+  marked,
+  type Pass,
+  removing,
+  replacing,
+  trying,
+  withRetries,
+  untilNothingChanges,
+} from "./attempts.ts";
+import { singleFault } from "./single-fault.ts";
 import { ownEpisodes } from "./episodes.ts";
 import { byEvidence, noFaults, ownKey } from "./evidence.ts";
 import { calledIn, type Failing, isReadable, withFaults, withSettings, workloadOf } from "./failing.ts";
@@ -26,9 +35,9 @@ import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
 import { anchoredFaults, milderFaults } from "./plans.ts";
 import { stage } from "./stages.ts";
-import { calmerStorm } from "./storms.ts";
+import { smallerStorm } from "./storms.ts";
 import { idleTimes, lessTape, pinning } from "./taped.ts";
-import { aroundFailure, chaos, lastMoments, lateFaults, lately, sooner, untilFailure } from "./time.ts";
+import { aroundFailure, chaos, lastMoments, lateFaults, lastHalf, withoutIdleStart, untilFailure } from "./time.ts";
 import { singleParts, unlikelyParts } from "./unlikely.ts";
 
 function fewerFaults(piecesMax?: number): Pass {
@@ -149,7 +158,7 @@ const PAIRED_MAX = 10;
  * reach them. It is skipped if only a few operations remain.
  */
 function lowerLimits(least: LeastSettings): Pass {
-  const names = Object.keys(least).filter((name) => !HELD_ELSEWHERE.has(name));
+  const names = Object.keys(least).filter((name) => !SETTINGS_OF_OTHER_PASSES.has(name));
   return replacing(
     "settings",
     () => names.length,
@@ -165,7 +174,7 @@ function lowerLimits(least: LeastSettings): Pass {
   );
 }
 
-const HELD_ELSEWHERE: ReadonlySet<string> = new Set(["nodes", "clients", "chaosUs", "scriptUs", "latencyUs"]);
+const SETTINGS_OF_OTHER_PASSES: ReadonlySet<string> = new Set(["nodes", "clients", "chaosUs", "scriptUs", "latencyUs"]);
 const FEW = 4;
 
 /**
@@ -213,7 +222,7 @@ export function everyPass(scenario: Scenario): Pass {
   const usual = usualPasses(scenario);
   const search = inTurn([unlikelyParts, untilNothingChanges(inTurn([idleTimes(true), singleParts])), idleTimes(false)]);
   const onTape = inTurn([
-    stage("usual", marked(search, { isHasty: true })),
+    stage("usual", marked(search, { isProvisional: true })),
     stage("usual", afterTape(scenario)),
     stage("thorough", usual),
   ]);
@@ -238,17 +247,17 @@ function afterTape(scenario: Scenario): Pass {
     clients,
     fewerNodes(least),
     plainSettings,
-    where(({ plan }) => plan.faults.length > 2, bluntFault(scenario)),
+    where(({ plan }) => plan.faults.length > 2, singleFault(scenario)),
     lowerLimits(least),
-    untilNothingChanges(inTurn([stubbornly(faults), fewerOperations()])),
+    untilNothingChanges(inTurn([withRetries(faults), fewerOperations()])),
   ]);
 }
 
 function usualPasses(scenario: Scenario): Pass {
   const ofFaults = passesOfFaults(scenario);
   const isLong = ({ workload }: WholeInput): boolean => workload.length > MANY;
-  const endings = [ownKey, lastMoments, lately].map((pass) => stubbornly(pass, () => FEW));
-  const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), calmerStorm]);
+  const endings = [ownKey, lastMoments, lastHalf].map((pass) => withRetries(pass, () => FEW));
+  const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), smallerStorm]);
   const firstStep = marked(inTurn([where(isLong, untilFailure), byEvidence]), { isFirstStep: true });
   const ofGuests = inTurn([firstStep, shorter, halves, ofFaults]);
   const thinner = where(isLong, inTurn([allPlain, fewerOperations(1)]));
@@ -256,7 +265,7 @@ function usualPasses(scenario: Scenario): Pass {
   const ofLong = inTurn([firstCuts, shorter, thinner, halvesIfSlow, ofFaults]);
   return (failing, then) => {
     const { events, programs = {} } = failing.details.result;
-    const ofHosts = events > QUICK_EVENTS ? ofLong : inTurn([calmerStorm, ofFaults]);
+    const ofHosts = events > QUICK_EVENTS ? ofLong : inTurn([smallerStorm, ofFaults]);
     return (Object.keys(programs).length > 0 ? ofGuests : ofHosts)(failing, then);
   };
 }
@@ -271,23 +280,23 @@ function passesOfFaults(scenario: Scenario): Pass {
     lateFaults,
     uncalled,
     chaos,
-    stubbornly(plainSettings),
+    withRetries(plainSettings),
     inTurn([faults, fewerOperations(1)]),
-    stubbornly(lately, () => FEW),
+    withRetries(lastHalf, () => FEW),
     inTurn([simplerFaults("triggers", anchoredFaults), chaos, ...coarse, plainSettings]),
     // Try removing all operations. Such a run is very cheap, and many protocol failures need no operations.
-    where(({ workload }) => workload.length > VERY_MANY, stubbornly(fewerOperations(0))),
+    where(({ workload }) => workload.length > VERY_MANY, withRetries(fewerOperations(0))),
     where(
       ({ workload }) => workload.length > PIECES_MAX,
-      inTurn([stubbornly(localDraws), stubbornly(aroundFailure, () => 2 * MANY)]),
+      inTurn([withRetries(localDraws), withRetries(aroundFailure, () => 2 * MANY)]),
     ),
-    where(isLarge, bluntFault(scenario)),
-    where(isLarge, stubbornly(localDraws)),
+    where(isLarge, singleFault(scenario)),
+    where(isLarge, withRetries(localDraws)),
     untilNothingChanges(inTurn([chaos, ...coarse, plainSettings])),
     lowerLimits(least),
     inTurn(fine),
-    stubbornly(sooner),
+    withRetries(withoutIdleStart),
     inTurn([chaos, plainSettings]),
-    untilNothingChanges(inTurn([...fine.map((pass) => stubbornly(pass)), pairs])),
+    untilNothingChanges(inTurn([...fine.map((pass) => withRetries(pass)), pairs])),
   ]);
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Fault } from "../../nemesis/index.ts";
-import { anchoredFaults, keepingAnchors, aimedAnew, milderFaults, planSince } from "./plans.ts";
+import { anchoredFaults, keepingAnchors, withUnresolvedTargets, milderFaults, planSince } from "./plans.ts";
 
 const pause = (times: Pick<Fault, "atUs" | "when" | "forUs" | "struck">): Fault => ({
   kind: "pause",
@@ -20,7 +20,7 @@ test("of the faults before the new begin only what was left of them stays", () =
 test("a fault counts from when it struck, and finds its target anew", () => {
   const late = pause({ atUs: 2000, forUs: 3000, struck: { timeUs: 6000, hosts: ["n1"] } });
   expect(since(late)).toEqual([pause({ atUs: 2000, forUs: 3000 })]);
-  expect(aimedAnew({ format: 1, faults: [late] }).faults).toEqual([pause({ atUs: 2000, forUs: 3000 })]);
+  expect(withUnresolvedTargets({ format: 1, faults: [late] }).faults).toEqual([pause({ atUs: 2000, forUs: 3000 })]);
 });
 
 test("a trigger that fired before the new begin would wait for another point, so its fault goes", () => {

@@ -61,7 +61,7 @@ export function planSince(plan: Plan, fromUs: number, startUs: number, keepsTarg
     if (goneUs > 0 || (before && before.beforeUs <= afterUs)) return [];
     return { ...fault, when: { ...when, afterUs, ...before } } as Fault;
   });
-  if (!keepsTargets) return aimedAnew({ ...plan, faults });
+  if (!keepsTargets) return withUnresolvedTargets({ ...plan, faults });
   const moved = ({ struck, ...fault }: Fault): Fault | readonly [] =>
     struck ? ({ ...fault, struck: { ...struck, timeUs: Math.max(startUs, struck.timeUs - earlierUs) } } as Fault) : [];
   return { ...plan, faults: faults.flatMap(moved) };
@@ -71,7 +71,7 @@ export function planSince(plan: Plan, fromUs: number, startUs: number, keepsTarg
  * Returns the plan without the record of where each fault was injected, so that targets are resolved again. A fault on
  * the leader then hits the leader of the new schedule.
  */
-export function aimedAnew(plan: Plan): Plan {
+export function withUnresolvedTargets(plan: Plan): Plan {
   return { ...plan, faults: plan.faults.map(({ struck: _, ...fault }) => fault as Fault) };
 }
 

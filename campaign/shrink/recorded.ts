@@ -3,7 +3,7 @@ import type { Repro } from "../failures/repro.ts";
 import { firstInvalid } from "../failures/repro.ts";
 import { describeSignature, kindsOf, type Signature } from "../failures/signature.ts";
 import { type Failing, failingOf } from "./failing.ts";
-import type { Laboratory, RunsAs } from "./laboratory.ts";
+import type { BatchRunner, RunsAs } from "./batch-runner.ts";
 
 export type Reproduced =
   | { readonly kind: "failing"; readonly failing: Failing; readonly signatures: readonly Signature[] }
@@ -20,13 +20,13 @@ export type Reproduced =
  * error.
  */
 export async function reproduce(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   as: RunsAs,
   repro: Repro,
   isAsRecorded: boolean,
   mustKeepProperty = true,
 ): Promise<Reproduced> {
-  const [result] = await laboratory.run(as, [repro.input]);
+  const [result] = await batchRunner.run(as, [repro.input]);
   if (result === undefined)
     return { kind: "unknown", reason: "shrinking was stopped before the failure was reproduced" };
   if (result.type === "killed") return { kind: "unknown", reason: `its run was ${result.reason}` };

@@ -6,10 +6,10 @@ import { type Check, type RunData, type Scenario, scenario } from "../../run/sce
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import { makeRepro, Provenance, type Repro } from "../failures/repro.ts";
 import { kindsOf } from "../failures/signature.ts";
-import { type Attempt, replacing, stubbornly, trying } from "./attempts.ts";
-import { bluntFault } from "./blunt.ts";
+import { type Attempt, replacing, withRetries, trying } from "./attempts.ts";
+import { singleFault } from "./single-fault.ts";
 import { failingOf, sizeOf } from "./failing.ts";
-import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
+import { detailsOf, localBatchRunner } from "./local-batch-runner.fixture.ts";
 import { type Reproduced, reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type Shrunk, shrink } from "./shrink.ts";
@@ -27,9 +27,9 @@ async function shrunkOf(
   }: { workers?: number; attemptsMax?: number; interruptedAfter?: number } = {},
 ): Promise<Shrunk> {
   const details = await detailsOf(execute, subject, input);
-  const laboratory = localLaboratory(execute, subject, workers, interruptedAfter);
+  const batchRunner = localBatchRunner(execute, subject, workers, interruptedAfter);
   const limits = { pass: everyPass(subject), ...(attemptsMax === undefined ? {} : { attemptsMax }) };
-  return shrink(laboratory, AS, failingOf(details)!, kindsOf(details), limits);
+  return shrink(batchRunner, AS, failingOf(details)!, kindsOf(details), limits);
 }
 
 const wrote = ({ history }: RunData, value: number): boolean =>
@@ -70,7 +70,7 @@ test("a brief search tries no other schedules for a small run, with any number o
   const details = await detailsOf(execute, pair, SEED);
   const limits = { pass: everyPass(pair), isBrief: true };
   const briefly = (workers) =>
-    shrink(localLaboratory(execute, pair, workers), AS, failingOf(details), kindsOf(details), limits);
+    shrink(localBatchRunner(execute, pair, workers), AS, failingOf(details), kindsOf(details), limits);
   const { record } = await briefly(1);
   expect(record.after).toMatchObject({ faults: 0, operations: 2 });
   expect(record.attempts).toBeLessThan((await shrunkOf(pair, SEED)).record.attempts);
@@ -94,9 +94,9 @@ async function fruitless({ kind = "usual", operations = 30, faults = 0, gainAt =
   const held = await execute(subject, { ...failing.input, workload: workload.slice(0, 1) });
   const quick: typeof execute = async (scenario, input, options) =>
     input.workload!.length === 1 ? held : execute(scenario, input, options);
-  const laboratory = localLaboratory(quick, subject, workers);
+  const batchRunner = localBatchRunner(quick, subject, workers);
   const limits = { pass: stage(kind, attempts), endsEarly };
-  return (await shrink(laboratory, AS, failing, kindsOf(failing.details), limits)).record;
+  return (await shrink(batchRunner, AS, failing, kindsOf(failing.details), limits)).record;
 }
 
 test.each([
@@ -111,14 +111,14 @@ test.each([
   expect(await fruitless(given)).toMatchObject(expected);
 });
 
-test("a plan gives way to one blunt fault, of a kind that the scenario draws", async () => {
+test("a plan is replaced by a single fault, of a kind that the scenario draws", async () => {
   const subject = writes([failsWhen("always", () => true)]);
   const failing = failingOf(await detailsOf(execute, subject, SEED))!;
   const plans = new Set<string>();
-  for (let attempt = bluntFault(subject)(failing, () => null); attempt !== null; attempt = attempt.next(null))
+  for (let attempt = singleFault(subject)(failing, () => null); attempt !== null; attempt = attempt.next(null))
     plans.add(attempt.input.plan.faults.map(({ kind }) => kind).join());
   expect([...plans]).toEqual(["partition"]);
-  expect(bluntFault({ ...subject, plan: () => failing.input.plan })(failing, () => null)).toBeNull();
+  expect(singleFault({ ...subject, plan: () => failing.input.plan })(failing, () => null)).toBeNull();
 });
 
 test("a failure that needs no fault and no operation leaves neither, and the search ends", async () => {
@@ -181,7 +181,7 @@ test("a recorded failure that is another one now, or runs differently, is not ta
   const repro = makeRepro(AS.scenario, result, new Provenance());
   const workload = result.input.workload!.filter(({ value }) => value !== 7);
   const found = (changed: Partial<Repro>, isAsRecorded: boolean): Promise<Reproduced> =>
-    reproduce(localLaboratory(execute, subject), AS, { ...repro, ...changed }, isAsRecorded);
+    reproduce(localBatchRunner(execute, subject), AS, { ...repro, ...changed }, isAsRecorded);
   expect(await found({}, true)).toMatchObject({ kind: "failing", signatures: [{ property: "pair" }] });
   expect(await found({ input: { ...result.input, workload } }, false)).toEqual({ kind: "another", property: "alone" });
   expect(await found({ input: { ...result.input, workload: [] } }, false)).toMatchObject({ kind: "unknown" });
@@ -211,7 +211,7 @@ test("a step that is refused is tried under other schedules, more of them the mo
   const failing = failingOf(await detailsOf(execute, writes([failsWhen("always", () => true)]), SEED))!;
   const seen = (left: number): readonly (readonly [string, string | undefined])[] => {
     const step = { ...failing.input, workload: failing.input.workload.slice(0, left) };
-    const pass = stubbornly(
+    const pass = withRetries(
       replacing(
         "step",
         () => 1,

@@ -12,7 +12,7 @@ import type { Signature } from "../failures/signature.ts";
 import { type Attempt, keyOf, lookAhead, type Pass, skipped } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
 import { type Failing, isReadable, partsOf, sizeOf, withoutScript } from "./failing.ts";
-import type { Laboratory, RunsAs } from "./laboratory.ts";
+import type { BatchRunner, RunsAs } from "./batch-runner.ts";
 import { StageProgress } from "./stages.ts";
 
 export type ShrinkLimits = {
@@ -47,13 +47,13 @@ const UNCONFIRMED_SHARE = 1 / 4;
 
 /** Shrinks `failing` as far as it still fails with the first signature in `kept`, and with none outside `kept`. */
 export function shrink(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   as: RunsAs,
   failing: Failing,
   kept: readonly Signature[],
   limits: ShrinkLimits,
 ): Promise<Shrunk> {
-  return new Search(new Candidates(laboratory, as, failing, kept), laboratory.workers, failing, limits).run(kept);
+  return new Search(new Candidates(batchRunner, as, failing, kept), batchRunner.workers, failing, limits).run(kept);
 }
 
 class Search {
@@ -76,7 +76,7 @@ class Search {
    * False once a full run has refuted a provisional attempt. From then on, every attempt gets a full run before it is
    * accepted.
    */
-  #allowsHaste = true;
+  #allowsProvisional = true;
   #next: Attempt | null;
   #progress: StageProgress;
   #attempts = 0;
@@ -166,10 +166,10 @@ class Search {
   async #attempt(count: number): Promise<boolean> {
     const smallest = this.#smallest;
     const ahead = lookAhead(this.#next!, count, this.#isSkipped);
-    const isHasty = this.#allowsHaste && ahead[0]!.isHasty === true;
+    const isProvisional = this.#allowsProvisional && ahead[0]!.isProvisional === true;
     const resultOf = await this.#begin(
       ahead.map(({ input }) => input),
-      isHasty,
+      isProvisional,
     );
     for (const [i, attempt] of ahead.entries()) {
       const found = await resultOf(i);
@@ -181,7 +181,7 @@ class Search {
       if (found === null) this.#refused.add(keyOf(attempt.input));
       else if (attempt.isDetour !== true) {
         tried.smaller++;
-        if (isHasty) this.#unconfirmed ??= { attempt, sinceProof: this.#sinceProof };
+        if (isProvisional) this.#unconfirmed ??= { attempt, sinceProof: this.#sinceProof };
         this.#sinceProof = found.isUnproved ? [...this.#sinceProof, found] : [found];
       }
       this.#progress.note(smallest, this.#smallest);
@@ -198,12 +198,12 @@ class Search {
    */
   async #begin(
     inputs: readonly WholeInput[],
-    isHasty: boolean,
+    isProvisional: boolean,
   ): Promise<(i: number) => Promise<Failing | null | undefined>> {
     const candidates = this.#candidates;
     const smallest = this.#smallest;
-    if (isHasty) {
-      const found = await candidates.runHastily(inputs, smallest);
+    if (isProvisional) {
+      const found = await candidates.runProvisionally(inputs, smallest);
       return async (i) => found[i];
     }
     // If the failure occurs after the chaos phase, a run that looks only for that failure is hardly shorter than a full
@@ -221,7 +221,7 @@ class Search {
   #needsConfirmation(): boolean {
     if (this.#unconfirmed === null) return false;
     const before = partsOf(this.#unconfirmed.sinceProof.at(-1)!.input);
-    return this.#next?.isHasty !== true || partsOf(this.#smallest.input) < before * UNCONFIRMED_SHARE;
+    return this.#next?.isProvisional !== true || partsOf(this.#smallest.input) < before * UNCONFIRMED_SHARE;
   }
 
   /**
@@ -235,7 +235,7 @@ class Search {
     this.#unconfirmed = null;
     this.#sinceProof = found === null ? sinceProof : found.isUnproved ? [...sinceProof, found] : [found];
     if (found !== null) return true;
-    this.#allowsHaste = false;
+    this.#allowsProvisional = false;
     this.#next = attempt;
     return true;
   }

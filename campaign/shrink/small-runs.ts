@@ -9,7 +9,7 @@ import type { Signature } from "../failures/signature.ts";
 import { failingIn } from "./candidates.ts";
 import { costOf } from "./cost.ts";
 import { calledIn, type Failing } from "./failing.ts";
-import type { Laboratory, RunsAs } from "./laboratory.ts";
+import type { BatchRunner, RunsAs } from "./batch-runner.ts";
 import { switchesOf } from "../../run/resolve.ts";
 
 /** A failing run with fewer calls than this is shrunk directly, without first looking for a smaller run. */
@@ -56,14 +56,14 @@ export function smallInputs(scenario: Scenario, failing: Failing): RunInput[] {
  * workers.
  */
 export async function firstFailing(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   as: RunsAs,
   inputs: readonly RunInput[],
   { kept, hasTime }: { readonly kept: readonly Signature[]; readonly hasTime: () => boolean },
 ): Promise<Failing | null> {
   let cost = 0;
-  for (let i = 0; i < inputs.length && hasTime(); i += laboratory.workers)
-    for (const result of await laboratory.run(as, inputs.slice(i, i + laboratory.workers))) {
+  for (let i = 0; i < inputs.length && hasTime(); i += batchRunner.workers)
+    for (const result of await batchRunner.run(as, inputs.slice(i, i + batchRunner.workers))) {
       const found = result && failingIn(result, kept);
       if (found) return found;
       cost += result?.type === "done" ? costOf(result.summary) : COST_MAX;

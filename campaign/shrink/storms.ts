@@ -44,7 +44,7 @@ const lastRounds = trying("faults", (failing) => {
     .map((kept) => withFaults(failing.input, anchored(kept)));
 });
 
-export const calmerStorm: Pass = (failing, then) =>
+export const smallerStorm: Pass = (failing, then) =>
   layersOf(failing).some((layer) => layer !== undefined)
     ? inTurn([lastRounds, fewerLayers])(failing, then)
     : then(failing);

@@ -8,7 +8,7 @@ import type { WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import { DRAWS_AT, RANDOM, storedTape, type TapeData, type TapeEntry } from "../../sim/tape.ts";
-import { type Attempt, inTurn, type Pass, removing, replacing, stubbornly, trying } from "./attempts.ts";
+import { type Attempt, inTurn, type Pass, removing, replacing, withRetries, trying } from "./attempts.ts";
 import { calledIn, type Failing, failedUs, withFaults, withSettings } from "./failing.ts";
 import { anchored, anchoredFaults } from "./plans.ts";
 
@@ -33,9 +33,9 @@ export function pinning(onTape: Pass, otherwise: Pass): Pass {
     const pin = ([first, ...rest]: readonly WholeInput[]): Attempt | null =>
       first === undefined
         ? otherwise(failing, then)
-        : { part: PART, input: first, isHasty: true, next: (found) => (found ? onTape(found, then) : pin(rest)) };
+        : { part: PART, input: first, isProvisional: true, next: (found) => (found ? onTape(found, then) : pin(rest)) };
     const next = (found: Failing | null): Attempt | null => pin(found === null ? [] : pinnedForms(found));
-    return { part: PART, input: { ...input, tape }, isDetour: true, isHasty: true, next };
+    return { part: PART, input: { ...input, tape }, isDetour: true, isProvisional: true, next };
   };
 }
 
@@ -203,4 +203,4 @@ const noRandomNumbers = trying(PART, ({ input }) =>
 );
 
 /** A pass that removes the tape, or else as many of its entries as possible. */
-export const lessTape: Pass = inTurn([stubbornly(noTape, () => 3), plainerDraws, noRandomNumbers]);
+export const lessTape: Pass = inTurn([withRetries(noTape, () => 3), plainerDraws, noRandomNumbers]);

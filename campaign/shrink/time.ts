@@ -70,7 +70,7 @@ export const chaos: Pass = trying("chaos", (failing) => {
  * A pass that repeatedly drops the first half of the time before the failure, as if the run had begun later. The early
  * part of a long run is usually irrelevant, although removing any single piece of it would shift the rest.
  */
-export const lately: Pass = trying("time", (failing) => {
+export const lastHalf: Pass = trying("time", (failing) => {
   const { input, details } = failing;
   const called = calledIn(failing);
   const chaosUs = Number(input.settings["chaosUs"]);
@@ -85,7 +85,7 @@ export const lately: Pass = trying("time", (failing) => {
  * A pass that removes the idle time before the first operation or fault, which every later attempt would have to
  * simulate.
  */
-export const sooner: Pass = trying("time", (failing) => {
+export const withoutIdleStart: Pass = trying("time", (failing) => {
   const { settings, plan } = failing.input;
   const chaosUs = Number(settings["chaosUs"]);
   const struckUs = plan.faults.map(({ struck, atUs }) => struck?.timeUs ?? atUs ?? 0);

@@ -80,12 +80,12 @@ export function demandWhole({ parts, whole, isPartial }: Merging): void {
   }
   const open = isPartial ? [] : openShards(parts, whole.runs, seen);
   if (open.length === 0) return;
-  const told = open.map((index) => {
+  const problems = open.map((index) => {
     const part = parts.find(({ shard }) => shard.index === index);
     const shard = formatShard({ index, count: parts[0]!.shard.count });
     return part === undefined ? `shard ${shard} is missing` : `shard ${shard} was interrupted (${part.folder})`;
   });
-  throw new UsageError(`merge: ${told.join(", ")}. ${COMPLETE}`);
+  throw new UsageError(`merge: ${problems.join(", ")}. ${COMPLETE}`);
 }
 
 const COMPLETE = "Finish it with campaign --resume, or merge the available results with --partial.";

@@ -472,8 +472,8 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const found = line.properties.find(({ verdict }) => verdict === "unknown");
   const property = found?.name ?? "unknown";
   const reason = found?.reason ?? line.reason ?? "no reason was recorded";
-  const told = `${property} ${(line.cause ?? reason).replace(/\d+/g, "#")}`;
-  const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
+  const pattern = `${property} ${(line.cause ?? reason).replace(/\d+/g, "#")}`;
+  const key = unknowns.has(pattern) || unknowns.size < UNKNOWNS_MAX ? pattern : "others";
   const before = unknowns.get(key);
   // Use the lowest seed as the example. Results arrive in any order, and the report must not depend on the workers.
   const isFirst = before === undefined || (compareSeeds(line.seed, before.seed) || (line.isCorpus ? 1 : -1)) < 0;

@@ -87,7 +87,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
     isUnsound ||
     totals.unknown + setAside.length > 0 ||
     vacuous.length > 0 ||
-    isPromiseOpen(conclusion, missing, scenarios);
+    lacksRequestedRuns(conclusion, missing, scenarios);
   const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const report: CampaignReport = {
     tool: "seedbed",
@@ -172,7 +172,11 @@ function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusi
 }
 
 /** Returns true if something explicitly requested did not run: a specific seed, a corpus entry, or a whole scenario. */
-function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios: readonly ScenarioReport[]): boolean {
+function lacksRequestedRuns(
+  { plan, isExact }: Conclusion,
+  missing: number,
+  scenarios: readonly ScenarioReport[],
+): boolean {
   if (missing > 0 && isExact === true) return true;
   if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;
   return scenarios.some(({ runs, baselineRuns = 0, notRun }) => runs === baselineRuns && notRun > 0);

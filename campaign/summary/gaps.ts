@@ -30,7 +30,7 @@ type Account = ScenarioReport & {
   readonly scenario: Scenario;
   readonly isPlanGiven: boolean;
   /** Returns false if the scenario lists this kind of gap in `acceptedGaps`, so that it is not reported. */
-  readonly minds: (kind: GapKind, subject?: string) => boolean;
+  readonly isReported: (kind: GapKind, subject?: string) => boolean;
 };
 
 /**
@@ -73,8 +73,8 @@ export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
   const { tested, failed, unknownRuns } = report;
   // The remaining rules do not apply to a service, which has its route report instead.
   if (tested === undefined || scenario === undefined || scenario.service !== undefined) return gaps;
-  const minds: Account["minds"] = (...gap) => !acceptsGap(scenario, ...gap);
-  const account: Account = { ...report, tested, scenario, minds, isPlanGiven: conclusion.isPlanGiven === true };
+  const isReported: Account["isReported"] = (...gap) => !acceptsGap(scenario, ...gap);
+  const account: Account = { ...report, tested, scenario, isReported, isPlanGiven: conclusion.isPlanGiven === true };
   const isCut = failed > 0 || unknownRuns.filter(({ isCorpus }) => !isCorpus).length > tested.thinRuns;
   const rules = isCut ? [] : [...RULES.wholeRuns, ...(conclusion.isPlanGiven ? [] : RULES.ownFaults)];
   // For a built-in scenario, drop the mere remarks. They are advice that only the scenario's author can follow.
@@ -99,14 +99,14 @@ function remedyFor(scenario: Scenario, remedy: string): string {
   return readyOperations(scenario) === undefined ? remedy : "check what the participant's functions do and return";
 }
 
-function workload({ name, runs, tested, scenario, minds, failedWrites }: Account): Gap[] {
+function workload({ name, runs, tested, scenario, isReported, failedWrites }: Account): Gap[] {
   if (!isGiven(scenario.operations)) return [];
   const { writes, reads, runsWithData, emptyReads = 0, runsWithFaults: all, runsWithOverlap: some } = tested;
   const rows = Object.entries(tested.operations).flatMap(([f, row]) => (f.startsWith(ACTION_ROW) ? [] : row));
   // If over a tenth of the runs had too little to check, they stay unknown, so `acceptedGaps` cannot help.
   const isAcceptable = tested.thinRuns * 10 <= runs;
   const lack = (kind: GapKind, what: string, remedy: string, isUnknown = false): Gap[] =>
-    minds(kind) || (kind === "workload" && !isAcceptable)
+    isReported(kind) || (kind === "workload" && !isAcceptable)
       ? [gap(`the workload of ${name} ${what}`, remedyFor(scenario, remedy), isAcceptable ? kind : null, isUnknown)]
       : [];
   if (rows.length === 0) return lack("workload", "is empty", "check what operations() returns", true);
@@ -126,7 +126,7 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
   ];
 }
 
-function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Account): Gap[] {
+function operations({ name, runs, tested, scenario, isReported, isPlanGiven }: Account): Gap[] {
   // Ignore a ready workload's declared writes. It declares every write that its options allow, even as part of a
   // composition.
   const declared = readyOperations(scenario) ? undefined : scenario.floors?.writes;
@@ -136,11 +136,11 @@ function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Accoun
   const unused = { planned: 0, invoked: 0, succeeded: 0, duringFaults: 0, threw: 0 };
   const rows = Object.entries({ ...Object.fromEntries(absent.map((f) => [f, unused])), ...tested.operations });
   const needsRead =
-    scenario.checks.length > 0 && minds("reads") && !rows.some(([f, row]) => isRead(f) && row.succeeded > 0);
+    scenario.checks.length > 0 && isReported("reads") && !rows.some(([f, row]) => isRead(f) && row.succeeded > 0);
   return rows.flatMap(([f, row]: [string, OperationRow]) => {
     const { invoked, succeeded, duringFaults } = row;
     const isMeantToFail = declared?.length === 0 && writeTest([])({ f, value: null });
-    if (isMeantToFail || !minds("operations", f)) return [];
+    if (isMeantToFail || !isReported("operations", f)) return [];
     const never = (what: string, remedy: string, isUnknown = false): Gap =>
       gap(`no ${quoted(f)} of ${name} ${what}`, remedy, `operations: ${f}`, isUnknown);
     const isSure = invoked - duringFaults >= CALLS_MIN || (runs >= RUNS_MIN && invoked >= RUNS_MIN);
@@ -159,9 +159,9 @@ function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Accoun
   });
 }
 
-function errors({ name, tested, minds }: Account): Gap[] {
+function errors({ name, tested, isReported }: Account): Gap[] {
   return tested.errors.flatMap((each) =>
-    minds("errors", each.f) ? note(thrownText(name, each, "without any fault")) : [],
+    isReported("errors", each.f) ? note(thrownText(name, each, "without any fault")) : [],
   );
 }
 
@@ -169,20 +169,20 @@ function errors({ name, tested, minds }: Account): Gap[] {
  * Returns notes on errors that were excused because the participant was starting or busy. They may still be bugs: a run
  * cannot distinguish a slow start from a race between participants, nor a conflict from a timer that did nothing.
  */
-function excusedErrors({ name, failed, tested: { errorsWithExcuse = [] }, minds }: Account): Gap[] {
+function excusedErrors({ name, failed, tested: { errorsWithExcuse = [] }, isReported }: Account): Gap[] {
   const when = "while it was starting or had other work, which excuses it";
   return errorsWithExcuse.flatMap((it) =>
-    failed === 0 && minds("errors", it.f) ? note(thrownText(name, it, when)) : [],
+    failed === 0 && isReported("errors", it.f) ? note(thrownText(name, it, when)) : [],
   );
 }
 
-function openCalls({ name, failed, tested, minds }: Account): Gap[] {
+function openCalls({ name, failed, tested, isReported }: Account): Gap[] {
   const lists = Object.entries({ without: tested.openCalls ?? [], with: tested.openCallsWithFaults ?? [] });
   return lists.flatMap(([faults, all]) => {
-    const minded = all.filter(({ f }) => minds("errors", f));
-    if (minded[0] === undefined || failed > 0) return [];
-    const counts = minded.map(({ f, times }) => `${times} ${times === 1 ? "call" : "calls"} of ${f}()`).join(", ");
-    const example = `${runLabel(minded[0], quoted)}: ${minded[0].error}`;
+    const reported = all.filter(({ f }) => isReported("errors", f));
+    if (reported[0] === undefined || failed > 0) return [];
+    const counts = reported.map(({ f, times }) => `${times} ${times === 1 ? "call" : "calls"} of ${f}()`).join(", ");
+    const example = `${runLabel(reported[0], quoted)}: ${reported[0].error}`;
     return note(`${counts} had not returned at the end of runs of ${name} ${faults} faults (${example})`);
   });
 }
@@ -191,9 +191,11 @@ function openCalls({ name, failed, tested, minds }: Account): Gap[] {
  * Returns a note on a rare error in runs with faults. Faults also make a correct system throw, but those errors are
  * frequent.
  */
-function rareError({ name, failed, tested, minds }: Account): Gap[] {
+function rareError({ name, failed, tested, isReported }: Account): Gap[] {
   const named = tested.errors.map(errorKey);
-  const all = (tested.errorsWithFaults ?? []).filter((it) => minds("errors", it.f) && !named.includes(errorKey(it)));
+  const all = (tested.errorsWithFaults ?? []).filter(
+    (it) => isReported("errors", it.f) && !named.includes(errorKey(it)),
+  );
   const more = all.length > 1 ? ", and report.json has other errors" : "";
   const timesMax = Math.max(1, tested.runsWithFaults / RUNS_PER_RARE_ERROR);
   const rare = all.find(({ error, times }) => times <= timesMax || isMistake(error));
@@ -221,11 +223,11 @@ function thinRuns({ name, runs, scenario, tested: { thinRuns: count } }: Account
  * Reports a scenario whose faults all hit clients, because it has no fault kinds for nodes. `faultKinds` covers the
  * case that it has some.
  */
-function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account): Gap[] {
+function untouchedNodes({ name, tested, scenario: { faults }, isReported }: Account): Gap[] {
   const { nodes, clients } = tested.faults;
   if (faults.kinds.length + Object.keys(nodes).length > 0 || Object.keys(clients).length === 0) return [];
   const spared = sparedHostsOf(faults.spared);
-  const hosts = Object.keys(tested.nodes ?? {}).filter((host) => minds("crashes", host) && !spared.includes(host));
+  const hosts = Object.keys(tested.nodes ?? {}).filter((host) => isReported("crashes", host) && !spared.includes(host));
   const what = `all faults of ${name} hit clients, and none hit ${hosts.join(", ")}`;
   return hosts.length === 0 ? [] : [gap(what, 'give these hosts a fault, such as "kill"', "crashes")];
 }
@@ -234,14 +236,14 @@ function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account):
  * Reports hosts that wrote to a disk but never lost power. A kill keeps the page cache, so only a power loss tests a
  * sync.
  */
-function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: Account): Gap[] {
+function disks({ name, tested, scenario: { faults, nodesAreClients }, isReported }: Account): Gap[] {
   const mayLosePower = (host: string): boolean => {
     const isOnlyNode = !nodesAreClients && Object.hasOwn(tested.nodes ?? {}, host);
     return (isOnlyNode ? faults.kinds : allKindsOf(faults)).includes("power-loss");
   };
   const hosts = Object.keys(tested.disks).filter((host) => {
     if (tested.runsWithFaults < (mayLosePower(host) ? RUNS_FOR_KINDS_MIN : 1)) return false;
-    return tested.disks[host] === 0 && minds("crashes", host) && !isSpared(faults.spared, "power-loss", host);
+    return tested.disks[host] === 0 && isReported("crashes", host) && !isSpared(faults.spared, "power-loss", host);
   });
   const hasFault = (host: string): boolean =>
     (Object.hasOwn(tested.nodes ?? {}, host) ? faults.kinds : (faults.clientKinds ?? [])).includes("power-loss");
@@ -252,7 +254,7 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: A
   return hosts.length === 0 ? [] : [gap(what, remedy, "crashes")];
 }
 
-function faultKinds({ name, tested, faults: injected, scenario, minds, warnings = [] }: Account): Gap[] {
+function faultKinds({ name, tested, faults: injected, scenario, isReported, warnings = [] }: Account): Gap[] {
   const { faults, plan } = scenario;
   if (tested.runsWithOverlap < RUNS_FOR_KINDS_MIN || plan !== undefined) return [];
   // Skip kinds that were injected without effect, which the summary already lists, and kinds that learned timing may
@@ -265,7 +267,8 @@ function faultKinds({ name, tested, faults: injected, scenario, minds, warnings 
   return (["nodes", "clients"] as const).flatMap((role) => {
     const declared = role === "nodes" ? faults.kinds : (faults.clientKinds ?? []);
     const idle = declared.filter(
-      (kind) => !tested.faults[role][kind] && isNews(kind) && minds("faults", kind) && !isWarnedOf(warned, kind, role),
+      (kind) =>
+        !tested.faults[role][kind] && isNews(kind) && isReported("faults", kind) && !isWarnedOf(warned, kind, role),
     );
     const what = `${idle.join(", ")} had no effect on the ${role} of ${name} during the workload`;
     return idle.length === 0 ? [] : gap(what, "run more seeds", "faults");

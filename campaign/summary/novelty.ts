@@ -1,7 +1,7 @@
 /**
  * Estimates how much new behaviour further runs would reach, from how many coverage items were seen only rarely.
  *
- * The coverage items ("things") are abstract states if runs record them, marks, reachability properties that were true,
+ * The coverage items are abstract states if runs record them, marks, reachability properties that were true,
  * kinds of failure, and pairs of fault kinds that both had an effect.
  *
  * The expected number of new items in the next run is the number of items seen in exactly one run, divided by the
@@ -12,7 +12,7 @@ import { STATES_MAX } from "../../run/states.ts";
 import type { RunLine } from "../store/run-line.ts";
 
 /** The fields of a run's result from which its coverage items are derived. */
-export type Showing = Pick<RunLine, "marks" | "sometimes" | "faults" | "signature" | "states">;
+export type RunCoverage = Pick<RunLine, "marks" | "sometimes" | "faults" | "signature" | "states">;
 
 export type NoveltyReport = {
   /** How many distinct coverage items were reached. `once` of them were reached by only one run. */
@@ -38,7 +38,7 @@ export const ESTIMATE_RUNS_MIN = 10;
 /**
  * Maximum number of distinct coverage items tracked. Names that contain a number would otherwise exhaust the memory.
  */
-const THINGS_MAX = STATES_MAX + 100_000;
+const ITEMS_MAX = STATES_MAX + 100_000;
 
 export class Novelty {
   /** For each coverage item, the number of runs that reached it. */
@@ -46,20 +46,20 @@ export class Novelty {
   runs = 0;
 
   /** Counts a run's coverage items, and returns those that no earlier run reached. */
-  add(line: Showing): string[] {
+  add(line: RunCoverage): string[] {
     this.runs++;
     const discoveries: string[] = [];
-    for (const thing of thingsOf(line)) {
-      const before = this.runsWith(thing);
-      if (before === 0 && this.#runsOf.size >= THINGS_MAX) continue;
-      if (before === 0) discoveries.push(thing);
-      this.#runsOf.set(thing, before + 1);
+    for (const item of coverageItemsOf(line)) {
+      const before = this.runsWith(item);
+      if (before === 0 && this.#runsOf.size >= ITEMS_MAX) continue;
+      if (before === 0) discoveries.push(item);
+      this.#runsOf.set(item, before + 1);
     }
     return discoveries;
   }
 
-  runsWith(thing: string): number {
-    return this.#runsOf.get(thing) ?? 0;
+  runsWith(item: string): number {
+    return this.#runsOf.get(item) ?? 0;
   }
 
   /** The number of coverage items that exactly one run reached. */
@@ -102,13 +102,13 @@ export function perRun(once: number, runs: number): number {
   return runs === 0 ? 1 : rounded(Math.max(once, 1) / runs);
 }
 
-export function stateThing(state: number): string {
+export function stateItem(state: number): string {
   return `state ${state}`;
 }
 
 /** Yields the names of the coverage items that a run reached. */
-export function* thingsOf({ marks, sometimes, faults, signature, states = [] }: Showing): Generator<string> {
-  for (const [state] of states) yield stateThing(state);
+export function* coverageItemsOf({ marks, sometimes, faults, signature, states = [] }: RunCoverage): Generator<string> {
+  for (const [state] of states) yield stateItem(state);
   for (const name of Object.keys(marks)) yield `mark ${name}`;
   for (const [name, isTrue] of Object.entries(sometimes)) if (isTrue) yield `sometimes ${name}`;
   if (signature !== undefined) yield `failure ${signature}`;

@@ -9,7 +9,7 @@ import type { Job, RunSummary } from "./protocol.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 import { processorMs, RESIDENT_MB_MAX } from "../../runtime/processes/capacity.ts";
 import { jobOf } from "./job.ts";
-import type { Laboratory } from "../shrink/laboratory.ts";
+import type { BatchRunner } from "../shrink/batch-runner.ts";
 
 /** A run in progress: its number in the plan, its planned input, and the job for a worker. */
 export type Task = { readonly index: number; readonly run: PlannedRun; readonly job: Job };
@@ -41,9 +41,9 @@ export type ExecutorOptions = Pick<PoolOptions, "runMsMax" | "execPath" | "entry
 /** The options for the pool of worker processes that does one kind of work. */
 export type Runners = Omit<PoolOptions, keyof ExecutorOptions | "onResult">;
 
-export type LaboratoryOptions = Runners & { readonly onRun?: ((summary: RunSummary) => void) | undefined };
+export type BatchRunnerOptions = Runners & { readonly onRun?: ((summary: RunSummary) => void) | undefined };
 
-export type OpenLaboratory = Laboratory & {
+export type OpenBatchRunner = BatchRunner & {
   /** Returns the processor time that the workers and this process have used since this object was created. */
   processorMs(): number;
   close(): void;
@@ -55,7 +55,7 @@ export class Executor {
   /** The active pools. The first does the main work, and a second exists only while the first is paused. */
   readonly #pools: Pool[] = [];
   readonly #inPause: (() => Promise<void>)[] = [];
-  #inHand: Map<Job, Task> = new Map();
+  #dispatched: Map<Job, Task> = new Map();
   #failure: unknown = null;
   /** The largest resident memory of any worker process so far, in bytes. */
   residentBytesPeak = 0;
@@ -77,7 +77,7 @@ export class Executor {
    * Returns an object that runs batches of variations of a failure. All batches share the same processes, until the
    * caller closes it.
    */
-  laboratory({ onRun, ...runners }: LaboratoryOptions): OpenLaboratory {
+  batchRunner({ onRun, ...runners }: BatchRunnerOptions): OpenBatchRunner {
     let results: (PoolResult | undefined)[] = [];
     let runnersMs = -processorMs();
     const pool = this.open(runners, ({ id }, result) => {
@@ -120,17 +120,17 @@ export class Executor {
     rounds: Iterable<Iterable<T>>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {
-    const inHand = new Map<Job, T>();
+    const dispatched = new Map<Job, T>();
     const pool = this.open(runners, (job, result) => {
-      const task = inHand.get(job)!;
-      inHand.delete(job);
+      const task = dispatched.get(job)!;
+      dispatched.delete(job);
       this.#guarded(() => onResult(task, result));
     });
     if (pool.isClosed) return;
     const isMain = this.#pools.push(pool) === 1;
-    if (isMain) this.#inHand = inHand;
+    if (isMain) this.#dispatched = dispatched;
     try {
-      const planned = this.#rounds(rounds, inHand);
+      const planned = this.#rounds(rounds, dispatched);
       for (const jobs of runners.hardRuns?.afterEach(planned) ?? planned) {
         await pool.run(jobs);
         while (isMain && this.#inPause.length > 0) {
@@ -160,9 +160,9 @@ export class Executor {
 
   /** Takes back the matching tasks that no runner has received yet. */
   withdraw(matches: (task: Task) => boolean): Task[] {
-    const jobs = this.#pools[0]?.withdraw((job) => matches(this.#inHand.get(job)!)) ?? [];
-    const tasks = jobs.map((job) => this.#inHand.get(job)!);
-    for (const job of jobs) this.#inHand.delete(job);
+    const jobs = this.#pools[0]?.withdraw((job) => matches(this.#dispatched.get(job)!)) ?? [];
+    const tasks = jobs.map((job) => this.#dispatched.get(job)!);
+    for (const job of jobs) this.#dispatched.delete(job);
     return tasks;
   }
 
@@ -171,16 +171,16 @@ export class Executor {
     this.#closing.abort();
   }
 
-  *#rounds<T extends Task>(rounds: Iterable<Iterable<T>>, inHand: Map<Job, T>): Generator<Iterable<Job>> {
-    for (const tasks of rounds) yield this.#jobs(tasks, inHand);
+  *#rounds<T extends Task>(rounds: Iterable<Iterable<T>>, dispatched: Map<Job, T>): Generator<Iterable<Job>> {
+    for (const tasks of rounds) yield this.#jobs(tasks, dispatched);
   }
 
-  *#jobs<T extends Task>(tasks: Iterable<T>, inHand: Map<Job, T>): Generator<Job> {
+  *#jobs<T extends Task>(tasks: Iterable<T>, dispatched: Map<Job, T>): Generator<Job> {
     const source = tasks[Symbol.iterator]();
     for (;;) {
       const next = this.#guarded(() => source.next());
       if (next === undefined || next.done === true) return;
-      inHand.set(next.value.job, next.value);
+      dispatched.set(next.value.job, next.value);
       yield next.value.job;
     }
   }

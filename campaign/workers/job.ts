@@ -8,7 +8,7 @@ import type { Cataloged } from "../catalog.ts";
 import type { Job } from "./protocol.ts";
 import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
 import type { Repro } from "../failures/repro.ts";
-import type { RunsAs } from "../shrink/laboratory.ts";
+import type { RunsAs } from "../shrink/batch-runner.ts";
 
 type NewJob = Omit<Job, "id">;
 

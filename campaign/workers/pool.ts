@@ -108,7 +108,7 @@ export class Pool {
 
   async resume(): Promise<void> {
     this.#isPaused = false;
-    this.#look();
+    this.#prefetch();
     if (this.#isIdle) return;
     const idle = new Promise<void>((resolve) => {
       this.#onIdle = resolve;
@@ -183,9 +183,9 @@ export class Pool {
 
   /** Sends the runner one more job. Returns false if there is none, or if the runner cannot take one. */
   #send(runner: Runner): boolean {
-    if (runner.killing !== null || !this.#hasWork || runner.sent.length >= this.#handMax()) return false;
+    if (runner.killing !== null || !this.#hasWork || runner.sent.length >= this.#sentLimit()) return false;
     const job = this.#nextFor(runner);
-    this.#look();
+    this.#prefetch();
     if (runner.sent.length === 0) runner.clock = loadingClock();
     runner.sent.push(job);
     const message: ToRunner = { type: "job", job: this.#options.hardRuns?.offered(job) ?? job };
@@ -208,7 +208,7 @@ export class Pool {
   /**
    * Prefetches at least as many jobs as all runners together can take, so that the pool knows when only a few are left.
    */
-  #look(): void {
+  #prefetch(): void {
     const { sentMax = SENT_MAX_DEFAULT, workers } = this.#options;
     while (this.#source !== null && this.#waiting.length < Math.max(AHEAD, sentMax * workers)) {
       const next = this.#source.next();
@@ -221,7 +221,7 @@ export class Pool {
    * Returns how many unfinished jobs one runner may have. When few jobs are left, they are divided evenly, so that no
    * runner is idle.
    */
-  #handMax(): number {
+  #sentLimit(): number {
     const { sentMax = SENT_MAX_DEFAULT, workers } = this.#options;
     const sent = [...this.#runners].reduce((sum, each) => sum + each.sent.length, 0);
     return Math.min(sentMax, Math.ceil((this.#waiting.length + sent) / workers));
@@ -244,7 +244,7 @@ export class Pool {
       return;
     }
     if (message.type !== "done" && message.type !== "error" && message.type !== "postponed") {
-      runner.clock.hear(message.type, Date.now());
+      runner.clock.onSign(message.type, Date.now());
       runner.openCalls = message.openCalls;
       return;
     }

@@ -51,7 +51,7 @@ type Request = {
  * Returns the executor for scenarios of real processes, or undefined for simulated scenarios. Throws UsageError if the
  * request's options do not fit the scenarios.
  */
-export function realTimeCrewOf(
+export function realTimeWorkersOf(
   { realTime, running, queue, coverage }: Request,
   selected: readonly Cataloged[],
 ): Elsewhere | undefined {
@@ -65,10 +65,10 @@ export function realTimeCrewOf(
     "--no-design-rules": running.hasDesignRules === false,
   });
   if (!isRealTime(scenario)) return undefined;
-  return new RealTimeCrew(running.workers, { ...realTime, runMsMax: running.runMsMax });
+  return new RealTimeWorkers(running.workers, { ...realTime, runMsMax: running.runMsMax });
 }
 
-class RealTimeCrew implements Elsewhere {
+class RealTimeWorkers implements Elsewhere {
   readonly #workers: number;
   readonly #options: RealTimeOptions;
   #stopReason: StopReason | null = null;

@@ -40,7 +40,7 @@ export class RunClock {
     this.limitMs = limitMs;
   }
 
-  hear(sign: Sign, nowMs: number): void {
+  onSign(sign: Sign, nowMs: number): void {
     if (sign === "time") this.#advancedMs = [...this.#advancedMs.slice(-1), nowMs];
     else if (sign === "warm") this.#endWarmUp(nowMs);
     else if (nowMs - this.#startedMs < PROGRESS_TIME_FACTOR * this.limitMs) this.#progressMs = nowMs;

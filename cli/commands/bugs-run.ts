@@ -5,7 +5,7 @@
 import type { Bug, Patch } from "../../scenarios/bug.ts";
 import { BUGS, bugById } from "../../scenarios/bugs.ts";
 import { CORRECT_CHANGES } from "../../scenarios/correct-changes.ts";
-import { type HuntJudge, hunt } from "../../campaign/bugs/hunt.ts";
+import { type HuntOracle, hunt } from "../../campaign/bugs/hunt.ts";
 import { keepRepros, type KeptHunt, REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant, demandSources } from "../../campaign/bugs/mutant.ts";
 import { PatchError } from "../../campaign/bugs/patch.ts";
@@ -95,7 +95,7 @@ function chosen(id: string): Bug {
   }
 }
 
-function detectorOf(text: string | undefined): HuntJudge {
+function detectorOf(text: string | undefined): HuntOracle {
   if (text === undefined || text === "checks" || text === "specification") return text ?? "checks";
   throw new UsageError(`--by: expected checks or specification, found ${quoted(text)}.`);
 }

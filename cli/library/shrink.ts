@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import type { FailureDetails } from "../../campaign/workers/protocol.ts";
 import { failureRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "../../campaign/failures/repro.ts";
-import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
+import type { BatchRunner, RunsAs } from "../../campaign/shrink/batch-runner.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { keptFirst, reproduce, type Reproduced, unshrunkText } from "../../campaign/shrink/recorded.ts";
 import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
@@ -95,12 +95,12 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
   const loop = recorded.property === ENDLESS_LOOP_PROPERTY ? "possible" : undefined;
-  const laboratory = new Executor({ entry: opened.runnerEntry, signal }).laboratory({
+  const batchRunner = new Executor({ entry: opened.runnerEntry, signal }).batchRunner({
     workers: workersOf(options),
     loop,
   });
   try {
-    const { found, as } = await reproduced(laboratory, opened);
+    const { found, as } = await reproduced(batchRunner, opened);
     if (found.kind !== "failing") {
       for (const message of differencesOfNode(recorded)) options.onNotice?.({ kind: "differs", message });
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
@@ -108,7 +108,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
     const limits = { attemptsMax, untilMs, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(
-      laboratory,
+      batchRunner,
       as,
       found.failing,
       keptFirst(found.signatures, opened.kind),
@@ -119,13 +119,13 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
     fs.rmSync(storyFileOf(file), { force: true });
     return { kind: "shrunk", file, repro, details: smallest.details };
   } finally {
-    laboratory.close();
+    batchRunner.close();
   }
 }
 
 /** Runs the repro as it was recorded. Returns the result, and the options with which to run smaller candidates. */
 async function reproduced(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   { repro, entry, differences }: OpenedRepro,
 ): Promise<{ readonly found: Reproduced; readonly as: RunsAs }> {
   const as = { ...recordedAs(repro, entry), ...soleOf(repro) };
@@ -134,11 +134,11 @@ async function reproduced(
     repro.recorded !== undefined &&
     unhashed(repro.sources).length === 0;
   if (repro.bug === undefined || repro.shrunk !== undefined)
-    return { found: await reproduce(laboratory, as, repro, isAsRecorded), as };
+    return { found: await reproduce(batchRunner, as, repro, isAsRecorded), as };
   // The run of a catalogued bug was recorded past its first monitor violation, so reproduce that first. Shrinking then
   // uses runs that end at the violation.
-  const whole = await reproduce(laboratory, { ...as, goesOnAfterMonitors: true }, repro, isAsRecorded);
-  return { found: whole.kind === "failing" ? await reproduce(laboratory, as, repro, false, false) : whole, as };
+  const whole = await reproduce(batchRunner, { ...as, goesOnAfterMonitors: true }, repro, isAsRecorded);
+  return { found: whole.kind === "failing" ? await reproduce(batchRunner, as, repro, false, false) : whole, as };
 }
 
 function demandWritable(file: string): void {

@@ -3,11 +3,11 @@
  * check.
  */
 import type { Bug } from "../../scenarios/bug.ts";
-import type { HuntJudge, HuntResult } from "../../campaign/bugs/hunt.ts";
+import type { HuntOracle, HuntResult } from "../../campaign/bugs/hunt.ts";
 import type { KeptHunt } from "../../campaign/bugs/keep.ts";
 import { table } from "./style.ts";
 
-export function huntLines(results: readonly HuntResult[], by: HuntJudge): string[] {
+export function huntLines(results: readonly HuntResult[], by: HuntOracle): string[] {
   return by === "specification" ? describeBySpecification(results) : describe(results);
 }
 

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import type { Explanation } from "../../explain/reruns/explain.ts";
 import { STALE_READ } from "../../explain/reruns/stale-read.fixture.ts";
-import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
@@ -23,7 +23,7 @@ async function explained(scenario: Scenario, input: RunInput): Promise<Explained
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
   const progress: string[] = [];
   const options = { signal: new AbortController().signal, onProgress: (text: string) => progress.push(text) };
-  const explanation = (await explainIn(localLaboratory(execute, scenario), run, options))!;
+  const explanation = (await explainIn(localBatchRunner(execute, scenario), run, options))!;
   return { outcome, explanation, lines: explanationLines(explanation, outcome), progress };
 }
 
@@ -212,7 +212,7 @@ test("if no rerun fails, none is spent on faults, and the same run answers for e
   const spare = { kind: "duplicate", perMillion: 1_000_000, atUs: 260_000, forUs: 60_000 };
   const outcome = await execute(scenario, counterInput(spare, KILL), { isTracing: true });
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
-  const correct = localLaboratory(execute, counterScenario(false));
+  const correct = localBatchRunner(execute, counterScenario(false));
   const explanation = (await explainIn(correct, run, { signal: new AbortController().signal }))!;
   expect(explanation.faults).toMatchObject([true, false].map((failsWithout) => ({ failsWithout, without: { of: 0 } })));
   expect(explanationLines(explanation, outcome).join(" ")).toMatch(

@@ -7,7 +7,12 @@ import type { ChalkInstance } from "chalk";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { loadScenario, type ScenarioRef } from "../../campaign/catalog.ts";
 import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
-import { calmExamples, type KindGroup, kindGroups, numberedRepros } from "../../campaign/failures/numbered-failures.ts";
+import {
+  faultFreeExamples,
+  type KindGroup,
+  kindGroups,
+  numberedRepros,
+} from "../../campaign/failures/numbered-failures.ts";
 import type { ShrinkRecord } from "../../campaign/failures/repro.ts";
 import type { Shrinking, ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { reproduce } from "../../campaign/shrink/recorded.ts";
@@ -74,7 +79,7 @@ export async function examplesOf(
     const usual = shrinking === null ? "no shard shrank it" : "a second example";
     const unshrunk = repro === null ? "it has no repro" : (shrinking?.unshrunk.get(repro) ?? usual);
     examples.push({ kinds, run: named, unshrunk, ...(smallest && { record: smallest.record }) });
-    for (const calm of run !== null && hasNoFault(run) ? [] : calmExamples(kinds))
+    for (const calm of run !== null && hasNoFault(run) ? [] : faultFreeExamples(kinds))
       if (groups.length < BLOCKS_MAX && groups.every(([first]) => first.repro !== calm.repro)) groups.push([calm]);
   }
   return examples;
@@ -87,10 +92,10 @@ async function rerun(
 ): Promise<Pick<ShrunkFailure, "details" | "record"> | undefined> {
   const repro = readable(() => failure?.shrunk());
   if (repro?.shrunk === undefined) return undefined;
-  const laboratory = new Executor().laboratory({ workers: 1 });
+  const batchRunner = new Executor().batchRunner({ workers: 1 });
   const as = recordedAs(repro, { ref, scenario });
   const loop = readable(() => knownLoopOf(failure!.verdict()));
-  const found = await reproduce(laboratory, { ...as, ...loop }, repro, true).finally(() => laboratory.close());
+  const found = await reproduce(batchRunner, { ...as, ...loop }, repro, true).finally(() => batchRunner.close());
   return found.kind === "failing" ? { details: found.failing.details, record: repro.shrunk } : undefined;
 }
 

@@ -6,7 +6,7 @@ import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import type { PoolResult } from "../../campaign/workers/pool.ts";
 import type { FailureDetails } from "../../campaign/workers/protocol.ts";
 import { failingOf } from "../../campaign/shrink/failing.ts";
-import type { Laboratory } from "../../campaign/shrink/laboratory.ts";
+import type { BatchRunner } from "../../campaign/shrink/batch-runner.ts";
 import { STALE_READ } from "./stale-read.fixture.ts";
 import { explain, type Subject } from "./explain.ts";
 
@@ -16,7 +16,7 @@ async function detailsOf(input: RunInput): Promise<FailureDetails> {
 }
 
 /** Runs in this process; stops after `runsMax`. */
-function laboratory(runsMax: number = Number.POSITIVE_INFINITY): Laboratory {
+function batchRunner(runsMax: number = Number.POSITIVE_INFINITY): BatchRunner {
   let runs = 0;
   const one = async (input: RunInput): Promise<PoolResult | undefined> => {
     if (++runs > runsMax) return undefined;
@@ -41,7 +41,7 @@ function subjectOf(details: FailureDetails, trace: Subject["trace"]): Subject {
 test("finds the fault that a failure needs, and the event that decided it", async () => {
   const details = await detailsOf(STALE_READ);
   const { trace } = await execute(lessonStaleRead, STALE_READ, { isTracing: true });
-  const explanation = await explain(laboratory(), subjectOf(details, trace));
+  const explanation = await explain(batchRunner(), subjectOf(details, trace));
   expect(explanation!.faults.map(({ kind, isNeeded }) => [kind, isNeeded])).toEqual([
     ["partition", true],
     ["partition", false],
@@ -86,7 +86,7 @@ test("a failure that few futures share does not blame a fault for chance", async
       (atEvent > decisive || (faults.length === 2 && seed === "future/3"))
     );
   };
-  const run: Laboratory["run"] = async (_as, inputs) =>
+  const run: BatchRunner["run"] = async (_as, inputs) =>
     inputs.map((input) => {
       const details = isFailing(input) ? failed : held;
       return { type: "done", id: 0, summary: details.result, wallMs: 0, cpuMs: 0, details };
@@ -99,13 +99,13 @@ test("a failure that few futures share does not blame a fault for chance", async
 
 test("says nothing when it was stopped before the end", async () => {
   const details = await detailsOf(STALE_READ);
-  expect(await explain(laboratory(20), subjectOf(details, []))).toBeNull();
+  expect(await explain(batchRunner(20), subjectOf(details, []))).toBeNull();
 });
 
 test("a small budget allows fewer reruns, leaves the rest unmeasured, and says so", async () => {
   const details = await detailsOf(STALE_READ);
   const spent: number[] = [];
-  const explanation = await explain(laboratory(), subjectOf(details, []), {
+  const explanation = await explain(batchRunner(), subjectOf(details, []), {
     costMax: 5_000,
     onRerun: (_reruns, share) => spent.push(share),
   });

@@ -15,7 +15,7 @@ import { chaosEndUs } from "../../run/timeline.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type Failing, withFaults } from "../../campaign/shrink/failing.ts";
-import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
+import type { BatchRunner, RunsAs } from "../../campaign/shrink/batch-runner.ts";
 import { type CurvePoint, type Decision, decide, type FuturesAfter, LOOK_FUTURES, rerunsToDecide } from "./decision.ts";
 import { type FaultAnswers, neededFaults } from "./faults.ts";
 import { type Effort, Futures, Interrupted, type RerunOptions, type Share, UNMEASURED } from "./futures.ts";
@@ -79,9 +79,9 @@ const SEARCH_SHARE = 0.4;
 /** A run that goes on for longer after its faults is waiting for a deadline. */
 const RECOVERY_US = 2_000_000;
 
-/** Null when the laboratory was stopped before the end. */
+/** Null when the batch runner was stopped before the end. */
 export async function explain(
-  laboratory: Laboratory,
+  batchRunner: BatchRunner,
   subject: Subject,
   options: RerunOptions = {},
 ): Promise<Explanation | null> {
@@ -94,7 +94,7 @@ export async function explain(
   const quietUs = chaosEndUs(input.settings as Settings) + RECOVERY_US;
   const { events } = details.result;
   const waitingEvents = events - (subject.trace.find(({ timeUs }) => timeUs > quietUs)?.event ?? events);
-  const futures = new Futures(laboratory, subject.as, failing, { waitingEvents, ...options });
+  const futures = new Futures(batchRunner, subject.as, failing, { waitingEvents, ...options });
   try {
     return await explainBy(futures, { ...subject, failing });
   } catch (error) {

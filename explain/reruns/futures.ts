@@ -6,7 +6,7 @@ import type { PropertyResult, RunInput } from "../../run/result.ts";
 import { seeking } from "../../campaign/shrink/candidates.ts";
 import { COST_OF_RUN, factorOf } from "../../campaign/shrink/cost.ts";
 import type { Failing } from "../../campaign/shrink/failing.ts";
-import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
+import type { BatchRunner, RunsAs } from "../../campaign/shrink/batch-runner.ts";
 import type { PoolResult } from "../../campaign/workers/pool.ts";
 import { failsLike } from "../../run/script/records.ts";
 
@@ -47,7 +47,7 @@ const COST_OF_LOOP = 5_000;
 
 export const UNMEASURED: Share = { failed: 0, of: 0 };
 
-/** The laboratory was stopped. */
+/** The batch runner was stopped. */
 export class Interrupted extends Error {}
 
 type Changes = Pick<RunInput, "plan" | "choices">;
@@ -55,7 +55,7 @@ type Asking = { readonly round?: number; readonly countMax?: number };
 
 /** Asks questions of the futures of one run, within a budget. Its methods throw Interrupted. */
 export class Futures {
-  readonly #laboratory: Laboratory;
+  readonly #batchRunner: BatchRunner;
   readonly #as: ReturnType<typeof seeking>;
   readonly #property: PropertyResult;
   readonly #failing: Failing;
@@ -66,9 +66,9 @@ export class Futures {
   #events = 0;
   #isCutShort = false;
 
-  constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, options: RerunOptions) {
+  constructor(batchRunner: BatchRunner, as: RunsAs, failing: Failing, options: RerunOptions) {
     const { costMax = COST_MAX, waitingEvents = 0, onRerun } = options;
-    this.#laboratory = laboratory;
+    this.#batchRunner = batchRunner;
     this.#failing = failing;
     const { events } = failing.details.result;
     const usual = costMax / factorOf(failing.details.result);
@@ -139,7 +139,7 @@ export class Futures {
       return { ...input, ...changes, reseeds: [...input.reseeds.filter(({ atEvent }) => atEvent < own.atEvent), own] };
     });
     let failed = 0;
-    for (const result of await this.#laboratory.run(this.#as, inputs)) {
+    for (const result of await this.#batchRunner.run(this.#as, inputs)) {
       if (result === undefined) throw new Interrupted();
       this.#reruns++;
       // A run that was killed has taken at least its share.

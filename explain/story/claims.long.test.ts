@@ -4,7 +4,7 @@ import { selectScenarios } from "../../campaign/catalog.ts";
 import { explain } from "../reruns/explain.ts";
 import { kindsIn, type Recording, record } from "../reruns/recording.ts";
 import { inputWithout, suspectsOf } from "../reruns/without.ts";
-import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunInput } from "../../run/result.ts";
@@ -46,7 +46,7 @@ async function told(subject: Scenario, input: RunInput) {
   expect(recording.outcome.result.digest).toBe(outcome.result.digest);
   const as = { scenario: { name: subject.name, file: null } };
   const explanation = (await explain(
-    localLaboratory(execute, subject),
+    localBatchRunner(execute, subject),
     { scenario: subject, as, failing, trace: outcome.trace },
     { costMax: 1 },
   ))!;

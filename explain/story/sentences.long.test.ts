@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { validVerdict } from "../../run/checks.ts";
 import { execute } from "../../run/execute.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -56,7 +56,7 @@ async function explained(scenario: Scenario, hasAllSteps = false) {
   const outcome = await execute(scenario, input, { isTracing: true });
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
   const options = { signal: new AbortController().signal, hasAllSteps };
-  const explanation = (await explainIn(localLaboratory(execute, scenario), run, options))!;
+  const explanation = (await explainIn(localBatchRunner(execute, scenario), run, options))!;
   return { explanation, text: explanationLines(explanation, outcome).join("\n") };
 }
 

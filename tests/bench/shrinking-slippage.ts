@@ -17,7 +17,7 @@ import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
 import { describeSignature, isSameSignature, type Signature, kindsOf } from "../../campaign/failures/signature.ts";
 import type { RunInput } from "../../run/result.ts";
-import { Executor, type OpenLaboratory } from "../../campaign/workers/executor.ts";
+import { Executor, type OpenBatchRunner } from "../../campaign/workers/executor.ts";
 
 const BUILDS = 20;
 /** Seeds that are tried for a failure of the first bug alone. */
@@ -75,12 +75,12 @@ function pairs(bugs: readonly Bug[]): readonly Pair[] {
 
 /** What became of a pair; null where the two patches do not go together, or no seed shows the first bug alone. */
 async function resultOf({ first, second, signature }: Pair): Promise<string | null> {
-  const laboratoryOf = (entry: URL): OpenLaboratory => new Executor({ entry }).laboratory({ workers: 1 });
-  const both = laboratoryOf(buildPatched(`${first.id}+${second.id}`, textOf(first, second)).runnerEntry);
-  const fixed = laboratoryOf(buildMutant(second).runnerEntry);
+  const batchRunnerOf = (entry: URL): OpenBatchRunner => new Executor({ entry }).batchRunner({ workers: 1 });
+  const both = batchRunnerOf(buildPatched(`${first.id}+${second.id}`, textOf(first, second)).runnerEntry);
+  const fixed = batchRunnerOf(buildMutant(second).runnerEntry);
   const as = { scenario: { name: first.scenario, file: null } };
-  const runIn = async (laboratory: OpenLaboratory, input: RunInput): Promise<FailureDetails | null> => {
-    const [result] = await laboratory.run({ ...as, soleProperty: signature.property }, [input]);
+  const runIn = async (batchRunner: OpenBatchRunner, input: RunInput): Promise<FailureDetails | null> => {
+    const [result] = await batchRunner.run({ ...as, soleProperty: signature.property }, [input]);
     if (result?.type === "killed") throw new PatchError(`${first.id} with ${second.id}: a run does not end`);
     if (result?.type !== "done") throw new Error(`${first.id} with ${second.id}: a run has no result`);
     return result.summary.verdict === "failed" ? result.details : null;

@@ -12,7 +12,7 @@ import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant } from "../../campaign/bugs/mutant.ts";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { type InputSize, makeRepro, Provenance, readRepro } from "../../campaign/failures/repro.ts";
-import type { Laboratory } from "../../campaign/shrink/laboratory.ts";
+import type { BatchRunner } from "../../campaign/shrink/batch-runner.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
@@ -43,7 +43,7 @@ export async function benchShrinking(args: string[]): Promise<void> {
   process.stdout.write(`| ${HEADS.join(" | ")} |\n|${"---|".repeat(HEADS.length)}\n`);
   for (const bug of bugs) {
     const { runnerEntry, patchHash } = buildMutant(bug);
-    const runner = new Executor({ entry: runnerEntry }).laboratory({ workers });
+    const runner = new Executor({ entry: runnerEntry }).batchRunner({ workers });
     const cells = await cellsOf(bug, runner, patchHash, attemptsMax).finally(() => runner.close());
     process.stdout.write(`| ${bug.id} | ${cells.join(" | ")} |\n`);
   }
@@ -55,7 +55,7 @@ const sizeText = ({ faults, messages, operations, clients, nodes }: InputSize): 
 
 async function cellsOf(
   bug: Bug,
-  runner: Laboratory,
+  runner: BatchRunner,
   patch: string,
   attemptsMax: number,
 ): Promise<readonly (string | number)[]> {

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
-import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { explainIn } from "../../explain/explain-run.ts";
 import { debugLine, explanationLines } from "../../cli/report/explanation.ts";
 import { failedIn } from "../../explain/story/focus/violation.ts";
@@ -21,7 +21,7 @@ test.each(Object.keys(CASES))("the explanation of %s shows its cause, and is unc
   const { signal } = new AbortController();
   const traced: RunOutcome[] = [];
   const onTraced = (each: RunOutcome) => traced.push(each);
-  const explanation = (await explainIn(localLaboratory(execute, scenario), run, { signal, onTraced }))!;
+  const explanation = (await explainIn(localBatchRunner(execute, scenario), run, { signal, onTraced }))!;
   expect(traced[0]!.result.digest).toBe(outcome.result.digest);
   expect.soft(brokenRules(explanation.story!, traced[0]!)).toEqual([]);
   expect.soft(explanation.story!.filter(({ step }) => step !== null).length).toBeLessThanOrEqual(35);

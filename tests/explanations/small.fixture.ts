@@ -1,6 +1,6 @@
 /** A list on one server, and a function that explains a run with given calls and faults, and checks its rules. */
 import { expect } from "vitest";
-import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { explainIn } from "../../explain/explain-run.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunOutcome } from "../../run/result.ts";
@@ -19,7 +19,7 @@ export async function explained(scenario: Scenario, calls: unknown[], faults: un
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
   const traced: RunOutcome[] = [];
   const options = { signal: new AbortController().signal, onTraced: (each: RunOutcome) => traced.push(each) };
-  const { story, effort } = (await explainIn(localLaboratory(execute, scenario), run, options))!;
+  const { story, effort } = (await explainIn(localBatchRunner(execute, scenario), run, options))!;
   const text = story.map(({ text, step }) => (step?.mark ? `${text} <- ${step.mark}` : text)).join("\n");
   expect(traced[0]!.result.digest).toBe(outcome.result.digest);
   expect(brokenRules(story, traced[0]!)).toEqual([]);

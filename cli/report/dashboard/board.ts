@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { CORPUS_FOLDER, corpusFilesOf, entriesIn } from "../../../campaign/corpus/file.ts";
 import { isLocked } from "../../../campaign/store/lock.ts";
-import { thingsOf } from "../../../campaign/summary/novelty.ts";
+import { coverageItemsOf } from "../../../campaign/summary/novelty.ts";
 import { hashJson, readRepro } from "../../../campaign/failures/repro.ts";
 import type { RunLine } from "../../../campaign/store/run-line.ts";
 import { type FailureKind, FailureKinds, isKnown } from "../../../campaign/failures/kinds.ts";
@@ -170,7 +170,7 @@ function emptySeries(): RunSeries {
 
 function addTo(series: readonly RunSeries[], line: RunLine, seen: Set<string>): void {
   const before = seen.size;
-  for (const thing of thingsOf(line)) seen.add(`${line.scenario} ${thing}`);
+  for (const thing of coverageItemsOf(line)) seen.add(`${line.scenario} ${thing}`);
   for (const { events, failures, fresh } of series) {
     events.add(line.events, line.wallMs / 1000);
     failures.add(line.verdict === "failed" ? 1 : 0);

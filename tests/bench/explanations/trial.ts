@@ -42,7 +42,11 @@ const scenario: Scenario = bug
   : Object.values(await from(path.join(root, path.basename(trial.scenario!))))[0];
 const { execute } = await from("run/execute.ts");
 const { explainIn, failingIn } = await from("explain/explain-run.ts");
-const laboratory = (await from("campaign/shrink/local-laboratory.fixture.ts")).localLaboratory(execute, scenario);
+// The tree may be an older commit, which has this fixture under its former name.
+const localBatchRunner = fs.existsSync(path.resolve(tree, "campaign/shrink/local-batch-runner.fixture.ts"))
+  ? (await from("campaign/shrink/local-batch-runner.fixture.ts")).localBatchRunner
+  : (await from("campaign/shrink/local-laboratory.fixture.ts")).localLaboratory;
+const batchRunner = localBatchRunner(execute, scenario);
 const as = { scenario: { name: scenario.name, file: null } };
 // The tree may be an older commit, which has this file directly in runtime/.
 const guards = ["runtime/guards/guards.ts", "runtime/guards.ts"].find((file) =>
@@ -106,7 +110,7 @@ async function shrinkFound(): Promise<object> {
   if (failing?.details.result.digest !== found.digest) throw new Error(`${id}: the stored failure does not repeat`);
   const clock = { nowMs: () => seconds() * 1000, untilMs: (start + trial.shrinkSeconds) * 1000 };
   const limits = { ...clock, pass, endsEarly: true, isBrief: scenario.limits?.hasBriefFollowUp === true };
-  const { smallest, record } = await shrink(laboratory, as, failing, kindsOf(failing.details), limits);
+  const { smallest, record } = await shrink(batchRunner, as, failing, kindsOf(failing.details), limits);
   return { ...record, seconds: seconds() - start, input: smallest.details.result.input };
 }
 
@@ -116,7 +120,7 @@ async function explainAndScore(input: RunInput): Promise<object> {
   const run = { outcome: await execute(scenario, input, { isTracing: true }), scenario, execute, as };
   const traced: RunOutcome[] = [];
   const onTraced = (each: RunOutcome): number => traced.push(each);
-  const explanation = await explainIn(laboratory, run, { signal: new AbortController().signal, onTraced });
+  const explanation = await explainIn(batchRunner, run, { signal: new AbortController().signal, onTraced });
   const explainSeconds = seconds() - start;
   const effects = await effectsIn(run.outcome.result);
   const steps: StoryLine[] = explanation.story.filter(({ step }: StoryLine) => step !== null);

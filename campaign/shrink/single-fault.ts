@@ -8,23 +8,23 @@ import type { Scenario } from "../../run/scenario.ts";
 import { type Pass, trying } from "./attempts.ts";
 import { type Failing, failedUs, withFaults, withSettings } from "./failing.ts";
 
-const BLUNT = [{ kind: "partition", shape: "isolate" }, { kind: "kill" }] as const;
+const REPLACEMENTS = [{ kind: "partition", shape: "isolate" }, { kind: "kill" }] as const;
 const NODES_MAX = 5;
 /** The replacement fault ends this long before the time of the failure, so that its node has time to return. */
 const RETURN_US = 100_000;
-const LATELY_US = 600_000;
+const RECENT_US = 600_000;
 
 /**
  * Returns the pass that tries a single partition or kill as the whole plan. It uses only fault kinds that the scenario
  * allows, and does nothing if the scenario has its own plan, because the system need not survive other faults.
  */
-export function bluntFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" | "plan" | "nodeNames">): Pass {
-  const forms = plan === undefined ? BLUNT.filter(({ kind }) => faults.kinds.includes(kind)) : [];
+export function singleFault({ faults, plan, nodeNames }: Pick<Scenario, "faults" | "plan" | "nodeNames">): Pass {
+  const forms = plan === undefined ? REPLACEMENTS.filter(({ kind }) => faults.kinds.includes(kind)) : [];
   return trying("plan", (failing) => {
     const { input } = failing;
     const [first, ...others] = input.plan.faults;
-    const isBlunt = others.length === 0 && BLUNT.some(({ kind }) => kind === first?.kind);
-    if (first === undefined || (isBlunt && input.settings["isSliced"] === true)) return [];
+    const isReplacement = others.length === 0 && REPLACEMENTS.some(({ kind }) => kind === first?.kind);
+    if (first === undefined || (isReplacement && input.settings["isSliced"] === true)) return [];
     // Turn on `isSliced` in the same attempt, since replacing the plan changes the schedule anyway.
     const sliced = withSettings(input, { isSliced: true });
     const count = Math.min(NODES_MAX, Number(input.settings["nodes"]));
@@ -45,7 +45,7 @@ function windowsOf(failing: Failing): readonly { readonly atUs: number; readonly
   const startUs = endUs - Number(input.settings["chaosUs"]);
   const untilUs = Math.min(endUs, failedUs(failing) - RETURN_US);
   const firstUs = Math.min(...input.plan.faults.map(({ struck }) => struck?.timeUs ?? endUs));
-  return [firstUs, Math.max(startUs, untilUs - LATELY_US)]
+  return [firstUs, Math.max(startUs, untilUs - RECENT_US)]
     .flatMap((atUs) => [1, 2].map((share) => ({ atUs, forUs: Math.floor((untilUs - atUs) / share) })))
     .filter(({ forUs }) => forUs > 0);
 }

@@ -30,7 +30,7 @@ type EndedRun = {
   readonly properties: RunLine["properties"];
 };
 
-export class ExcusedRuns {
+export class ToleratedRuns {
   readonly #options: Pick<CampaignOptions, "workers" | "timeLimitMs">;
   readonly #executor: Executor;
   readonly #records: Records;

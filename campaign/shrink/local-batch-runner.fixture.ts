@@ -1,21 +1,21 @@
-/** A laboratory without processes, for tests and measurements: `execute` may be that of a mutant. */
+/** A batch runner without processes, for tests and measurements: `execute` may be that of a mutant. */
 import type { execute } from "../../run/execute.ts";
 import type { RunOptions } from "../../run/run-options.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
-import type { Laboratory } from "./laboratory.ts";
+import type { BatchRunner } from "./batch-runner.ts";
 
 type Execute = typeof execute;
 
 /** `runsMax`: what comes after this many runs has no result, as when the search is interrupted. */
-export function localLaboratory(
+export function localBatchRunner(
   execute: Execute,
   subject: Scenario,
   workers = 1,
   runsMax: number = Number.POSITIVE_INFINITY,
-): Laboratory {
+): BatchRunner {
   let runs = 0;
   return {
     workers,

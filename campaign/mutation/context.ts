@@ -3,7 +3,7 @@ import type { Job } from "../workers/protocol.ts";
 import type { RunPlan } from "../runs/run-plan.ts";
 import type { Subject } from "./subject.ts";
 
-export type Bench = {
+export type TrialContext = {
   /** The runs of the campaign against which mutants are tested. A run is identified by its index in this plan. */
   readonly runs: RunPlan;
   /** The budget of processor time for the unmutated runs together, and for the runs of each mutant. */

@@ -22,7 +22,7 @@ export type RunsAs = Pick<
 >;
 
 /** Executes batches of run inputs in parallel. */
-export type Laboratory = {
+export type BatchRunner = {
   /** The number of inputs that can run at the same time. */
   readonly workers: number;
   /** Runs the inputs, and returns their results in the same order. A result is undefined if the run was cancelled. */
