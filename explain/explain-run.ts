@@ -1,4 +1,7 @@
-/** Explains a failing run: reruns it under other schedules in worker processes, and records it and its contrasts here. */
+/**
+ * Entry point for explaining a failing run. Reruns under other schedules execute in worker processes. The traced runs
+ * (the failing run, and its repetitions without a fault) execute in this process.
+ */
 import { explain, type Explanation } from "./reruns/explain.ts";
 import { kindsIn, type Recording, record, SITE_EVENTS_MAX } from "./reruns/recording.ts";
 import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
@@ -24,16 +27,16 @@ import { failsLike } from "../run/script/records.ts";
 import { knownLoopOf } from "../run/stuck/hangs.ts";
 import { Executor } from "../campaign/workers/executor.ts";
 
-/** A run with its trace, and how others are run like it. */
+/** A traced run, with everything needed to execute variants of it. */
 export type ExplainableRun = {
   readonly outcome: RunOutcome;
   readonly scenario: Scenario;
   readonly as: RunsAs;
-  /** The tool's, or that of a mutant. */
+  /** The function that executes a run: Seedbed's own, or that of a mutant (a build with a bug patched in). */
   readonly execute: typeof execute;
-  /** The runner of a mutant; absent: the tool's. */
+  /** The entry module of the workers if the run used a mutant (a patched build). Absent for the normal build. */
   readonly runnerEntry?: URL | undefined;
-  /** What the control runs of its campaign found. */
+  /** The violations found by the campaign's control runs, which inject no faults. */
   readonly controls?: readonly ControlFinding[];
 };
 
@@ -41,24 +44,27 @@ export type AskOptions = {
   readonly workers: number;
   readonly signal: AbortSignal;
   readonly onProgress?: ((text: string) => void) | undefined;
-  /** The story has every step, instead of a selection. */
+  /** If true, the explanation lists every step instead of a selection. */
   readonly hasAllSteps?: boolean | undefined;
-  /** Gets the recording of the failing run. */
+  /** Called with the recording of the failing run. */
   readonly onRecorded?: ((recording: Recording) => void) | undefined;
-  /** Gets the runs that are traced, for use elsewhere: the failing one, and then each without a suspect. */
+  /** Called for each traced run: first the failing run, then each repetition `without` a suspected fault. */
   readonly onTraced?: (outcome: RunOutcome, without?: Suspect) => void;
 };
 
 const CONTRASTS_MAX = 6;
-/** No further run without a fault begins once they have had this many events. */
+/** Event budget for the repetitions that omit a fault. Once their total exceeds it, no further repetition starts. */
 const CONTRAST_EVENTS_MAX = 80_000;
 
-/** Null: it did not fail, or has no plan and no operations that could be changed. */
+/**
+ * Returns the input and details of a failing run. Returns null if the run did not fail, or has no plan and no
+ * operations to vary.
+ */
 export function failingIn({ result, history, verdicts, faultWindows }: RunOutcome): Failing | null {
   return result.verdict === "failed" ? failingOf({ result, history, verdicts, faultWindows, trace: [] }) : null;
 }
 
-/** `run` is one for which `failingIn` is not null. Null when it was stopped before the end. */
+/** Explains a run for which `failingIn` is not null. Returns null if `options.signal` aborts the work. */
 export async function explainRun(run: ExplainableRun, options: AskOptions): Promise<Explanation | null> {
   const { workers, signal } = options;
   const batchRunner = new Executor({ entry: run.runnerEntry, signal }).batchRunner({ workers });
@@ -69,7 +75,7 @@ export async function explainRun(run: ExplainableRun, options: AskOptions): Prom
   }
 }
 
-/** Executes the run again, with the contents and the source lines of its steps. */
+/** Executes the run again, and records the message contents and source lines of its steps. */
 export function recordWhole({
   outcome,
   scenario,
@@ -82,7 +88,7 @@ export function recordWhole({
     scenario,
     kindsIn(outcome),
     events - SITE_EVENTS_MAX,
-    // The findings of a service say what a crash lost.
+    // A service's findings already report what a crash lost, so its file operations are not recorded.
     new Set(scenario.service === undefined ? storingHosts(outcome) : []),
   );
 }
@@ -92,7 +98,7 @@ export async function explainIn(
   { outcome, scenario, execute, as: recordedAs, controls = [] }: ExplainableRun,
   { signal, onProgress, hasAllSteps, onRecorded, onTraced }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
-  // Only the first violation is explained, so a run that was recorded past it ends there.
+  // Only the first violation is explained, so stop there even if the original run continued past it.
   const { goesOnAfterMonitors: _, ...as } = { ...recordedAs, ...knownLoopOf(outcome.result) };
   const { scenario: __, ...how } = as;
   const { events } = outcome.result;
@@ -112,7 +118,7 @@ export async function explainIn(
     { onRerun },
   );
   if (explanation === null) return null;
-  const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
+  const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // A failed run has an invalid property.
   const contrasts: Contrast[] = [];
   const faults = [...explanation.faults];
   let spent = 0;
@@ -153,8 +159,9 @@ export async function explainIn(
 }
 
 /**
- * The control run of a campaign. A fault also shifts the schedule, so a failure that needs none can vanish with any single
- * one. It is skipped if reruns under other schedules have shown that a fault is needed.
+ * Returns true if the input fails in the same way with all faults removed, as in a campaign's control run. A fault also
+ * shifts the schedule, so removing a single fault can hide a failure that needs none. Returns false without running if
+ * the reruns have already shown that a fault is needed.
  */
 async function failsWithoutFaults(
   batchRunner: BatchRunner,

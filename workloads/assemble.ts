@@ -1,4 +1,4 @@
-/** Makes a scenario from a user's definition and the parts of one workload. */
+/** Builds a scenario from a user's definition and the parts that one ready workload supplies. */
 import type { z } from "zod";
 import { ACTION_ROW } from "../run/actions/actions.ts";
 import { HALF_OPEN } from "../run/verdict/connections.ts";
@@ -40,7 +40,10 @@ import { callLogOf } from "../run/calls/call-log.ts";
 import { workloadTopics } from "../run/verdict/tested.ts";
 import { reordersByDefault } from "../runtime/guest-bridge/file-order.ts";
 
-/** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
+/**
+ * How long TCP retransmits before it gives up, as on Linux. A shorter limit would let partitions cause half-open
+ * connections that production would not have.
+ */
 const USER_TIMEOUT_US = 924_600_000;
 
 const NO_ACTIONS = { what: "actions (hasActions is true, but no program has any)", unless: ACTION_ROW };
@@ -50,7 +53,7 @@ const SILENT: LeftOut[number] = {
   applies: ({ network }) => network.connectionsOpened > 0,
 };
 
-/** A library may need a minute of real time for thousands of items. */
+/** Limit of real time for one run with thousands of operations at once. A library may need a minute for those. */
 const BULK_RUN_MS = 180_000;
 
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
@@ -61,11 +64,16 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
   Stressed & {
     /** The schemas of the fields that only this workload has. */
     readonly fields: z.ZodRawShape;
-    /** What a script may invoke. */
+    /** The names of the operations that a script may invoke. */
     readonly operationNames: readonly string[];
-    /** The operations that change the system. The account takes all others for reads. */
+    /**
+     * The names of the operations that change the system. The summary of what was tested counts all others as reads.
+     */
     readonly writes: readonly string[];
-    /** Called at each boot of a participant. */
+    /**
+     * Returns the client, or its `invoke` function, that executes operations on a participant. Called at each boot of
+     * the participant.
+     */
     readonly invoker: (participant: Participant<Functions>, context: ScenarioContext) => Client["invoke"] | Client;
     readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
   };
@@ -199,7 +207,8 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
           ...(!claim && { of: ["all"], about: "all hosts run after the chaos phase" }),
         },
         ...settingFor("acceptsInOrder"),
-        // The other workloads observe each call to its end, however late that is.
+        // Only workloads with history checks need this setting. The others observe each call until it ends, however
+        // late that is.
         ...(parts.scenario.checks && settingFor("checksLateAnswers")),
         ...(isLibrary && { storm: FEW_STORMS }),
         runSize: sizeSetting(sizes),
@@ -225,7 +234,9 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
 
 const attempts: WeakMap<ScenarioContext, Map<string, number>> = new WeakMap();
 
-/** Returns the counts of attempts, which all boots of a run share. In older repros, each boot counts its own. */
+/**
+ * Returns the counters of attempts, which all boots of a run share. In older repros, each boot has its own counters.
+ */
 function attemptsOf(context: ScenarioContext): Map<string, number> {
   if (!attempts.has(context) || !behavioursOf(context.settings).countsAttemptsPerRun) attempts.set(context, new Map());
   return attempts.get(context)!;
@@ -239,19 +250,22 @@ function only(count: number, about: string): Setting {
   return { kind: "choice", of: [count], about };
 }
 
-/** A chaos phase of 20 to 40 times the system's own time scale, within 10 and 300 s. */
+/**
+ * Returns a setting for a chaos phase of 20 to 40 times `scaleUs`, the system's own time scale, clamped to between 10
+ * and 300 s.
+ */
 export function chaosFor(scaleUs: number): { readonly chaosUs: Setting } {
   const min = Math.min(Math.max(20 * scaleUs, 10_000_000), 150_000_000);
   const about = "length of the chaos phase, in microseconds";
   return { chaosUs: { kind: "integer", min, max: 2 * min, isExtensible: true, about } };
 }
 
-/** These steps, 10 ms apart. */
+/** Plans `steps` as operations of one process, 10 ms apart. */
 export function stepsOf(process: number, ...steps: readonly Step[]): PlannedOperation[] {
   return steps.map((step) => ({ process, afterUs: 10_000, ...step }));
 }
 
-/** The same steps for every participant. */
+/** Plans the same steps for every participant. */
 export function byEach({ clients }: ScenarioContext, ...steps: readonly Step[]): PlannedOperation[] {
   return clients.flatMap((_, process) => stepsOf(process, ...steps));
 }

@@ -1,4 +1,7 @@
-/** The optional `atRest()` of any participant: what is still wrong once all is quiet, such as a leaked connection. */
+/**
+ * Checks the optional `atRest()` function of participants, which reports what is still wrong once the system is idle,
+ * such as a leaked connection.
+ */
 import type { PlainJson } from "../checkers/history.ts";
 import { callLogOf } from "../run/calls/call-log.ts";
 import type { Eventually } from "../run/scenario.ts";
@@ -9,7 +12,10 @@ import { type Problem, participantsOf, polled, type Stage } from "./polling.ts";
 const TEXT_MAX = 200;
 const MESSAGES_MAX = 20;
 
-/** It waits for the `others`, since their questions are work for the participants. */
+/**
+ * Returns the condition that no participant's `atRest()` reports a problem. It is polled only after the `others`
+ * conditions hold, since polling those keeps the participants busy.
+ */
 export function atRest(stage: Stage, others: readonly Eventually[]): Eventually {
   const log = callLogOf(stage.control);
   const condition = polled<Startable>(stage, {

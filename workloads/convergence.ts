@@ -1,4 +1,7 @@
-/** For `replicas`: what is wrong with the reports of the replicas, given the edits that were made. */
+/**
+ * The convergence check of the `replicas` workload: compares what the replicas report with each other, and with the
+ * edits that were made.
+ */
 import type { Difference } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { canonicalText, countsOf } from "../checkers/values.ts";
@@ -12,7 +15,10 @@ export type Ledger = {
   readonly remove: Map<string, Entry[]>;
   /** For each item that may have been updated, the names of its fields before the first update. */
   readonly updated: Map<string, readonly string[]>;
-  /** For each key or item, the values of its updates, and with an edition their acknowledgements. */
+  /**
+   * For each key or item, the values that its updates wrote. With an edition, `overwrite` records their
+   * acknowledgements.
+   */
   readonly offered: Map<string, readonly string[]>;
   readonly overwrite: Map<string, Entry[]>;
 };
@@ -28,7 +34,10 @@ export function ledgerOf(context: ScenarioContext): Ledger {
 
 export type Records = { readonly [item: string]: { readonly [field: string]: PlainJson } };
 
-/** The optional parts are absent if the participant lacks their function, or the run does not use it. */
+/**
+ * What one replica reports when it is polled. An optional field is absent if the participant lacks that function, or
+ * the run does not use it.
+ */
 export type Report = {
   readonly items: readonly PlainJson[];
   readonly state: PlainJson;
@@ -41,7 +50,10 @@ type Named = Report & { readonly host: string };
 
 const STRAY = "an item was never added";
 
-/** The text is that of the first problem, and the kinds are those of all. */
+/**
+ * Returns what is wrong with the replicas' reports, or null. The text describes the first problem, and `kinds` lists
+ * all of them.
+ */
 export function problemWith(ledger: Ledger, answers: ReadonlyMap<string, PlainJson>): Problem | null {
   const reports = [...answers].map(([host, report]) => ({ host, ...(report as Report) }));
   const ofData = divergence(ledger, reports) ?? recordProblem(ledger, reports) ?? serverProblem(reports);
@@ -57,7 +69,7 @@ function unsettled(reports: readonly Named[]): Problem | null {
   return hosts.length === 0 ? null : { text, about: hosts, kinds: ["a replica does not settle"] };
 }
 
-/** Each item is either gone or whole, and has the same record everywhere. */
+/** Checks that each item is either fully removed or complete, and has the same record on every replica. */
 function recordProblem({ add, updated }: Ledger, reports: readonly Named[]): Problem | null {
   for (const { host, items, records } of reports) {
     if (records === undefined) return null;
@@ -76,9 +88,9 @@ function recordProblem({ add, updated }: Ledger, reports: readonly Named[]): Pro
   return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the records differ"] };
 }
 
-/** For replicas that agree. */
+/** Compares the server's items with the replicas' items. The replicas must already agree with each other. */
 function serverProblem(reports: readonly Named[]): Problem | null {
-  const { items, serverItems = items } = reports[0]!; // there is at least one participant
+  const { items, serverItems = items } = reports[0]!; // There is at least one participant.
   const own = countsOf(items);
   const server = countsOf(serverItems);
   const wrong = [...new Set([...items, ...serverItems])].filter((item) => own.get(item) !== server.get(item));
@@ -103,7 +115,7 @@ function divergence({ add, remove, updated }: Ledger, reports: readonly Named[])
   const at = ({ host, timeUs }: Entry): string => `${host} acknowledged at ${Math.round(timeUs / 1000)} ms`;
   const problems = [...add].flatMap(([item, [added]]) => {
     const removals = remove.get(item) ?? [];
-    // An update may win over a removal.
+    // An updated item may survive its removal, because an update may win over a removal.
     const removed = !updated.has(item) && removals.find(({ isCertain }) => isCertain);
     const holders = hostsWith(item, (n) => n > 0);
     const others = hostsWith(item, (n) => n === 0);
@@ -143,7 +155,10 @@ export function stateProblem(reports: readonly Pick<Named, "host" | "state">[]):
   return differences.length === 0 ? null : { text: "the replicas differ.", differences, kinds: ["the states differ"] };
 }
 
-/** How far an edit has travelled, which distinguishes a loss near its author from one on its way to the others. */
+/**
+ * Describes how far an edit has propagated. This distinguishes a loss at its author from a loss on the way to other
+ * replicas.
+ */
 function reachOf(
   edit: string,
   authors: readonly (Entry | undefined)[],
@@ -156,13 +171,16 @@ function reachOf(
   return isOwn ? `${edit} is only on its author` : `${edit} reached another replica, but is missing on some`;
 }
 
-/** Between the first replica and the first other one with another value. */
+/**
+ * Returns the difference between the first replica and the first other replica with a different value. Empty if all
+ * agree.
+ */
 function unequal<T extends { host: string }>(
   reports: readonly T[],
   about: string,
   of: (it: T) => PlainJson,
 ): Difference[] {
-  const one = reports[0]!; // there is at least one participant
+  const one = reports[0]!; // There is at least one participant.
   const other = reports.find((each) => canonicalText(of(each)) !== canonicalText(of(one)));
   return other === undefined
     ? []

@@ -1,4 +1,4 @@
-/** What the definitions of all workloads have in common, and its validation. See docs/simulation/workloads.md. */
+/** The fields that all workload definitions share, and their validation. See docs/simulation/workloads.md. */
 import { z } from "zod";
 import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue.ts";
 import { type FaultKind, isLasting, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
@@ -13,30 +13,30 @@ import { EDITIONS } from "./editions.ts";
 
 export type Awaitable<T> = T | PromiseLike<T>;
 
-/** A function returns this if it certainly did nothing, as a follower that accepts no writes. */
+/** A participant's function returns this if the call certainly had no effect, as when a follower rejects a write. */
 export type Refused = "refused";
 
-/** A Node program or module: its path from the calling file, alone or with the options of a guest. */
+/** A Node program or module: its path relative to the calling file, alone or with the options of a guest. */
 export type GuestFile = string | URL | ({ readonly file: string | URL } & GuestOptions);
 
 /** The host names that a program needs. Guests find them in the variables PEERS and SERVERS, separated by commas. */
 export type Neighbors = {
-  /** For a participant the other participants, and for a server the other servers. */
+  /** The host names of the other participants (for a participant), or of the other servers (for a server). */
   readonly peers: readonly string[];
   /** The names of all servers. */
   readonly servers: readonly string[];
 };
 
 /**
- * A Node program, an emulator such as `redisServer` or `etcd()`, or a program that uses a `Host`. What that returns is
- * its handle in a script.
+ * The program of a server: a Node program, an emulator such as `redisServer` or `etcd()`, or a function that uses a
+ * `Host`. In a script, that function's result is the host's handle.
  */
 export type Server =
   | GuestFile
   | ((host: Host, neighbors: Neighbors) => void | Promise<void>)
   | ((host: Host, neighbors: Neighbors) => void);
 
-/** What every participant may have besides the functions of its workload. */
+/** The optional functions that any participant may have, in addition to those of its workload. */
 export type Startable = {
   /**
    * Asynchronous set-up, called once at each boot. No other function is called before it has finished. If it throws,
@@ -44,30 +44,33 @@ export type Startable = {
    */
   readonly start?: () => unknown;
   /**
-   * Returns what is still wrong once all is quiet after healing, such as a leaked connection, or nothing. An error that
-   * it throws counts as something wrong. It is called after the workload's own conditions have come true, and again
-   * until it returns nothing or `withinUs` has passed. For example: `() => pool.totalCount > pool.idleCount && "a
-   * connection is checked out"`.
+   * Returns a description of what is still wrong once the system is idle after healing, such as a leaked connection, or
+   * nothing if all is well. A thrown error counts as a problem. It is called after the workload's own conditions hold,
+   * and repeatedly until it returns nothing or `withinUs` has passed. For example: `() => pool.totalCount >
+   * pool.idleCount && "a connection is checked out"`.
    */
   readonly atRest?: () => unknown;
   /**
-   * Further things to do during the faults, such as a compaction. Each must preserve the guarantee. A server can have
-   * them too. See docs/simulation/workload-faults.md#actions.
+   * Extra functions that Seedbed calls during the faults, such as a compaction. Each must preserve the workload's
+   * guarantee. A server can have actions too. See docs/simulation/workload-faults.md#actions.
    */
   readonly actions?: { readonly [name: string]: () => unknown };
 };
 
 /** The fault kinds that the system claims to survive. A list replaces the workload's default. */
 export type Survived = {
-  /** Exactly these kinds reach the servers. */
+  /** The fault kinds to inject on the servers, replacing the default. */
   readonly servers?: readonly FaultKind[];
-  /** Exactly these kinds reach the participants. */
+  /** The fault kinds to inject on the participants, replacing the default. */
   readonly participants?: readonly FaultKind[];
-  /** More kinds, besides the default: `{ servers: ["kill"] }` for a server that keeps its data on disk. */
+  /** Fault kinds to add to the default, such as `{ servers: ["kill"] }` for a server that keeps its data on disk. */
   readonly also?: Pick<Survived, "servers" | "participants">;
-  /** Hosts that faults never target, or for each host the kinds that do not: `{ db: ["kill"] }`. */
+  /** Hosts that faults never target, or for each host the fault kinds that never target it: `{ db: ["kill"] }`. */
   readonly spared?: Spared;
-  /** On how many hosts of a run `wipe` and the kinds that damage a disk are injected, if any is named. Default: 1. */
+  /**
+   * Maximum number of hosts per run that get a `wipe` or disk damage. Requires that such a fault kind is listed.
+   * Default: 1.
+   */
   readonly lastingHarmMax?: number;
 };
 
@@ -86,18 +89,19 @@ const PASSED = [
   "hasProductionLimits",
 ] as const;
 
-/** The fields that every workload takes. `Functions` are what its participant supplies. */
+/** The fields that every workload takes. `Functions` is the type of the functions that its participant supplies. */
 export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
   /**
-   * Selects the defaults that this release recommends. Set it in every new test. With "0.8", `stress` and
+   * Selects the defaults that a release recommends. Set it in every new test. With "0.8", `stress` and
    * `hasProductionLimits` default to true, a call that throws or never returns fails a run without faults, and most
    * runs are small. "0.9" also requires calls to end and writes to work again after faults, reorders file calls, and
    * varies the length of values. "0.10" also calls a library in the tick in which it was created.
    */
   readonly edition?: "0.8" | "0.9" | "0.10";
   /**
-   * About how many calls each participant makes in every run. The chaos phase is scaled alike, and no run draws a load
-   * or a bulk. Default: the workload's usual number, and with an `edition` also fewer.
+   * The approximate number of calls that each participant makes in every run. The chaos phase is scaled to match, and
+   * no run adds extra load or thousands of operations at once. Default: the workload's usual number; with an `edition`,
+   * some runs make fewer.
    */
   readonly calls?: number;
   /**
@@ -105,24 +109,27 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * code and causes, and in a text such as "take() threw Error: empty".
    */
   readonly expectedErrors?: readonly (string | RegExp)[];
-  /** The functions that may wait forever, such as one that takes from an empty queue. */
+  /** The names of the functions that may wait forever, such as one that takes from an empty queue. */
   readonly mayWait?: readonly string[];
   /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
   readonly server?: Server;
   /**
-   * How many run `server` (default 1). Or, without `server`, a program for each host name: `{ db: redisServer, api:
-   * "./api.js" }`.
+   * The number of hosts that run `server` (default 1). Or, without `server`, a program for each host name: `{ db:
+   * redisServer, api: "./api.js" }`.
    */
   readonly servers?: number | { readonly [name: string]: Server };
-  /** A module that exports the functions, a Go program, or a function of a `Host` that returns them. Each boot loads it again. */
+  /**
+   * The code under test on each participant: a module that exports the workload's functions, a Go program, or a
+   * function of a `Host` that returns those functions. It is loaded again at each boot.
+   */
   readonly participant: GuestFile | ((host: Host, neighbors: Neighbors) => Awaitable<Functions & Startable>);
-  /** How many participants there are. Default: 3; for a `queue` with servers, 1 to 3. */
+  /** The number of participants. Default: 3; for a `queue` with servers, 1 to 3. */
   readonly participants?: number;
-  /** What the system claims to survive. docs/simulation/workload-faults.md#faults has the defaults. */
+  /** The faults that the system claims to survive. docs/simulation/workload-faults.md#faults lists the defaults. */
   readonly faults?: Survived;
   /**
-   * The system keeps working while a minority of its servers stays down, which half of the runs then require. Without
-   * servers, this is about the participants. A list names the replicas among the servers. Default: not tested.
+   * Claims that the system keeps working while a minority of its servers stays down. Half of the runs then test that.
+   * Without servers, it applies to the participants. A list names the servers that are replicas. Default: not tested.
    */
   readonly survivesMinorityDown?: boolean | readonly string[];
   /**
@@ -130,22 +137,25 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * or "internet" for `replicas`.
    */
   readonly latency?: LatencyPreset;
-  /** After this time, the participant goes on with its next operation. A late answer is still checked. Default: 2 s. */
+  /**
+   * How long a participant waits for a call before it starts its next operation. A late result is still checked.
+   * Default: 2 s.
+   */
   readonly timeoutUs?: number;
   /** How long the system may need to recover after the faults have ended. Default: 120 s. */
   readonly withinUs?: number;
   /**
-   * Some runs also have concurrent calls of one participant, thousands of items at once, and restarts of `postgres()`
-   * and `etcd()`. Default: true with an `edition`, and otherwise false.
+   * If true, some runs also have concurrent calls on one participant, thousands of items at once, and restarts of
+   * `postgres()` and `etcd()`. Default: true with an `edition`, and otherwise false.
    */
   readonly stress?: boolean;
   /**
-   * In some runs, a TCP connection stays open and carries no more data, until one end closes it. Default: false. Set it
-   * if your client has heartbeats.
+   * If true, in some runs a TCP connection stays open but delivers no more data, until one end closes it. Default:
+   * false. Set it if your client has heartbeats.
    */
   readonly hasSilentConnections?: boolean;
   /**
-   * Whether the `actions` that a program exports are meant for Seedbed. Default: they are, unless one of them needs
+   * Whether Seedbed should call the `actions` that a program exports. By default it does, unless one of them needs
    * arguments, or has the name of one of the workload's functions.
    */
   readonly hasActions?: boolean;
@@ -206,18 +216,21 @@ const COMMON = {
   hasState: z.boolean().optional(),
 };
 
-/** Throws UsageError for the first mistake. `own` has the fields that only this workload has. */
+/**
+ * Validates a definition, and throws UsageError for the first mistake. `own` has the schemas of the fields that only
+ * this workload has.
+ */
 export function requireDefinition(workload: string, definition: Definition<never>, own: z.ZodRawShape): void {
   const complain = (path: string, what: string): never => {
     throw new UsageError(`${workload}(): ${path && `${path}: `}${what}\ndocs/api/workloads.md lists the fields.`);
   };
   const shape = { ...COMMON, ...own };
   const issues = z.strictObject(shape).safeParse(definition).error?.issues ?? [];
-  // A misspelt field may be the one that is missing.
+  // Report an unknown field first, because it may be a misspelling of a missing field.
   const issue = issues.find(({ code }) => code === "unrecognized_keys") ?? issues[0];
   const path = formatPath(issue?.path ?? []);
   if (issue?.code === "unrecognized_keys") {
-    const key = issue.keys[0]!; // the issue is about at least one key
+    const key = issue.keys[0]!; // This issue always names at least one key.
     complain(path, `no field "${key}". ${suggestion(key, Object.keys(NESTED[path] ?? shape), "Fields")}`);
   }
   if (issue !== undefined) complain(path, describeIssue(issue, valueAt(definition, issue.path)));
@@ -236,7 +249,10 @@ export function requireDefinition(workload: string, definition: Definition<never
     complain("survivesMinorityDown", `needs at least three of the nodes, which are ${nodes.join(", ")}.`);
 }
 
-/** The scenario would refuse these kinds too, but it would name fields that a workload does not have. */
+/**
+ * Rejects fault kinds that a workload cannot use. The scenario would reject them too, but its message would name fields
+ * that a workload does not have.
+ */
 function requireKinds(definition: Definition<never>, complain: (path: string, what: string) => never): void {
   const { faults } = definition;
   for (const [path, named] of Object.entries({ faults, "faults.also": faults?.also }))
@@ -250,7 +266,7 @@ function requireKinds(definition: Definition<never>, complain: (path: string, wh
       }
 }
 
-/** The servers, or without any the participants. */
+/** Returns the host names of the servers or, if there are no servers, of the participants. */
 export function nodesOf(definition: Pick<Definition<never>, "server" | "servers" | "participants">): string[] {
   const { servers = 1, participants = 3 } = definition;
   const length = hasServers(definition) ? servers : participants;

@@ -1,32 +1,40 @@
 /**
- * One record for each `edition` of a workload's definition. Each inherits from the one before, and other code asks for
- * a field, never for the name of an edition. A default or check that could fail a working test belongs to the next one.
+ * The defaults and checks of each `edition` that a workload's definition can select. Each edition inherits from the
+ * previous one. Other code tests a field, never the name of an edition. A new default or check that could fail a
+ * working test belongs to the next edition.
  */
 import type { CallChecks } from "../run/calls/call-log.ts";
 import type { Behaviour, Behaviours } from "../sim/behaviours.ts";
 
 export type Edition = CallChecks & {
-  /** A stored repro without this behaviour keeps its run when its test moves to this edition. */
+  /**
+   * The behaviour flag that a run needs for this edition to apply, or null. An older repro lacks the flag, so it
+   * replays unchanged after its test moves to this edition.
+   */
   readonly requires: Behaviour | null;
-  /** The values of the fields that a definition leaves open. */
+  /** The values of the fields that a definition leaves unset. */
   readonly defaults: { readonly stress?: true; readonly hasProductionLimits?: true };
-  /** Most runs are small, some have no faults, and each class of runs gets a share of the campaign's events. */
+  /**
+   * If true, most runs are small, some have no faults, and each class of runs gets a share of the campaign's events.
+   */
   readonly hasRunClasses: boolean;
-  /** A run that the checker cannot decide may pass if enough smaller runs near it hold. */
+  /** If true, a run that the checker cannot decide may pass if enough smaller variations of it pass. */
   readonly allowsUndecided: boolean;
-  /** Plans also have the conditions "late-messages" and "minority-failover". */
+  /** If true, plans may also use the fault conditions "late-messages" and "minority-failover". */
   readonly hasLateConditions: boolean;
-  /** `replicas` fails replicas that agree only because every update is lost. */
+  /** If true, the `replicas` workload fails a run whose replicas agree only because every update was lost. */
   readonly findsLostUpdates: boolean;
-  /** A `state(...args)` is compared even if it yields nothing on any host. */
+  /**
+   * If true, an exported `state(...args)` function is compared across hosts even if it returns nothing on every host.
+   */
   readonly comparesForwardedState: boolean;
-  /** `election` requires the `token()` of the final leader to work. */
+  /** If true, the `election` workload requires that the final leader's `token()` does not throw. */
   readonly checksLeaderToken: boolean;
-  /** The overlapping file calls of guests take effect in any order. */
+  /** If true, a guest's overlapping file calls take effect in any order. */
   readonly reordersFileCalls: boolean;
-  /** Generated values have different lengths. */
+  /** If true, generated values have different lengths. */
   readonly variesLengths: boolean;
-  /** In some runs, a participant is loaded only when its first call arrives. */
+  /** If true, in some runs a participant is loaded only when its first call arrives. */
   readonly startsOnDemand: boolean;
 };
 
@@ -78,7 +86,7 @@ const EDITION_010: Edition = {
   startsOnDemand: true,
 };
 
-/** The oldest is first. */
+/** The editions by name, oldest first. */
 export const EDITIONS: { readonly [name: string]: Edition } = {
   "0.8": EDITION_08,
   "0.9": EDITION_09,
@@ -89,13 +97,16 @@ export const NEWEST_EDITION: string = Object.keys(EDITIONS).at(-1)!;
 
 type Named = { readonly edition?: string | undefined };
 
-/** The record of a definition. Given the behaviours of a run, it is the newest one up to that which the run supports. */
+/**
+ * Returns the edition that a definition selects. Given a run's `behaviours`, it falls back to the newest earlier
+ * edition that the run supports.
+ */
 export function editionOf({ edition = "" }: Named, behaviours?: Behaviours): Edition {
   const upToOwn = Object.values(EDITIONS).slice(0, Object.keys(EDITIONS).indexOf(edition) + 1);
   return upToOwn.findLast(({ requires }) => requires === null || (behaviours?.[requires] ?? true)) ?? NO_EDITION;
 }
 
-/** The definition with its edition's value in each field that it leaves open. */
+/** Returns the definition with its edition's default in each unset field. */
 export function withEditionDefaults<T extends Named>(definition: T): T {
   const open = Object.entries(editionOf(definition).defaults).filter(
     ([name]) => Reflect.get(definition, name) === undefined,

@@ -19,17 +19,23 @@ import { behavioursOn } from "../sim/behaviours.ts";
 import { editionOf } from "./editions.ts";
 
 export type ElectionFunctions = {
-  /** Whether this participant believes that it leads. It is polled. */
+  /** Returns whether this participant believes that it is the leader. Seedbed polls it. */
   readonly isLeader: () => Awaitable<boolean>;
-  /** The leader's term or fencing token, an integer. */
+  /** Returns the leader's term or fencing token, an integer. */
   readonly token?: () => Token;
-  /** The host name of the participant that this one takes for the leader, or null. It is asked after healing. */
+  /**
+   * Returns the host name of the participant that this participant considers the leader, or null. It is called after
+   * healing.
+   */
   readonly leader?: () => Awaitable<string | null | undefined>;
 };
 
 export type ElectionDefinition = Definition<ElectionFunctions> & HolderGuarantee;
 
-/** One leader at a time, within `overlapUs`; no term with two leaders; and exactly one leader after healing. */
+/**
+ * Builds a scenario that tests leader election. It checks that there is one leader at a time (within `overlapUs`), that
+ * no term has two leaders, and that there is exactly one leader after healing.
+ */
 export function election(definition: ElectionDefinition): Scenario {
   return assemble(definition, {
     workload: "election",
@@ -65,14 +71,14 @@ export function election(definition: ElectionDefinition): Scenario {
 
 const isLeader: Poll<ElectionFunctions>["ask"] = (participant) => participant.read((each) => each.isLeader(), Boolean);
 
-/** `leader` is absent for a participant without that function. */
+/** One participant's view of who leads. `leader` is absent if the participant has no `leader()` function. */
 type Opinion = { readonly leads: boolean; readonly leader?: PlainJson };
 
 const opinionOf = (needsToken: boolean, participant: Participant<ElectionFunctions>): ReturnType<typeof isLeader> =>
   participant.read(async (functions) => {
     const leads: unknown = await functions.isLeader();
     if (leads === "refused") return leads;
-    // A leader whose token keeps throwing cannot act as one.
+    // Call `token()` to see whether it throws: a leader that cannot get its token cannot act as the leader.
     if (leads && needsToken) functions.token?.();
     return {
       leads: Boolean(leads),
@@ -105,7 +111,8 @@ async function follow(participant: Participant<ElectionFunctions>, tickUs: numbe
     last = state + (token?.token ?? "");
   };
   for (;;) {
-    // The token must be of the same moment. A participant that gives no answer does not act as the leader.
+    // Read the token as soon as `isLeader()` returns, so that both describe the same moment. A participant that does
+    // not respond counts as not leading.
     const answer = await participant.call(() => {
       const found = functions.isLeader();
       return found instanceof Object ? found.then(note) : note(found);

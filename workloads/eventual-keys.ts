@@ -1,4 +1,6 @@
-/** `keyValue` for caches: reads may be stale, but not for good. */
+/**
+ * The variant of the `keyValue` workload for caches: reads may be stale, but must eventually return the latest value.
+ */
 import type { PlainJson } from "../checkers/history.ts";
 import type { Moment } from "../checkers/monitor.ts";
 import { listenTo, watchMonitors } from "../run/monitors.ts";
@@ -14,7 +16,9 @@ import { behavioursOf } from "../sim/behaviours.ts";
 
 type Event = { readonly key: string; readonly value: string; readonly stage: "begun" | "done" | "refused" };
 
-/** Each key that retires is one chance for a stale value to stay. */
+/**
+ * Number of keys. They are used one after another, so each key's last write is one chance for a stale value to persist.
+ */
 const KEYS = 30;
 const OPERATIONS_PER_KEY = 8;
 const LOOK_BACK_MAX = 12;
@@ -47,7 +51,7 @@ export function eventualKeys(
       return { type: "ok", value: values };
     };
     const poll = { name: "keys-converge", ask, problemWith: problemWith.bind(null, writes) };
-    // A round reads every key, each with its own timeout.
+    // One polling round reads every key, each with its own timeout.
     const timeoutUs = KEYS * (definition.timeoutUs ?? TIMEOUT_US);
     const stage = { control, context, definition: { ...definition, timeoutUs } };
     const monitors = readsOwn ? watchMonitors(control, context.clients, options, [new OwnWrites(writes)]).monitors : [];
@@ -64,7 +68,8 @@ export function eventualKeys(
         const mayAllFail = sized(context, KEYS) < KEYS && behavioursOf(context.settings).reservesCacheReads;
         return mayAllFail ? withReserve(planned, context, () => ({ f: "read", key: "k0", value: null })) : planned;
       },
-      // Every participant has read these keys by then, so a cache that gets no invalidations any more shows.
+      // After healing, overwrite keys that participants have already read. This exposes a cache that no longer receives
+      // invalidations.
       livenessOperations: (process) => {
         const write = { f: "write", key: `k${process}`, value: `last${process + 1}` };
         return stepsOf(process, write, ...(readsOwn ? [{ ...write, f: "read", value: null }] : []));
@@ -85,14 +90,17 @@ export function eventualKeys(
   };
 }
 
-/** One schedule for all participants, so that their calls on a key overlap. No later write repairs a retired key. */
+/**
+ * Plans one shared schedule for all participants, so that their calls on a key overlap. Keys are used in turn, so no
+ * later write hides a stale value.
+ */
 const operations: Scenario["operations"] = (random, { clients, settings }) => {
   const perKey = OPERATIONS_PER_KEY * loadOf({ settings });
   const keys = sized({ settings }, KEYS);
   const count = keys * perKey;
   return Array.from({ length: count }, (_, i) => {
     const isWrite = random.chance(400_000);
-    // A key is read ahead of its turn, so that caches hold it when a fault begins.
+    // Sometimes read a key before its turn, so that caches already hold it when a fault begins.
     const ahead = !isWrite && random.chance(250_000) ? random.between(1, 3) : 0;
     const afterUs = random.chance(750_000)
       ? random.below(2 * settings.latencyUs + 1)
@@ -103,7 +111,10 @@ const operations: Scenario["operations"] = (random, { clients, settings }) => {
   });
 };
 
-/** A stale value may arrive after its key has retired, so no key is read ahead, and earlier ones are read again. */
+/**
+ * Plans the operations for read-your-writes. A stale value may arrive after its key's turn has ended, so earlier keys
+ * are read again, and no key is read early.
+ */
 const withLaterReads: Scenario["operations"] = (random, context) =>
   operations(random, context).flatMap((operation, i) => {
     const current = Math.floor(i / (OPERATIONS_PER_KEY * loadOf(context)));

@@ -1,4 +1,7 @@
-/** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
+/**
+ * Builds a workload's fault policy from its defaults, and from the kinds that the user's definition adds or
+ * substitutes.
+ */
 import { CONDITIONS, type Condition } from "../nemesis/draw/fitted/conditions.ts";
 import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts";
 import { usualKindsOf } from "../nemesis/kinds/servers.ts";
@@ -9,7 +12,7 @@ import { behavioursOf } from "../sim/behaviours.ts";
 import { type Definition, hasServers, namedKinds, namesDamage, type Server } from "./definition.ts";
 import { editionOf } from "./editions.ts";
 
-/** What a system survives that keeps nothing on disk. */
+/** The default fault kinds, which even a system that keeps nothing on disk should survive. */
 const USUAL_KINDS: readonly FaultKind[] = [
   "partition",
   "pause",
@@ -34,7 +37,7 @@ type Faulted = Pick<
   "server" | "servers" | "faults" | "stress" | "hasSilentConnections" | "edition" | "survivesMinorityDown"
 >;
 
-/** The kinds that reach participants. */
+/** Returns the fault kinds that are injected on participants. */
 export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulted, kills: boolean): FaultKind[] {
   const usual: readonly FaultKind[] = kills ? [...USUAL_KINDS, "kill"] : USUAL_KINDS;
   const silencing: readonly FaultKind[] = hasSilentConnections ? ["blackhole"] : [];
@@ -49,7 +52,7 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
   return {
     ...reachOf(definition, kills),
     impliedKinds: { nodes: hasServers(definition) ? unnamed("servers") : clients, clients },
-    // The user claims that the system survives the damage, so Seedbed does not help with a quarantine.
+    // The user claims that the system survives disk damage, so Seedbed does not quarantine the damaged node.
     ...(namesDamage(faults) && {
       lastingHarmMax: (settings) => (behavioursOf(settings).injectsNamedDamage ? (faults.lastingHarmMax ?? 1) : 0),
       selfQuarantined: UNDETECTABLE_KINDS,
@@ -81,13 +84,18 @@ function usualOn(side: "servers" | "participants", definition: Faulted): readonl
   return side === "servers" ? [...USUAL_KINDS, ...usualKindsOf(serverKindsOf(definition))] : USUAL_KINDS;
 }
 
-/** The kinds of the servers of `seedbed/guests` that bring faults or variables of their own. */
+/**
+ * Returns the `serverKind` of each server from `seedbed/guests` that has its own default faults or environment
+ * variables.
+ */
 export function serverKindsOf({ server, servers }: Pick<Definition<never>, "server" | "servers">): string[] {
   const all = typeof servers === "object" ? Object.values(servers) : [server];
   return all.flatMap((each) => (typeof each === "function" && "serverKind" in each ? String(each.serverKind) : []));
 }
 
-/** Whether any server is killed by default, and the names of those that are not. */
+/**
+ * Returns whether any server is killed by default (`isKilled`), and the names of the servers that are not (`others`).
+ */
 function restartsOf(
   { server, servers, stress }: Faulted,
   { needsNoStorage }: Kills,
@@ -99,22 +107,26 @@ function restartsOf(
 }
 
 /**
- * Whether all servers are Seedbed's own. A client library has no replicas that mask a single fault and no journal to
- * fill, and storms and load would displace the conditions and the long turns that its bugs need.
+ * True if all servers are provided by Seedbed, so that only a client library is tested. Such a library has no replicas
+ * that mask a single fault and no journal to fill. Storms and high load would only displace the fault conditions and
+ * long lock holds that its bugs need.
  */
 export function testsOnlyClients({ server, servers }: Pick<Definition<never>, "server" | "servers">): boolean {
   const all = typeof servers === "object" ? Object.values(servers) : [server];
   return all.length > 0 && all.every((each) => isRedis(each) || keepsData(each));
 }
 
-/** The hosts of Seedbed's own servers, whose durability is not under test. */
+/** Returns the hosts that run servers provided by Seedbed, whose durability is not under test. */
 export function providedHosts({ server, servers = 1 }: Pick<Definition<never>, "server" | "servers">): string[] {
   const numbered = (length: number) => Array.from({ length }, (_, i) => [`n${i + 1}`, server] as const);
   const all = typeof servers === "object" ? Object.entries(servers) : numbered(servers);
   return all.flatMap(([name, each]) => (isRedis(each) || keepsData(each) ? name : []));
 }
 
-/** Compares paths, because a scenario may have the URL from another copy of the module. */
+/**
+ * True if `server` is Seedbed's `redisServer`. It compares URLs by text, because a scenario may have the URL from
+ * another copy of the module.
+ */
 export function isRedis(server: Server | undefined): boolean {
   return server instanceof URL && server.href === redisServer.href;
 }

@@ -1,4 +1,7 @@
-/** The settings that a campaign's first runs get with an edition, and what a campaign lacks without them. */
+/**
+ * Fixes the settings of a campaign's first runs for workloads with an edition, and lists what a test without those
+ * defaults leaves untested.
+ */
 import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../run/settings.ts";
 import type { Definition } from "./definition.ts";
@@ -10,9 +13,10 @@ import { PER_MILLION_IN_PERCENT, SHARES } from "../run/fitted/shares.ts";
 type FirstRuns = { readonly [setting: string]: { readonly [run: number]: SettingValue } };
 
 /**
- * A campaign begins with small runs, whose failures come soon and are easy to read. Only a run without faults can blame
- * each call for its error or hang, and a short campaign would often draw none. So four of its first 20 runs have no
- * faults, each with another kind of concurrency. The first has no bursts, which would excuse a timeout.
+ * Returns the fixed values of settings, by run number. A campaign begins with small runs, whose failures come early and
+ * are easy to read. Only a run without faults can treat every error or hang as a failure, and a short campaign would
+ * often draw no such run. So four of the first 20 runs have no faults, each with a different kind of concurrency. The
+ * first of them has no bursts of calls, which would excuse a timeout.
  */
 const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
   runSize: { ...[small, small, medium, small, small, medium, small, medium, small, full], 12: full },
@@ -26,7 +30,7 @@ const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
   startsOnDemand: { 0: false, 1: true, 2: false, 7: true, 17: true },
 });
 
-/** The workload's settings, with the edition's values for the first runs of a campaign. */
+/** Returns the workload's settings, with the edition's fixed values for the first runs of a campaign. */
 export function withFirstRuns(
   definition: Pick<Definition<never>, "edition">,
   sizes: RunSizes,
@@ -40,7 +44,10 @@ export function withFirstRuns(
   return Object.fromEntries(fixed);
 }
 
-/** What a campaign reports as untested: the defaults that the test lacks, and those that none of its seeds drew. */
+/**
+ * Returns what a campaign reports as untested: defaults that the test has not enabled, and enabled variations that no
+ * seed drew.
+ */
 export function unselected(definition: Definition<never>, ofStress: LeftOut): LeftOut {
   const { stress } = definition;
   const { checksCalls } = editionOf(definition);

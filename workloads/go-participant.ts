@@ -1,4 +1,7 @@
-/** The functions of a participant that is a Go program. go/workload/server.go is the other half of the protocol. */
+/**
+ * Calls the functions of a participant that is a Go program. go/workload/server.go implements the other side of the
+ * protocol.
+ */
 import { UsageError } from "../runtime/command/errors.ts";
 import type { GoStarter } from "../runtime/guests/go/starter.ts";
 import { behavioursOn } from "../sim/behaviours.ts";
@@ -13,7 +16,7 @@ type Greeting = {
   readonly mistakes: readonly string[];
 };
 type Reply = { readonly id: number; readonly value?: unknown; readonly error?: string; readonly reason?: string };
-/** With `waiter`, the goroutine waits until the callback has finished. */
+/** A request from Go to invoke a callback. With `waiter`, the goroutine blocks until it gets a reply with that id. */
 type Callback = { readonly callback: number; readonly text: string; readonly waiter?: number };
 type Send = (name: string, args: readonly unknown[], onReply: (reply: Reply) => void) => void;
 type Call = (...args: unknown[]) => unknown;
@@ -22,7 +25,10 @@ export type Served = { readonly workload: string; readonly timeoutUs: number };
 
 const VERSION = 1;
 const FIRST_ID_WITH_REASON = 0x1_0000_0000;
-/** A stall of a goroutine does not last through this many turns with the lock. */
+/**
+ * Maximum number of grants with an unanswered `Holds` call. A simulated stall of a goroutine lasts fewer grants, so
+ * more means that `Holds` blocks.
+ */
 const STALLED_GRANTS_MAX = 4;
 const PAGE = "docs/simulation/go.md#libraries";
 
@@ -31,7 +37,7 @@ const serveOf = (workload: string): string =>
     ? "workload.Serve"
     : `workload.Serve${workload === "uniqueIds" ? "UniqueIDs" : workload[0]!.toUpperCase() + workload.slice(1)}`;
 
-/** Throws UsageError for a program that serves no workload. */
+/** Returns the loader for a Go participant. Throws UsageError if the program serves no workload. */
 export function goLoader({ command, canServe, start }: GoStarter, served: Served): Loader {
   if (!canServe)
     throw new UsageError(
@@ -63,7 +69,7 @@ function load(
       if ("version" in message) resolve({ ...loadedOf(message, workload, send, offers), refusal: () => reason });
       else if ("callback" in message) {
         const { callback, text, waiter } = message;
-        const done = callbacks.get(callback)!(text); // Go calls only what it was given
+        const done = callbacks.get(callback)!(text); // Go invokes only callbacks that were passed to it.
         if (waiter !== undefined) host.spawn("callback", () => Promise.resolve(done).then(() => write({ id: waiter })));
       } else {
         if (message.value === "refused") reason = message.reason;
@@ -71,7 +77,7 @@ function load(
         replies.delete(message.id);
       }
     };
-    // Each write of the program is one message.
+    // Each write of the Go program is exactly one JSON message.
     const device = start(host, neighbors, (bytes) => hear(JSON.parse(Buffer.from(bytes).toString())), offers);
     write = (message) => device(`${JSON.stringify(message)}\n`);
   });
@@ -94,7 +100,10 @@ function loadedOf(greeting: Greeting, wanted: string, send: Send, all: { [name: 
   return { functions: all, ...(mistakes.length > 0 && { problem: mistakes.join(" ") }) };
 }
 
-/** The workload needs the answer at once. Go gives that, unless the goroutine stalls: then the last one counts. */
+/**
+ * Returns a synchronous `holds` function, as the lock workload requires. Go replies at once unless its goroutine is
+ * stalled, in which case the last reply counts.
+ */
 function holdsOf(send: Send): Call {
   let lost: unknown;
   const unanswered = new Set<{ readonly grant: unknown }>();
@@ -112,7 +121,10 @@ function holdsOf(send: Send): Call {
   };
 }
 
-/** The term comes with the answer, since it must be of the same moment. A library without terms gives 0. */
+/**
+ * Implements `isLeader` and `token` with one Go call, because both must describe the same moment. A library without
+ * terms returns the term 0.
+ */
 function addTerms(functions: { [name: string]: Call }, ask: Call): void {
   functions["isLeader"] = async () => {
     const answer = (await ask()) as "refused" | { readonly leads: boolean; readonly term: string };

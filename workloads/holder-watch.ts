@@ -1,4 +1,4 @@
-/** Follows who holds a lock or leads, and checks it with the rules of checkers/holders.ts. */
+/** Tracks which participants hold a lock or are leader, and checks that with the rules in checkers/holders.ts. */
 import { z } from "zod";
 import {
   firstBadToken,
@@ -24,11 +24,11 @@ import { type Name, naming } from "./names.ts";
 import type { Participant } from "./participant.ts";
 
 export type HolderGuarantee = {
-  /** How long a replaced holder may need to notice that, such as its refresh interval plus a round trip. */
+  /** How long a holder may take to notice that it has been replaced, such as its refresh interval plus a round trip. */
   readonly overlapUs: number;
   /**
-   * With "lease", a holder that is cut off must give up by its own clock. With "notice", the default, it may hold on
-   * until it can reach the others again.
+   * With "lease", a holder that is cut off must give up by its own clock. With "notice", the default, it may keep
+   * holding until it can reach the other hosts again.
    */
   readonly guarantee?: "notice" | "lease";
 };
@@ -40,7 +40,7 @@ export const HOLDER_FIELDS: z.ZodRawShape = {
 
 export type Change = { readonly state: "asks" | "holds" | "lost" | "released"; readonly token?: string } & OfLock;
 export type OfLock = { readonly lock?: Name } & OfCaller;
-/** If one process has several callers, they are the holders "n1#1", "n1#2" and so on. */
+/** Identifies one of several concurrent callers in one process. They count as the holders "n1#1", "n1#2" and so on. */
 export type OfCaller = { readonly caller?: number | undefined };
 
 export const holderOf = (host: string, { caller }: OfCaller): string => (caller ? `${host}#${caller}` : host);
@@ -60,14 +60,14 @@ export const HOLDER_SENTENCES: Sentences = {
     },
 };
 
-/** The time for a retransmission, besides a backoff as long as the fault. */
+/** Time allowed for a retransmission after a fault, in addition to a backoff as long as the fault itself. */
 const RETRY_US = 1_000_000;
 
 export function report<F>({ host }: Participant<F>, change: Change): void {
   host.observe("holder", () => change);
 }
 
-/** How often a holder is asked whether it still holds. */
+/** Returns the interval at which a holder is polled for whether it still holds. */
 export function tickUsOf(overlapUs: number): number {
   return Math.max(10_000, Math.ceil(overlapUs / 8));
 }
@@ -83,7 +83,7 @@ export function watchHolders(
   rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
   const tenures: (HoldPeriod & OfLock)[] = [];
-  /** The tenures, and the grants that were lost before `acquire` returned. */
+  /** All grants whose fencing tokens are checked, including grants that were lost before `acquire` returned. */
   const grants: typeof tenures = [];
   const open = new Map<string, { endUs: number }>();
   const asked = new Map<string, OfLock & { readonly askedUs: number }>();
@@ -132,7 +132,7 @@ export function watchHolders(
   return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
 }
 
-/** Checks each lock by itself, and returns the earliest violation. */
+/** Checks each named lock separately with `find`, and returns the earliest violation, or null. */
 export function inEachLock<T extends OfLock>(
   all: readonly T[],
   find: (own: readonly T[]) => HolderViolation | null,
@@ -154,13 +154,17 @@ export function violated(
   return { kind: "invalid", checker: property, operations, evidence };
 }
 
-/** When `host` could not have noticed a loss: while it was blocked, and without a lease, while a fault was in its way. */
+/**
+ * Returns the intervals in which `host` could not have noticed losing the lock: while its process was blocked and,
+ * without a lease, while a fault may have cut it off.
+ */
 function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: HolderGuarantee): Interval[] {
   return injectedFaults(control).flatMap((fault) => {
     const { kind, planned, hosts, startUs, endUs } = fault;
     const isOwn = hosts.includes(host);
     if (kind === "pause" && isOwn) return { startUs, endUs };
-    // A synchronous file call blocks the whole process, and with `minUs` or in a storm for long.
+    // A synchronous file call blocks the whole process, and for a long time if the slow disk has `minUs` or is part of
+    // a storm.
     if (("minUs" in planned || "layer" in planned) && kind === "disk-slow" && isOwn) return withGrace(fault);
     if (rules.guarantee === "lease" || familyOf(kind) === "clock") return [];
     if (!isOwn && hosts.length > 0 && !hosts.some((each) => nodes.includes(each))) return [];
@@ -169,17 +173,25 @@ function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, 
   });
 }
 
-/** When a fault or its aftermath may have affected one of these hosts, or any host. */
+/**
+ * Returns the intervals in which a fault or its aftermath may have affected one of the `affected` hosts (by default,
+ * any host).
+ */
 export function faultTimes(control: Control, affected?: readonly string[]): Interval[] {
   return injectedFaults(control).flatMap((fault) => (isInTheWay(fault, affected) ? withAftermath(fault) : []));
 }
 
-/** Whether a fault may affect one of these hosts, or any host. A wrong clock can affect all. */
+/**
+ * True if the fault may affect one of the `affected` hosts (by default, any host). A clock fault can affect every host.
+ */
 export function isInTheWay({ kind, hosts }: InjectedFault, affected?: readonly string[]): boolean {
   return hosts.length === 0 || familyOf(kind) === "clock" || hosts.some((host) => affected?.includes(host) ?? true);
 }
 
-/** The connections of a blackhole stay dead until their client notices, which nothing here can observe. */
+/**
+ * Returns a fault's interval, extended by a grace period. A blackhole never ends, because its connections stay dead
+ * until the client notices, which cannot be observed here.
+ */
 export function withAftermath(fault: InjectedFault): Interval {
   if (fault.kind === "pause" && fault.planned.when?.on === "code" && fault.planned.forUs <= TICK_US) return fault;
   return fault.kind === "blackhole" ? { startUs: fault.startUs, endUs: Number.POSITIVE_INFINITY } : withGrace(fault);

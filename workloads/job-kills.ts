@@ -1,4 +1,7 @@
-/** For `queue`: only a worker that dies during a job shows whether the job was acknowledged too early. */
+/**
+ * The setting `hasJobKills` of the `queue` workload. Only killing a worker during a job shows whether the job was
+ * acknowledged too early.
+ */
 import { MID_JOB } from "../nemesis/draw/job-kills.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
 import type { Setting } from "../run/settings.ts";
@@ -19,7 +22,10 @@ export const NO_JOB_KILL = {
   unless: "killsDuringJobs",
 };
 
-/** Takes the time of one job. The point for a kill comes late in it, so that an early acknowledgement has been sent. */
+/**
+ * Sleeps for the duration of one job. The trigger point for a kill is late in the job, so that a premature
+ * acknowledgement has already been sent.
+ */
 export function workFor(host: Host, { settings }: ScenarioContext, forUs: number): Promise<void> {
   if (settings["hasJobKills"] === true)
     host.timers.after(Math.floor(0.75 * forUs), () => host.observe(MID_JOB, () => null));

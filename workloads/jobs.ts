@@ -1,4 +1,4 @@
-/** The monitor of `queue`, which follows each job from its enqueueing to its end. */
+/** The monitor of the `queue` workload, which tracks each job from enqueueing to completion. */
 import type { Mismatch } from "../checkers/differences.ts";
 import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { type Name, naming } from "./names.ts";
@@ -21,13 +21,13 @@ export class Jobs implements Monitor<{ job: Event }> {
       this.#running.delete(host);
     },
   };
-  /** How often a worker has gone down during a job. */
+  /** Number of times that a worker crashed during a job. */
   kills = 0;
   /** The number of jobs that each worker is handling. */
   readonly #running: Map<string, number> = new Map();
   readonly #jobs: Map<string, Stages> = new Map();
   readonly #once: Event["stage"] | null;
-  /** Whether no job may start twice at this moment, whatever the guarantee. */
+  /** Returns true while no job may start twice, regardless of the guarantee. */
   readonly #forbidsRepeats: () => boolean;
   #started = 0;
 
@@ -72,7 +72,10 @@ export class Jobs implements Monitor<{ job: Event }> {
     };
   }
 
-  /** A queue that may lose jobs must still deliver some after healing. */
+  /**
+   * Returns a message if some queue has finished no job that was enqueued after healing, or else null. Even a queue
+   * that may lose jobs must deliver some.
+   */
   standstill(names: readonly Name[]): string | null {
     const handled = [...this.#jobs].flatMap(([job, { finished }]) => (job.startsWith("last") && finished) || []);
     const still = names.filter((name) => !handled.some(({ queue }) => queue === name));

@@ -1,4 +1,4 @@
-/** How many operations a run of a ready workload has, and when. The seed draws both. */
+/** Plans how many operations a run of a ready workload has, and when they are invoked. The seed determines both. */
 import { USUAL_SIZE } from "../run/fitted/sizes.ts";
 import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
 import type { Eventually, PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
@@ -11,30 +11,45 @@ import type { Step } from "./stress.ts";
 import { editionOf } from "./editions.ts";
 
 export type Loaded = {
-  /** About how many calls a participant makes in a run of the usual size, at the lowest load. */
+  /** Approximate number of calls per participant in a run of the usual size, at the lowest load. */
   readonly usualCalls: number;
-  /** How many times the usual operations a run may have. Absent if operations only observe the system. */
+  /**
+   * The highest load factor, which multiplies the usual number of operations. Absent if operations only observe the
+   * system.
+   */
   readonly loadMax?: number;
-  /** Whether the operations have a schedule of their own instead of `spread`. */
+  /** True if the workload schedules its operations itself, instead of with `spread`. */
   readonly hasOwnSchedule?: boolean;
-  /** The value with which refused work goes on. With the old one, a refused write could take effect unnoticed. */
+  /**
+   * Returns a new value for a refused operation that is forwarded to another participant. Reusing the value would hide
+   * a refused write that took effect.
+   */
   readonly renew?: (value: Step["value"]) => Step["value"];
 };
 
 type Draw = (random: Random, id: number) => Step;
 
-/** For each participant of a workload whose operations only observe the system. */
+/** Number of reads per participant in a workload whose operations only observe the system. */
 export const READS = 5;
-/** In some runs, all participants pause for long, which the condition "quiet-period" fills with faults. */
+/**
+ * Parameters of the long pause that all participants make in some runs. The fault condition "quiet-period" fills that
+ * pause with faults.
+ */
 const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
 const RESERVE = { count: 30, gapUs: 200_000 };
 const VOLLEYS = { lengthMin: 3, lengthMax: 40, countMin: 8 };
-/** The smallest runs have this many calls for each participant, and medium ones `medium` times as many, up to a size. */
+/**
+ * Small runs have `calls` calls per participant, and medium runs `medium` times as many. Both are capped at `sizeMax`
+ * percent of a usual run.
+ */
 const SMALL = { calls: 12, medium: 4, sizeMax: 40 };
 
 type Sized = Pick<Definition<never>, "calls" | "edition">;
 
-/** The sizes of a test's runs. They are all the same unless it has an edition, and leaves `calls` open. */
+/**
+ * Returns the sizes of a test's runs, in percent of a usual run. They differ only if the test has an edition and does
+ * not set `calls`.
+ */
 export function runSizes(definition: Sized, { usualCalls }: Loaded): RunSizes {
   const { calls } = definition;
   const sizeFor = (count: number): number => Math.ceil((USUAL_SIZE * count) / usualCalls);
@@ -51,12 +66,15 @@ export function sizeSetting({ small, medium, full }: RunSizes): Setting {
   return { kind: "choice", of: [small, medium, full, full], isSize: true, inOlderRepros: USUAL_SIZE, about };
 }
 
-/** How many of a usual run's `count` things this run has. */
+/** Scales `count`, a quantity for a run of the usual size, to this run's size. The result is at least 1. */
 export function sized({ settings }: Pick<ScenarioContext, "settings">, count: number): number {
   return Math.max(1, Math.round((count * Number(settings["runSize"] ?? USUAL_SIZE)) / USUAL_SIZE));
 }
 
-/** A test that sets `calls` gets that many, unless `--set` raises the load. */
+/**
+ * Returns the settings `loadFactor` and `hasVolleys`. If a test sets `calls`, the load factor stays 1 unless `--set`
+ * raises it.
+ */
 export function loadSettings(definition: Sized, parts: Loaded, isMostlyLight: boolean): SettingsSpec {
   const { hasOwnSchedule } = parts;
   if (parts.loadMax === undefined) return {};
@@ -74,7 +92,7 @@ export function loadSettings(definition: Sized, parts: Loaded, isMostlyLight: bo
   };
 }
 
-/** A bulk is load enough. */
+/** Returns the run's load factor. It is 1 if the run already has thousands of operations at once (`hasBulk`). */
 export function loadOf({ settings }: Pick<ScenarioContext, "settings">): number {
   return settings["hasBulk"] === true ? 1 : Number(settings["loadFactor"] ?? 1);
 }
@@ -83,7 +101,10 @@ export function hasVolleys({ settings }: ScenarioContext): boolean {
   return settings["hasVolleys"] === true && settings["hasBulk"] !== true;
 }
 
-/** The user's deadline is meant for the usual load. A system that is still working off a larger backlog is not stuck. */
+/**
+ * Lets the conditions' deadlines extend with the load factor. The user's deadline is meant for the usual load, and a
+ * system that is still working off a larger backlog is not stuck.
+ */
 export function allowingBacklog(context: ScenarioContext, conditions: readonly Eventually[]): Eventually[] {
   return conditions.map((each) => ({
     ...each,
@@ -92,9 +113,9 @@ export function allowingBacklog(context: ScenarioContext, conditions: readonly E
 }
 
 /**
- * At the usual size and the lowest load, about `usualCount` operations for each participant, which last for the whole
- * chaos phase. Half of them follow the one before closely, so that there are bursts and pauses. `draw` gets a number
- * that is unique in the run.
+ * Plans operations across the whole chaos phase: about `usualCount` per participant, at the usual size and the lowest
+ * load. Half of them closely follow their predecessor, which creates bursts and pauses. `draw` gets a number that is
+ * unique in the run.
  */
 export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
@@ -119,14 +140,17 @@ export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
   };
 }
 
-/** The reads of a workload that only observes. They are so few that a small run needs them all to keep its floor. */
+/**
+ * Plans the reads of a workload that only observes the system. They are not reduced in small runs, which would
+ * otherwise complete too few operations to pass.
+ */
 export const observingReads: Scenario["operations"] = (random, context) => {
   const runSize = Math.max(USUAL_SIZE, Number(context.settings["runSize"] ?? USUAL_SIZE));
   const settings = { ...context.settings, runSize } as Settings;
   return spread(READS, () => ({ f: "read", value: null }))(random, { ...context, settings });
 };
 
-/** All idle participants share one schedule, so that their calls overlap. */
+/** Plans volleys: groups of operations on one schedule that all participants share, so that their calls overlap. */
 function volleys(
   random: Random,
   { settings, clients }: ScenarioContext,
@@ -147,8 +171,8 @@ function volleys(
 }
 
 /**
- * Like `spread`, for a workload with a floor. In a storm or a small run, all its operations may fail, so it also has
- * some that are due only after the chaos phase. A run uses those to catch up.
+ * Like `spread`, for a workload that must complete a minimum of operations. In a storm or a small run, all operations
+ * may fail, so it adds reserve operations after the chaos phase, with which the run can reach that minimum.
  */
 export function spreadWithReserve(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
@@ -159,7 +183,7 @@ export function spreadWithReserve(usualCount: number, draw: Draw): Scenario["ope
   };
 }
 
-/** Appends operations until well after the chaos phase. */
+/** Appends reserve operations at fixed intervals, until well after the chaos phase. */
 export function withReserve(
   usual: readonly PlannedOperation[],
   { settings }: ScenarioContext,

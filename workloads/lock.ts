@@ -1,4 +1,4 @@
-/** `lock`: participants take turns with a lock or lease. */
+/** The `lock` workload: participants take turns holding a lock or lease. */
 import { z } from "zod";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/command/errors.ts";
@@ -23,28 +23,31 @@ import type { Participant } from "./participant.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
 
 const ATTEMPTS = 10;
-/** About this many turns of each participant fit into the shortest chaos phase of the usual size. */
+/** Approximate number of times that each participant can hold the lock in the shortest chaos phase of a usual run. */
 const TURNS = 10;
 const positive = z.int().min(1).optional();
 
 export type Token = number | bigint | string;
 
-/** `Grant` is what `acquire` returns, such as the library's lock object. */
+/** The functions of a `lock` participant. `Grant` is what `acquire` returns, such as the library's lock object. */
 export type LockFunctions<Grant = unknown> = {
   /**
-   * Waits for the lock, and returns a grant: anything but false or null. Without the lock, it returns one of those or
-   * throws, and is soon called again. Call `lost` when the library reports the loss of this grant. `name` needs
-   * `names`.
+   * Waits for the lock, and returns a grant: any value except false or null. If it does not get the lock, it returns
+   * false or null or throws, and is soon called again. Call `lost` when the library reports the loss of this grant.
+   * `name` is passed only if the workload has `names`.
    */
   readonly acquire: (lost: () => void, name?: string) => Awaitable<Grant | false | null>;
-  /** Called once for each grant, also after its loss. */
+  /** Releases the lock. Called once for each grant, even if the grant was lost. */
   readonly release: (grant: Grant) => unknown;
   /**
-   * For a library that has no notice of loss: whether the grant is still valid, as in `Date.now() < lock.expiration`.
-   * It is polled, and must not be async.
+   * Returns whether the grant is still valid, as in `Date.now() < lock.expiration`. Use it if the library does not
+   * report a loss. It is polled, and must not be async.
    */
   readonly holds?: (grant: Grant) => boolean;
-  /** The grant's fencing token, an integer. Without it, a campaign names fencing tokens as untested. */
+  /**
+   * Returns the grant's fencing token, an integer. Without this function, a campaign reports fencing tokens as
+   * untested.
+   */
   readonly token?: (grant: Grant) => Awaitable<Token>;
 };
 
@@ -54,11 +57,14 @@ export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
   TurnBounds & {
     /** The longest time for which a participant keeps the lock. Default: six times `overlapUs`, at least 100 ms. */
     readonly holdUs?: number;
-    /** How many may hold at once, for a semaphore. Default: 1. */
+    /** How many participants may hold the lock at once, for a semaphore. Default: 1. */
     readonly permits?: number;
   };
 
-/** One holder at a time, within `overlapUs`; rising fencing tokens; and after healing, each participant gets a turn. */
+/**
+ * Builds a scenario that tests a lock. It checks that there is one holder at a time (within `overlapUs`), that fencing
+ * tokens increase, and that each participant gets the lock after healing.
+ */
 export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   const { overlapUs, permits = 1, participants = permits + 2, withinUs = WITHIN_US } = definition ?? {};
   const { holdUs = Math.max(100_000, 6 * overlapUs) } = definition ?? {};
@@ -106,7 +112,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         settings: { ...chaosFor(holdUs / 3), ...settingFor("checksLateAnswers") },
         limits: { livenessUsMax: withinUs + holdUs * participants * callers },
         operations: (random, { clients, settings }) => {
-          // More turns fit only if more of them are brief.
+          // A higher load means more acquisitions, so a larger share of them must be brief to fit into the chaos phase.
           const load = loadOf({ settings });
           const fitting = Math.ceil((4 * load * settings.chaosUs) / holdUs / clients.length) + 2;
           const turns = definition.calls === undefined ? fitting : sized({ settings }, TURNS) * load;
@@ -140,7 +146,10 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   );
 }
 
-/** A caller whose turn has failed is also the next one, so that the others cannot hide that it is stuck. */
+/**
+ * Distributes operations over the idle callers of one process. A caller that failed gets the next operation too, so
+ * that the other callers cannot hide that it is stuck.
+ */
 function inTurns(idle: Client["invoke"][]): Client["invoke"] {
   return async (operation) => {
     const caller = idle.shift();
@@ -153,7 +162,10 @@ function inTurns(idle: Client["invoke"][]): Client["invoke"] {
 
 type Pace = { readonly tickUs: number; readonly patienceUs: number; readonly hasBounds: boolean };
 
-/** An operation is one turn. A caller has one turn at a time: after a timeout, its next operation waits for it. */
+/**
+ * Returns the `invoke` function of one caller. Each operation is one turn: acquire, hold and release. A caller has one
+ * turn at a time, so after a timeout its next operation waits for the unfinished turn.
+ */
 function turnTaker<Grant>(
   participant: Participant<LockFunctions<Grant>>,
   context: ScenarioContext,
@@ -199,7 +211,7 @@ function turnTaker<Grant>(
       }
       state = "holds";
       report(participant, { ...own, state, ...token, ...(lock && { lock }) });
-      // Counted in ticks, so that a holder continues its work after a pause.
+      // Count the hold time in ticks rather than by the clock, so that a holder continues its work after a pause.
       for (let leftUs = forUs; leftUs > 0 && holds(grant); leftUs -= tickUs)
         await participant.host.timers.sleep(Math.min(leftUs, tickUs));
       return true;
@@ -210,7 +222,7 @@ function turnTaker<Grant>(
       note("freed");
     }
   };
-  // Asking again keeps the lock contended, so that it is taken soon after it expires.
+  // Retry a failed acquire. This keeps the lock contended, so that it is taken soon after it expires.
   const takeSoon = async (functions: LockFunctions<Grant>, forUs: number): Promise<boolean> => {
     try {
       for (let attempt = 1; !(await take(functions, forUs)); attempt++) {

@@ -1,4 +1,4 @@
-/** Enters each call of a participant's functions in the run's log, and decides which errors the test expects. */
+/** Records each call of a participant's functions in the run's call log, and decides which errors the test expects. */
 import { inspect } from "node:util";
 import { isThenable, suggestion } from "../nemesis/issue.ts";
 import { type Boot, type CallLog, type CallRules, callLogOf, type LoggedCall } from "../run/calls/call-log.ts";
@@ -15,52 +15,67 @@ import { behavioursOf } from "../sim/behaviours.ts";
 import { editionOf } from "./editions.ts";
 
 export type CallLogOptions = {
-  /** For each function that writes, an operation that calls it after the final reads. `id` is unique among these. */
+  /**
+   * For each function that writes, builds an operation that calls it after the final reads. `id` is unique among those
+   * operations.
+   */
   readonly lastWrites: { readonly [name: string]: (id: number) => Step };
-  /** The functions that need not return, and for which the workload says what an error means. */
+  /** The functions that need not return, and whose errors the workload itself interprets. */
   readonly waiting?: readonly string[];
-  /** Further words for a conflict, in a workload of which aborts are a part. */
+  /** Further patterns for error messages that indicate a conflict, for a workload in which aborts are normal. */
   readonly conflicts?: readonly RegExp[];
 };
 
 type FunctionNames = Pick<Contract<never>, "workload" | "signatures">;
 type Logger = {
-  /** To be called at each boot. `invoke` carries out an operation outside the history. */
+  /**
+   * Returns the logging wrapper for a participant's functions. Call it at each boot. `invoke` executes an operation
+   * outside the history.
+   */
   ofParticipant(host: Host, context: ScenarioContext, invoke: (step: Step) => Promise<unknown>): View;
-  /** For what a running participant or server offers. */
+  /** Returns the logging wrapper for the functions that a running participant or server exports, such as `state`. */
   ofHost(control: Control, context: ScenarioContext, name: string): View;
 };
-/** Returns the same functions, but their calls are logged. */
+/** Wraps an object of functions so that their calls are logged. */
 export type View = <Functions extends object>(functions: Functions) => Functions;
 
-/** `exempt` are the functions whose errors and results say nothing about the system. */
+/**
+ * The rules for logging calls and classifying their errors. `exempt` lists the functions whose errors and results say
+ * nothing about the system.
+ */
 type Policy = {
   readonly names: readonly string[];
   readonly exempt: readonly string[];
   readonly expectedErrors: readonly (string | RegExp)[];
   readonly conflicts: readonly RegExp[];
-  /** Whether one participant makes several calls at once. */
+  /** True if a participant makes several calls at once in this run. */
   readonly isCrowded: boolean;
   readonly excusesByFacts: boolean;
   readonly classifiesByFacts: boolean;
 };
 
-/** Programs and their libraries have no common code for these errors, so their words say which excuse they claim. */
+/**
+ * Matches error messages that report a timeout. Programs and libraries have no common error code for that, so the
+ * wording decides.
+ */
 export const TIMEOUT: RegExp = /time[d -]*out|deadline.exceeded|\bin time\b|\bwithin \d/i;
 const ABORTED_TRANSACTION =
   /\b(40001|40P01)\b|could not serialize|serialization (failure|error)|deadlock.(detected|found)|write.?conflict|transaction.*(abort|conflict|roll(ed)?.?back)|abort.*transaction/i;
-/** For `excusesNeedFacts`. The pattern lacks the words that a database also has for a transaction that failed by a mistake. */
+/**
+ * Matches transaction conflicts in editions with `excusesNeedFacts`. Unlike ABORTED_TRANSACTION, it omits words that
+ * databases also use when a transaction fails through a program's mistake.
+ */
 const CONFLICT =
   /\b(40001|40P01|SQLITE_BUSY\w*)\b|could not serialize|serialization (failure|error)|deadlock.(detected|found)|write.?conflict|transaction.*conflict|conflict.*transaction|database is locked/i;
 
 const CAUSES_MAX = 3;
 const FRAMES_MAX = 2;
-/** Other lines of a failure show these fields of an error. */
+/** The fields of an error that other lines of a failure report already show. */
 const SHOWN_FIELDS = ["name", "message", "code", "stack", "cause", "errors"];
 const FIELDS_LENGTH_MAX = 140;
 const INSPECTED = { depth: 1, customInspect: false, breakLength: Infinity, maxArrayLength: 3 };
 
-/** Throws UsageError for an unknown name in `mayWait`. */
+/** Creates the logger for a workload's calls. Throws UsageError for an unknown name in `mayWait`. */
 export function loggerOf(definition: Definition<never>, parts: CallLogOptions & FunctionNames): Logger {
   const { expectedErrors = [], mayWait = [], timeoutUs = TIMEOUT_US } = definition;
   const { workload, signatures, lastWrites, waiting = [], conflicts = [] } = parts;
@@ -113,13 +128,14 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   const chain = chainOf(error);
   const [text = "", ...causes] = chain.map(withCode);
   const classes = policy.excusesByFacts ? chain.flatMap(withClass) : [];
-  // These begin as the failure's kind does, so that a test can expect an error of one function.
+  // Prefix the texts as a failure's kind does, so that a test can expect an error from one specific function.
   const ofFunction = [text, ...classes].map((each) => `${f}() threw ${each}`);
   const texts = [text, ...causes, ...classes];
   const matches = (it: string | RegExp): boolean =>
     [...ofFunction, ...texts].some((each) => (typeof it === "string" ? each.includes(it) : each.search(it) >= 0));
   const says = (words: RegExp): boolean => !isMistake(text) && words.test(texts.join());
-  // Each rule gives the benefit of the doubt: a wait excuses with `excusesNeedFacts`, and otherwise it accuses a last write.
+  // Each rule favours the program. With `excusesNeedFacts`, having waited excuses an error, so the broad test is used.
+  // Otherwise a timeout counts against a write after healing, so the narrow test is used.
   const hasWaited = excusesNeedFacts
     ? log.activity.hasWaited(call)
     : !policy.excusesByFacts || !log.activity.isPrompt(call);
@@ -132,7 +148,8 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   if (isAborted) log.timeouts.add(describe(error));
   if (isExpected) log.expected.add(describe(error));
   else boot.lastErrors.set(f, text);
-  // The ending decides the kind of a failure, which known entries store, so it depends on the words alone.
+  // The ending determines the kind of failure, which known failures store. To stay stable, it depends on the error's
+  // wording and ignores the call's own timers.
   log.end(call, isExpected ? "ended" : namesTimeout ? "timed-out" : "threw");
   const isAllowed = policy.exempt.includes(f) || (policy.excusesByFacts && call.hasTimedOut && mayWait.includes(f));
   const blamesLoad = policy.isCrowded && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
@@ -149,12 +166,12 @@ function viewOf(log: CallLog, boot: Boot, policy: Policy, refusesAfterExit = fal
   const returned = (call: LoggedCall, value: unknown): void =>
     log.end(call, policy.exempt.includes(call.f) ? "ended" : value === "refused" ? "refused" : "succeeded");
   const logged = (name: string, task: () => unknown, args: readonly unknown[]): unknown => {
-    // Another call of the same tick may have ended the process.
+    // Another call in the same tick may have ended the process.
     if (refusesAfterExit && !log.boots.includes(boot)) throw new Error("the process has exited");
     const call = log.begin(boot, name, args);
     try {
       const value = task();
-      // A query builder runs again at each call of its `then`, so the caller gets the promise in its place.
+      // A query builder executes again at each call of its `then`, so return a real promise in its place.
       const promise = isThenable(value) ? Promise.resolve(value) : null;
       if (promise === null) returned(call, value);
       promise?.then(returned.bind(null, call), threw.bind(null, call));
@@ -165,7 +182,8 @@ function viewOf(log: CallLog, boot: Boot, policy: Policy, refusesAfterExit = fal
     }
   };
   return <Functions extends object>(functions: Functions) => {
-    // A participant may replace its functions while it runs, and they may need it as `this`.
+    // Look up each function on every access and bind it: a participant may replace its functions while it runs, and
+    // they may use `this`.
     const get = (_: object, name: string): unknown => {
       const found = Reflect.get(functions, name);
       if (typeof found !== "function") return found;
@@ -176,7 +194,7 @@ function viewOf(log: CallLog, boot: Boot, policy: Policy, refusesAfterExit = fal
   };
 }
 
-/** The error and its causes. */
+/** Returns an error followed by its chain of causes. */
 function chainOf(error: unknown, depth = 0): unknown[] {
   const { cause, errors } = Object(error);
   const next = cause ?? (Array.isArray(errors) ? errors[0] : undefined);
@@ -189,14 +207,20 @@ function withCode(error: unknown): string {
   return ["string", "number"].includes(typeof code) && !text.includes(code) ? `${text} (${code})` : text;
 }
 
-/** A class that sets no `name` inherits that of its parent. This is the text that its error would otherwise have. */
+/**
+ * Returns the error's text under its class name, if that differs from `name`. A class that sets no `name` inherits its
+ * parent's.
+ */
 function withClass(error: unknown): string[] {
   const { name, message } = Object(error);
   const own = Object(error).constructor?.name;
   return typeof message === "string" && own && own !== name ? [describe({ name: own, message })] : [];
 }
 
-/** A line with the other data of a thrown object, such as a server's text. It calls no getter of the program. */
+/**
+ * Returns a line with the extra data fields of a thrown object, such as a server's message. It invokes none of the
+ * program's getters.
+ */
 function fieldsOf(error: unknown): string[] {
   if (typeof error !== "object" || error === null) return [];
   const fields = Object.keys(error).flatMap((name) => {

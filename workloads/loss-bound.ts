@@ -1,4 +1,4 @@
-/** `durableAfterUs` of `replicas`: which edits a participant has had the time to store. */
+/** Implements the option `durableAfterUs` of `replicas`: determines which edits a participant has had time to store. */
 import { type Interval, without } from "../checkers/holders.ts";
 import { type InjectedFault, injectedFaults } from "../nemesis/execute/injected.ts";
 import { familyOf } from "../nemesis/kinds/registry.ts";
@@ -8,19 +8,25 @@ import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
 import { isInTheWay, withAftermath } from "./holder-watch.ts";
 import type { LeftOut } from "./stress.ts";
 
-/** What a test without any bound leaves out, if a program stores something. */
+/** Reports durability as untested if a program writes to disk, but the test makes no claim of durability. */
 export const NO_DURABILITY: LeftOut[number] = {
   what: 'durability (durableAfterUs, or guarantee: "durable")',
   applies: ({ hosts }) => hosts.some(({ disk }) => disk.hasWritten),
 };
 
-/** The edits that `host` acknowledged until the returned time were followed by `boundUs` without any hindrance. */
+/**
+ * Returns the time up to which the edits that `host` acknowledged must be stored, because `boundUs` without a delaying
+ * fault followed them.
+ */
 export function storedUntilUs(control: Control, context: ScenarioContext, host: string, boundUs: number): number {
   const calm = without({ startUs: 0, endUs: control.nowUs }, hindrances(control, context, host));
   return (calm.findLast(({ startUs, endUs }) => endUs - startUs >= boundUs)?.endUs ?? 0) - boundUs;
 }
 
-/** A participant may store its edits on another host, unless there is none. */
+/**
+ * Returns the intervals in which a fault may have delayed the writes of `host`. Faults on other nodes count too, since
+ * it may store its edits there.
+ */
 function hindrances(control: Control, { nodes }: ScenarioContext, host: string): Interval[] {
   const isAlone = nodes.every((node) => node === host);
   let chain: Interval = { startUs: 0, endUs: -1 };
@@ -29,7 +35,8 @@ function hindrances(control: Control, { nodes }: ScenarioContext, host: string):
     const { kind } = fault;
     if (isAlone && (familyOf(kind) === "network" || kind === "kill" || kind === "power-loss")) return [];
     if (isAlone && kind === "pause") return fault;
-    // Backoffs and backlogs grow throughout a chain of faults, and the last slow operation outlasts its fault.
+    // Merge consecutive faults, because backoffs and backlogs keep growing throughout them. The last slow disk
+    // operation outlasts its fault.
     const startUs = fault.startUs <= chain.endUs ? chain.startUs : fault.startUs;
     const endUs = fault.endUs + (kind === "disk-slow" ? slowestUs(faults, fault) : 0);
     chain = { startUs, endUs: Math.max(chain.endUs, withAftermath({ ...fault, startUs, endUs }).endUs) };
@@ -37,7 +44,10 @@ function hindrances(control: Control, { nodes }: ScenarioContext, host: string):
   });
 }
 
-/** How long a disk operation can take that begins in this interval. Faults that overlap multiply. */
+/**
+ * Returns the longest time that a disk operation starting in `during` can take. The factors of overlapping faults
+ * multiply.
+ */
 function slowestUs(faults: readonly InjectedFault[], during: Interval): number {
   let us = DEFAULT_DISK_OPTIONS.sync.tailMaxUs;
   for (const { planned, startUs, endUs } of faults)

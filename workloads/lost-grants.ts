@@ -1,7 +1,7 @@
 /**
- * Counts the grants of a lock that are lost at once, with no fault since the grant. That is no failure: after an earlier
- * fault, the reply of a correct lock may be out of date too, and a participant cannot tell the two apart.
- * Results have the count as `grantsLostAtOnce`.
+ * Counts the grants of a lock that are lost immediately, with no fault since the grant. This is not a failure: after an
+ * earlier fault, even a correct lock's reply may be out of date, and a participant cannot distinguish the two cases.
+ * Results report the count as `grantsLostAtOnce`.
  */
 import type { Interval } from "../checkers/holders.ts";
 import { injectedFaults } from "../nemesis/execute/injected.ts";
@@ -12,7 +12,10 @@ export const hostOf = (holder: string): string => holder.split("#")[0]!;
 
 type Step = "granted" | "lost";
 
-/** Not an observation, because the triggers of stored plans count those. */
+/**
+ * Each run's listener for grants and losses. They are not sent as observations, because the triggers of stored plans
+ * count observations.
+ */
 const listeners: WeakMap<ScenarioContext, (host: string, step: Step) => void> = new WeakMap();
 
 export function noteGrant(context: ScenarioContext, host: string, step: Step): void {
@@ -21,7 +24,10 @@ export function noteGrant(context: ScenarioContext, host: string, step: Step): v
 
 const tokenListeners: WeakMap<ScenarioContext, (host: string, token: string) => void> = new WeakMap();
 
-/** For a grant that was already lost when `acquire` returned. The program has its token all the same. */
+/**
+ * Reports the fencing token of a grant that was already lost when `acquire` returned. The program has still received
+ * that token.
+ */
 export function noteLateToken(context: ScenarioContext, host: string, token: string): void {
   tokenListeners.get(context)?.(host, token);
 }
@@ -30,7 +36,10 @@ export function onLateToken(context: ScenarioContext, listener: (host: string, t
   tokenListeners.set(context, listener);
 }
 
-/** A loss that is reported within `noticeUs` may have preceded the grant. Returns the function that counts them. */
+/**
+ * Returns a function that counts the grants lost within `noticeUs` without a fault. A loss reported that early may have
+ * preceded the grant.
+ */
 export function watchLostGrants(control: Control, context: ScenarioContext, noticeUs: number): () => number {
   const grantedUs = new Map<string, number>();
   const losses: (Interval & { readonly host: string })[] = [];

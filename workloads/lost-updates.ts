@@ -1,4 +1,6 @@
-/** For `replicas` with an edition: replicas that agree only because every update is lost. */
+/**
+ * Detects replicas that agree only because every update was lost. Used by the `replicas` workload if it has an edition.
+ */
 import type { PlainJson } from "../checkers/history.ts";
 import type { Listeners, Moment } from "../checkers/monitor.ts";
 import type { Ledger, Report } from "./convergence.ts";
@@ -6,7 +8,7 @@ import type { Problem } from "./polling.ts";
 
 type Updates = { "replica.update": { key: string }; "replica.update-item": { item: string } };
 
-/** To be called before the update, because one without an acknowledgement may win too. */
+/** Records the value of an update. Call it before the update, because an unacknowledged update may win too. */
 export function offerUpdate({ offered }: Ledger, target: string, value: string): void {
   offered.set(target, [...(offered.get(target) ?? []), value]);
 }
@@ -20,14 +22,17 @@ export function updateListeners({ overwrite }: Ledger): Listeners<Updates> {
   };
 }
 
-/** The system chooses the winner of each conflict, so a function has failed only if none of its values is left. */
+/**
+ * Returns a problem if none of the values written by `update()`, or by `updateItem()`, is left. One surviving value
+ * suffices, because the system chooses the winner of each conflict.
+ */
 export function lostUpdates({ add, remove, offered, overwrite }: Ledger, report: Report): Problem | null {
   const targets = [...overwrite].flatMap(([name, entries]) => (entries.some((it) => it.isCertain) ? name : []));
   const keys = targets.filter((name) => !add.has(name));
   const items = targets.filter((name) => report.records?.[name] !== undefined && !remove.get(name)?.length);
   const problem = (f: string, reader: string, names: string[], shown: PlainJson | undefined): Problem | null => {
     const text = names.length === 0 ? "" : JSON.stringify(shown);
-    const values = names.flatMap((name) => offered.get(name)!); // each update was offered first
+    const values = names.flatMap((name) => offered.get(name)!); // `offerUpdate` has recorded every update.
     if (values.length === 0 || values.some((value) => text.includes(value))) return null;
     return {
       text: `${f}() of "${names[0]}" was acknowledged, but ${reader}() shows no value of any such call.`,

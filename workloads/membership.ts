@@ -1,4 +1,4 @@
-/** `membership`: each participant has a view of who is alive. */
+/** The `membership` workload: each participant has a view of which members are alive. */
 import type { PlainJson } from "../checkers/history.ts";
 import { isSpared } from "../nemesis/reach.ts";
 import { running } from "../run/minority.ts";
@@ -11,13 +11,16 @@ import type { Participant } from "./participant.ts";
 import { type Problem, polled } from "./polling.ts";
 
 export type MembershipFunctions = {
-  /** The host names of the participants that this one considers alive, with or without its own. */
+  /** Returns the host names of the participants that this participant considers alive, with or without its own name. */
   readonly view: () => Awaitable<Iterable<string>>;
 };
 
 export type MembershipDefinition = Definition<MembershipFunctions>;
 
-/** After healing, all participants must see each other. One is then killed, and must leave every view. */
+/**
+ * Builds a scenario that tests group membership. After healing, all participants must see each other. One is then
+ * killed, and must disappear from every view.
+ */
 export function membership(definition: MembershipDefinition): Scenario {
   const ask = (participant: Participant<MembershipFunctions>) =>
     participant.read(
@@ -53,7 +56,7 @@ export function membership(definition: MembershipDefinition): Scenario {
         const mortals = clients.filter((host) => !isSpared(definition.faults?.spared, "kill", host));
         if (!participantKindsOf(definition, true).includes("kill") || mortals.length === 0) return { silently };
         const begin = (): readonly string[] => {
-          // One more would break the majority.
+          // If a participant is already down, kill none, because losing another could break the majority.
           if (running(control, clients).length < clients.length) return running(control, clients);
           const victim = control.random("victim").pick(mortals);
           control.host(victim).isHeldDown = true;

@@ -1,4 +1,7 @@
-/** The workloads whose histories go to a sequential model of checkers/: key-value, set, counter and unique ids. */
+/**
+ * The workloads whose histories are checked by the standard checkers in checkers/: key-value, set, counter and unique
+ * ids.
+ */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { linearizable, satisfies } from "../run/named-checks.ts";
@@ -12,14 +15,20 @@ import type { CallLogOptions } from "./logged-calls.ts";
 import { outcomeOf, toJson } from "./participant.ts";
 import type { Step } from "./stress.ts";
 
-/** For each participant. */
+/** Usual number of operations per participant. */
 export const OPERATIONS = 60;
 export const LOAD_MAX = 5;
 export const KEYS: readonly string[] = ["k0", "k1", "k2"];
-/** The keys of a bulk that are read at the end. Even the smaller bulk has them. */
+/**
+ * The keys that the final reads sample after thousands of writes at once (`hasBulk`). Even the smaller of its two sizes
+ * writes them all.
+ */
 const BULK_KEYS = ["b0", "b100", "b512", "b1000", "b1024", "b1099"];
 const READ: Step = { f: "read", value: null };
-/** A client that writes soon notices that its server has been replaced. One that only reads stays there. */
+/**
+ * The setting `hasOneWriter`. A client that writes soon notices that its server has been replaced, but a client that
+ * only reads keeps using the old server.
+ */
 const ONE_WRITER = {
   kind: "boolean",
   truePerMillion: 500_000,
@@ -35,7 +44,10 @@ const LAST_WRITES: CallLogOptions["lastWrites"] = {
 
 const renewed = (value: PlainJson): PlainJson => (typeof value === "string" ? `${value}r` : value);
 
-/** A run that faults kept from completing this many of its writes continues after healing. */
+/**
+ * Returns the minimum of operations, including writes `f`, that a run must complete. A run that faults kept below it
+ * continues after healing.
+ */
 export const floorsOf = (f: string): NonNullable<Scenario["floors"]> => ({
   operationsMin: 10,
   byPrefix: { [f]: 3 },
@@ -43,25 +55,29 @@ export const floorsOf = (f: string): NonNullable<Scenario["floors"]> => ({
 });
 
 export type KeyValueFunctions = {
-  /** The value of a key, or null or undefined if it has none. */
+  /** Returns the value of a key, or null or undefined if it has none. */
   readonly read: (key: string) => Awaitable<string | Uint8Array | null | undefined>;
   /** Stores the value under the key. */
   readonly write: (key: string, value: string) => unknown;
-  /** Writes `to` if the value is `from`, and returns whether it did. It needs `hasCas`. */
+  /** Writes `to` if the current value is `from`, and returns whether it did. It requires the option `hasCas`. */
   readonly cas?: (key: string, from: string, to: string) => Awaitable<boolean | Refused>;
 };
 
 export type KeyValueDefinition = Definition<KeyValueFunctions> & {
   /**
-   * With "sequential", a read may be stale. With "eventual", only reads after healing count. "read-your-writes" also
-   * forbids a read that is older than a write of the same process. Default: "linearizable".
+   * The consistency to check. With "sequential", a read may be stale. With "eventual", only reads after healing are
+   * checked. "read-your-writes" also forbids a read that is older than a write of the same process. Default:
+   * "linearizable".
    */
   readonly guarantee?: "linearizable" | "sequential" | "eventual" | "read-your-writes";
-  /** Whether the participant has `cas`. Default: false. */
+  /** Whether the participant has a `cas` function. Default: false. */
   readonly hasCas?: boolean;
 };
 
-/** Reads and writes of a few keys are linearizable, or sequentially or eventually consistent. */
+/**
+ * Builds a scenario that tests a key-value store. It checks that reads and writes of a few keys are linearizable, or
+ * sequentially or eventually consistent.
+ */
 export function keyValue(definition: KeyValueDefinition): Scenario {
   const { guarantee = "linearizable", hasCas = false } = definition ?? {};
   const options = guarantee === "sequential" ? { "consistency-models": guarantee } : {};
@@ -84,9 +100,11 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     killsParticipants: false,
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
-    // These histories need the general search, whose time is exponential in the open calls.
+    // Limit concurrent calls: these histories need the general search, whose time is exponential in the number of open
+    // calls.
     ...((hasCas || guarantee === "sequential") && { callsMax: 3 }),
-    // A compare-and-set expects a planned value, so half of them stay.
+    // Forwarded writes get a new value. With `hasCas`, half keep theirs, because a compare-and-set expects a planned
+    // value.
     renew: (value) => (hasCas && /[02468]$/.test(`${value}`) ? value : renewed(value)),
     ...(!isCache && { bulks: [(item) => ({ f: "write", key: `b${item}`, value: `b${item}` })] }),
     invoker:
@@ -102,13 +120,13 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
       settings: { hasOneWriter: ONE_WRITER },
       operations: (random, context) => {
         const keys = KEYS.slice(0, hasVolleys(context) ? 1 : random.between(1, KEYS.length));
-        // A write hides what went wrong before it, so some runs on one key mostly read.
+        // A write hides earlier errors in the value, so some single-key runs consist mostly of reads.
         const reads = Array<string>(hasVolleys(context) ? random.pick([0, 1, 4]) : 0).fill("read");
         const planned = spreadWithReserve(OPERATIONS, (_, id) => {
           const f = random.pick([...(hasCas ? ["read", "read", "write", "cas"] : ["read", "write"]), ...reads]);
           return { f, key: random.pick(keys), value: f === "read" ? null : `v${id}` };
         })(random, context);
-        // A compare-and-set expects the value that was planned last before it.
+        // Each compare-and-set expects the last value that was planned for its key.
         const latest = new Map<string | undefined, PlainJson>();
         const hasOneWriter = context.settings["hasOneWriter"] === true && context.settings["hasBulk"] !== true;
         return planned.map((operation) => {
@@ -119,7 +137,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
           return f === "cas" ? { ...operation, value: [from, value] } : operation;
         });
       },
-      // A key of its own, so that the final reads show what survived of the others.
+      // After healing, write a separate key, so that the final reads show what survived under the other keys.
       livenessOperations: (process) => stepsOf(process, { f: "write", key: "last", value: `last${process + 1}` }),
       finalOperations: (context) => {
         const keys = [...KEYS, "last", ...(context.settings["hasBulk"] ? BULK_KEYS : [])];
@@ -135,11 +153,14 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
 export type SetFunctions = {
   /** Adds a new element. */
   readonly add: (element: string) => unknown;
-  /** All elements, in any order. */
+  /** Returns all elements, in any order. */
   readonly read: () => Awaitable<Iterable<string>>;
 };
 
-/** Once an element is acknowledged or read, every later read returns it. For eventual consistency, use `replicas`. */
+/**
+ * Builds a scenario that tests a set. Once an element is acknowledged or read, every later read must return it. For
+ * eventual consistency, use `replicas`.
+ */
 export function set(definition: Definition<SetFunctions>): Scenario {
   return assemble(definition, {
     workload: "set",
@@ -176,11 +197,14 @@ export function set(definition: Definition<SetFunctions>): Scenario {
 export type CounterFunctions = {
   /** Adds the amount to the total. */
   readonly add: (amount: number) => unknown;
-  /** The total. Digits count as a number, and null as 0. */
+  /** Returns the total. A string of digits counts as a number, and null as 0. */
   readonly read: () => Awaitable<number | string | null | undefined>;
 };
 
-/** Each read lies between the sum of the acknowledged additions and that of the attempted ones. */
+/**
+ * Builds a scenario that tests a counter. Each read must lie between the sum of the acknowledged additions and the sum
+ * of the attempted additions.
+ */
 export function counter(definition: Definition<CounterFunctions>): Scenario {
   const add = (value: number): Step => ({ f: "add", value });
   const totalOf = (found: unknown): PlainJson => toJson(Number(toJson(found)));
@@ -217,13 +241,16 @@ export type IdFunctions = { readonly generate: () => Awaitable<number | bigint |
 
 export type UniqueIdsDefinition = Definition<IdFunctions> & {
   /**
-   * With "increasing", ids are integers below 2^53, each above all that were returned before its call. Default:
-   * "unique".
+   * With "increasing", ids must be integers below 2^53, and each must exceed all ids that were returned before its call
+   * began. Default: "unique".
    */
   readonly guarantee?: "unique" | "increasing";
 };
 
-/** No id is returned twice. If ids depend on the time, add the clock faults, which are off by default. */
+/**
+ * Builds a scenario that tests an id generator: no id may be returned twice. If ids depend on the time, add the clock
+ * faults, which are off by default.
+ */
 export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
   const isIncreasing = definition?.guarantee === "increasing";
   const generate: Step = { f: "generate", value: null };
@@ -237,7 +264,8 @@ export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
     killsParticipants: true,
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
-    // An id that no caller received breaks neither guarantee, so a call without a result has failed.
+    // Treat the call as a read, which fails if it has no result: an id that no caller received cannot be a duplicate or
+    // out of order.
     invoker: (participant) => () =>
       participant.read(
         (functions) => functions.generate(),

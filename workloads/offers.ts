@@ -1,4 +1,7 @@
-/** Decides whether the `actions` and `state` of a program are meant for Seedbed. Older programs use both names. */
+/**
+ * Decides whether a program's exports `actions` and `state` are meant for Seedbed. Older programs may use those names
+ * for something else.
+ */
 import type { PlainJson } from "../checkers/history.ts";
 import { jsonOf } from "../checkers/linearizability/plain/results.ts";
 import { warn } from "../run/warnings.ts";
@@ -9,10 +12,13 @@ import type { Signatures } from "./participant.ts";
 
 type Tested = { readonly workload: string; readonly signatures: Signatures };
 
-/** The source of a function whose `length` says nothing: it has a rest parameter, reads `arguments`, or is a proxy. */
+/**
+ * Matches the source of a function whose `length` is meaningless: it has a rest parameter, reads `arguments`, or is a
+ * proxy.
+ */
 const FORWARDS = /^[^(]*\(\s*\.\.\.|\barguments\b|\[native code\]/;
 
-/** Returns what Seedbed may use of a program's exports. */
+/** Returns a function that filters a program's exports down to the `actions` and `state` that Seedbed may use. */
 export function viewOf(
   definition: Pick<Definition<never>, "hasActions" | "hasState">,
   tested: Tested,
@@ -40,12 +46,15 @@ export function viewOf(
       ...(state !== undefined && hasState === undefined && { isStatePresumed: true }),
       ...(isInDoubt && FORWARDS.test(Function.prototype.toString.call(state)) && { isStateForwarded: true }),
     };
-    // A copy of the other exports would call their getters.
+    // Inherit the other exports instead of copying them, since copying would invoke their getters.
     return Object.setPrototypeOf(offer, exports);
   };
 }
 
-/** With `hasState: true`, a state that would equal any other goes to `refuse`. Any other loss is a warning. */
+/**
+ * Converts a result of `state()` to JSON, and warns if that loses data. With `hasState: true`, it calls `refuse` if an
+ * object loses all its fields, since it would then equal any other.
+ */
 export function jsonOfState(state: unknown, hasState: boolean | undefined, refuse: (why: string) => void): PlainJson {
   return jsonOf(state, (loss) => {
     const what = `state() returns ${describeLoss(loss)}`;

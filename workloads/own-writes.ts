@@ -1,10 +1,16 @@
-/** `keyValue` with `guarantee: "read-your-writes"`: no read is older than a write that its process has completed. */
+/**
+ * The monitor for `keyValue` with `guarantee: "read-your-writes"`: no read may be older than a write that the same
+ * process has completed.
+ */
 import type { PlainJson } from "../checkers/history.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 
-/** `endUs` is infinite until it is acknowledged. */
+/** A write of one key. `endUs` is infinite until the write is acknowledged. */
 export type Write = { readonly value: string; readonly by: Moment; endUs: number };
-/** `after`: the value of the last write of this key that the process had completed when the read began. */
+/**
+ * A completed read. `after` is the value of the process's last write of this key that had completed when the read
+ * began.
+ */
 export type Read = { readonly key: string; readonly value: PlainJson; readonly after: string };
 
 export class OwnWrites implements Monitor<{ "key.read": Read }> {
@@ -28,9 +34,10 @@ export class OwnWrites implements Monitor<{ "key.read": Read }> {
 
   #check({ key, value, after }: Read, { host, timeUs }: Moment): void {
     this.#reads++;
-    const all = this.#writes.get(key)!; // the process has written it
+    const all = this.#writes.get(key)!; // The process has written this key.
     const own = all.findLast((each) => each.value === after && each.by.host === host)!;
-    // A write that overlaps with the own one may have come after it.
+    // Accept the value of the process's own write, and of any write that overlaps or follows it and so may have taken
+    // effect later.
     if (all.some((each) => each.value === value && each.endUs >= own.by.timeUs)) return;
     const shown = JSON.stringify(value).slice(0, 80);
     this.violations.push({

@@ -14,13 +14,14 @@ import type { Neighbors, Startable } from "./definition.ts";
 import type { Loaded, Loader } from "./programs.ts";
 
 /**
- * The functions of a workload, each with the names of its parameters. A name that ends in "?" is optional. With "??",
- * it was added later, so a participant may already have a similar name, or this one for something else.
+ * The functions of a workload, each with the names of its parameters. A name that ends in "?" is optional. A name that
+ * ends in "??" is optional and was added in a later release, so an existing participant may use it, or a similar name,
+ * for something else.
  */
 export type Signatures = { readonly [name: string]: string };
 
 export type Failure = { readonly type: "fail" | "info"; readonly error: string; readonly isThrown?: true };
-/** With `hasLateAnswers`, a timeout has `late`: the answer that may follow. */
+/** The outcome of a call. With `hasLateAnswers`, a timeout has `late`, which resolves if the call finishes later. */
 export type Answer<T> = { readonly type: "ok"; readonly value: T } | (Failure & { readonly late?: Promise<Answer<T>> });
 
 type Result<T> = Exclude<Awaited<T>, "refused">;
@@ -31,17 +32,17 @@ export type Contract<Functions> = {
   readonly signatures: Signatures;
   readonly timeoutUs: number;
   readonly hasLateAnswers: boolean;
-  /** The participant is loaded when its first call arrives, or else before the faults begin. */
+  /** If true, the participant is loaded when its first call arrives, or at the latest before the faults begin. */
   readonly startsOnDemand: boolean;
-  /** For `unique`. It outlives the boot. */
+  /** How often each value has been used, for the method `unique`. The map is shared across boots. */
   readonly attempts: Map<string, number>;
-  /** Returns the view of the functions through which the workload calls them. */
+  /** Wraps the participant's functions so that their calls are logged. */
   readonly logged: <T extends object>(functions: T) => T;
-  /** Returns what is wrong with the functions besides their names, or null. */
+  /** An extra validation of the participant's functions. Returns what is wrong, or null. */
   readonly problemWith?: ((functions: Functions) => string | null) | undefined;
 };
 
-/** A participant that cannot start is restarted after this time, so that it does not spin. */
+/** Delay before a participant that failed to start is restarted, so that it does not spin. */
 const RESTART_US = 1_000_000;
 
 export class Participant<Functions> {
@@ -76,12 +77,12 @@ export class Participant<Functions> {
     );
   }
 
-  /** False until it has loaded. */
+  /** True if the participant has the optional function `name`. Always false until the participant has loaded. */
   has(name: keyof Startable): boolean {
     return typeof this.#functions[name] === "function";
   }
 
-  /** Keeps values unique when an operation is repeated, also in a later boot: "e7", then "e7-2". */
+  /** Returns a unique value for each attempt of an operation, even across boots: "e7", then "e7-2". */
   unique(value: PlainJson): string {
     const { attempts } = this.#contract;
     const attempt = (attempts.get(`${value}`) ?? 0) + 1;
@@ -89,7 +90,10 @@ export class Participant<Functions> {
     return attempt === 1 ? `${value}` : `${value}-${attempt}`;
   }
 
-  /** If `task` throws, the process ends, as one does whose main function fails. Resolves to whether it succeeded. */
+  /**
+   * Runs `task`, and resolves to whether it succeeded. If it throws, the process exits after a delay, as if its main
+   * function had failed.
+   */
   async orRestart(name: string, task: () => unknown): Promise<boolean> {
     try {
       await task();
@@ -102,7 +106,10 @@ export class Participant<Functions> {
     }
   }
 
-  /** Never rejects. A task that has begun and then throws or hangs has an unknown outcome. */
+  /**
+   * Runs `task` on the participant's functions with a timeout. It never rejects: a task that starts and then throws or
+   * hangs has an unknown outcome.
+   */
   call<T>(task: (functions: Functions) => T, extraUs = 0): Promise<Answer<Result<T>>> {
     const timeoutUs = this.#contract.timeoutUs + extraUs;
     this.#demandStart();
@@ -132,12 +139,14 @@ export class Participant<Functions> {
     });
   }
 
-  /** An operation whose result does not matter. */
+  /** Runs a write, and discards its result. */
   async write(task: (functions: Functions) => unknown): Promise<Outcome> {
     return outcomeOf(await this.call(task), () => ({ type: "ok" }));
   }
 
-  /** An operation without an effect, so that one without a result has failed. */
+  /**
+   * Runs a read, and converts its result to JSON. A read has no effect, so an unknown outcome is reported as a failure.
+   */
   async read(task: (functions: Functions) => unknown, convert: typeof toJson = toJson): Promise<Answer<PlainJson>> {
     const answer = await this.call(async (functions) => {
       const value = await task(functions);
@@ -146,14 +155,18 @@ export class Participant<Functions> {
     return outcomeOf(answer, ({ json }) => ({ type: "ok", value: json }), "fail");
   }
 
-  /** The error for a mistake in the user's functions. Thrown in a task, it ends the command with exit code 64. */
+  /**
+   * Returns the error for a mistake in the user's functions. If a task throws it, the command ends with exit code 64.
+   */
   mistake(what: string): ScenarioError {
     const { workload, loader } = this.#contract;
     const message = `${workload}(): ${loader.name}: ${what}\n${loader.page ?? "docs/simulation/workload-kinds.md"} describes the functions.`;
     return new ScenarioError("participant", null, new DefinitionError(message));
   }
 
-  /** The elements of a list, Set or iterator that the function `name` returned. */
+  /**
+   * Converts the list, Set or iterator that the function `name` returned to a JSON array. Throws for any other value.
+   */
   listOf(name: string, value: unknown): PlainJson[] {
     if (typeof value === "object" && value !== null && Symbol.iterator in value)
       return [...(value as Iterable<unknown>)].map(toJson);
@@ -174,14 +187,16 @@ export class Participant<Functions> {
       if (typeof functions[name] === "function") continue;
       const isRespelt = (key: string): boolean =>
         /^[a-z]/.test(key) && key.replace("_", "").toLowerCase() === name.toLowerCase();
-      // A misspelt atRest would pass unchecked. The other spellings of later names were accepted in releases.
+      // Skip names that were added later, since earlier releases accepted similar spellings. The exception is a
+      // misspelt atRest, which would silently go unchecked.
       if (isLater && !(name === "atRest" && others.some(isRespelt))) continue;
       if (functions[name] !== undefined) throw this.mistake(`${name} must be a function: ${signature}.`);
       const misnamed = others.find((key) => isRespelt(key) || nearest(key, [name]) !== null);
       const question = `"${misnamed}" is not a known function. Did you mean "${name}"?`;
       if (misnamed !== undefined && (!isOptional || lettersOf(misnamed) === lettersOf(name)))
         throw this.mistake(question);
-      // It may be another word, such as `restart` or `tokens`. A `start` that is not called shows by itself.
+      // Only warn, because the name may be a different word, such as `restart` or `tokens`. An uncalled `start` is
+      // obvious without a warning.
       if (misnamed !== undefined && name !== "start") warn(`${this.#contract.loader.name}: ${question}`);
       const has = others.length === 0 ? "" : ` It has ${others.slice(0, 8).join(", ")}.`;
       if (!isOptional) throw this.mistake(`the function ${signature} is missing.${has}`);
@@ -192,7 +207,7 @@ export class Participant<Functions> {
   }
 }
 
-/** It is the same for a word with another case, swapped letters or a doubled one. */
+/** Returns a key that is equal for words that differ only in case, in the order of letters, or by a doubled letter. */
 function lettersOf(word: string): string {
   const letters = word.replace("_", "").toLowerCase();
   return [...letters.replace(/(.)\1/g, "$1")].sort().join("");
@@ -200,7 +215,10 @@ function lettersOf(word: string): string {
 
 type Converted<Ok> = Ok | (Failure & { readonly late?: Promise<Converted<Ok>> });
 
-/** Converts the value of an answer, and of a late one in the same way. `otherwise` replaces the type of a failure. */
+/**
+ * Converts the value of a successful call, including a result that arrives after the timeout. `otherwise` replaces the
+ * type of a failure.
+ */
 export function outcomeOf<T, const Ok>(
   answer: Answer<T>,
   convert: (value: T) => Ok,
@@ -212,9 +230,9 @@ export function outcomeOf<T, const Ok>(
   return { ...failure, type: otherwise ?? answer.type, ...(late && { late }) };
 }
 
-/** A copy as JSON. Bytes become text, and a missing value null. */
+/** Returns a JSON copy of `value`. Bytes become text, and undefined becomes null. */
 export function toJson(value: unknown): PlainJson {
-  // Each element of each list that is read comes through here.
+  // A fast path, because every element of every list that is read passes through here.
   if (typeof value === "string" || (Number.isFinite(value) && value !== 0)) return value as PlainJson;
   if (ArrayBuffer.isView(value)) return new TextDecoder().decode(value as Uint8Array);
   return JSON.parse(JSON.stringify(value, (_, each) => (typeof each === "bigint" ? `${each}` : each)) ?? "null");

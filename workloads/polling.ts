@@ -1,4 +1,7 @@
-/** Conditions on what the participants report after healing. They are asked again and again, up to a deadline. */
+/**
+ * Liveness conditions on what the participants report after healing. The participants are polled in rounds, up to a
+ * deadline.
+ */
 import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { simulatedClients } from "../run/clients/client-stage.ts";
@@ -19,22 +22,25 @@ export function register<Functions>(context: ScenarioContext, participant: Parti
   booted.set(context, (booted.get(context) ?? new Map()).set(participant.host.name, participant));
 }
 
-/** A condition must hold in all rounds for this long, so that a passing agreement does not count. */
+/** A condition must hold in every polling round for this long, so that a momentary agreement does not count. */
 const STABLE_US = 1_000_000;
 const PAUSE_US = { min: 100_000, max: 2_000_000 };
 
 const UNREADABLE = "a participant cannot be read";
 
-/** What is wrong, in a sentence, and the objects that it is about. Users store `kinds`, so keep their words. */
+/**
+ * A violated condition: a sentence, and the objects that it concerns. Users store `kinds`, so do not change their
+ * wording.
+ */
 export type Problem = Mismatch & { readonly text: string; readonly kinds: readonly string[] };
 
 export type Poll<Functions> = {
   readonly name: string;
-  /** Runs in the participant's process. */
+  /** Queries one participant. It runs in the participant's process. */
   readonly ask: (participant: Participant<Functions>) => Promise<Answer<PlainJson>>;
-  /** Returns what is wrong with the answers of one round, or null. */
+  /** Returns what is wrong with the responses of one polling round, or null. */
   readonly problemWith: (answers: ReadonlyMap<string, PlainJson>) => Problem | null;
-  /** Called before the first round. Returns the participants to ask. Default: all that run. */
+  /** Called before the first round. Returns the participants to poll. Default: all running participants. */
   readonly begin?: () => readonly string[];
 };
 
@@ -44,7 +50,7 @@ export type Stage = {
   readonly definition: Pick<Definition<never>, "timeoutUs" | "withinUs">;
 };
 
-/** Also reaches servers. */
+/** A poll that queries hosts by name, so that it can reach servers as well as participants. */
 type HostPoll = Omit<Poll<never>, "ask"> & { readonly askHost: (host: string) => Promise<Answer<PlainJson>> };
 
 export function polled<F>({ control, context, definition }: Stage, poll: Poll<F> | HostPoll): Eventually {
@@ -81,7 +87,7 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
   const pending = (): string | null => {
     const { nowUs } = control;
     if (members === null) [members, firstUs] = [poll.begin?.() ?? context.clients, nowUs];
-    // A damaged member may begin to refuse at any time.
+    // Recompute the running members each time, because a member with a damaged disk may refuse to run at any point.
     const hosts = running(control, members);
     if (round !== null && (hosts.every((host) => round!.has(host)) || nowUs >= dueUs)) {
       const wasTrue = problem === null;
@@ -93,7 +99,7 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
       const pauseUs = problem === null ? STABLE_US / 2 : retryUs;
       [round, dueUs] = [null, nowUs + Math.max(PAUSE_US.min, pauseUs)];
     }
-    // At the deadline itself, there is no time left to confirm.
+    // At the deadline there is no time left to confirm that the condition is stable, so the latest round decides.
     if (!isLate && nowUs - firstUs >= withinUs) [isLate, isProven] = [true, problem === null];
     if (isProven) return null;
     if (round === null && nowUs >= dueUs) startRound(hosts);
@@ -112,7 +118,7 @@ export function unreadable(host: string, error: string): Problem {
   return { text: `${host} cannot be read: ${error}`, about: [host], kinds: [UNREADABLE] };
 }
 
-/** "a, b, c and 4 more" */
+/** Joins a list, abbreviating it if it has more than four items: "a, b, c and 4 more". */
 export function some(items: readonly string[]): string {
   return items.length <= 4 ? items.join(", ") : `${items.slice(0, 3).join(", ")} and ${items.length - 3} more`;
 }

@@ -18,7 +18,10 @@ import { goLoader, type Served } from "./go-participant.ts";
 const HERE = path.dirname(fileURLToPath(import.meta.url));
 const OWN_FOLDERS = [HERE, path.join(HERE, "general"), path.join(HERE, "maelstrom")];
 
-/** To be called while the scenario's file calls the workload. */
+/**
+ * Returns a factory for a server's program. Call it only while the scenario's file is calling the workload, because
+ * relative paths are resolved from the call stack.
+ */
 export function serverOf(server: Server, env: GuestOptions["env"] = {}): (neighbors: Neighbors) => Program {
   if (typeof server === "function")
     return (neighbors) => Object.assign((host: Host) => offered(host, server(host, neighbors)), { hasHandle: true });
@@ -30,18 +33,24 @@ function offered(host: Host, result: unknown): unknown {
   return result instanceof Promise ? result.then((handle) => offerHandle(host, handle)) : offerHandle(host, result);
 }
 
-/** `problem` says why the functions cannot be used, and `refusal` why the latest refused call was refused. */
+/**
+ * A loaded participant. `problem` says why its functions cannot be used. `refusal` returns the reason for the latest
+ * refused call.
+ */
 export type Loaded = { readonly functions: unknown; readonly problem?: string; refusal?(): string | undefined };
 
 export type Loader = {
-  /** How messages call the participant. */
+  /** The participant's name in error messages. */
   readonly name: string;
-  /** The page that describes the functions, if it is not that of the workloads. */
+  /** The documentation page that describes the participant's functions, if it is not the default page. */
   readonly page?: string;
   readonly load: (host: Host, neighbors: Neighbors) => Promise<Loaded>;
 };
 
-/** To be called while the scenario's file calls the workload. */
+/**
+ * Returns the loader for a participant. Call it only while the scenario's file is calling the workload, because
+ * relative paths are resolved from the call stack.
+ */
 export function loaderOf(
   participant: Definition<unknown>["participant"],
   served: Served,
@@ -67,7 +76,10 @@ function withNeighbors(options: GuestOptions, { peers, servers }: Neighbors): Gu
   return { ...options, env: { PEERS: peers.join(), SERVERS: servers.join(), ...options.env } };
 }
 
-/** Throws UsageError for a file that cannot be loaded, or an invalid option. `env` has default variables. */
+/**
+ * Resolves a guest's file and options. `env` holds default variables. Throws UsageError for a file that cannot be
+ * loaded, or an invalid option.
+ */
 function locate(given: GuestFile, env: GuestOptions["env"]): { readonly file: string; readonly options: GuestOptions } {
   const { file: entry, ...rest } = typeof given === "string" || given instanceof URL ? { file: given } : given;
   requireOptions(rest);
@@ -77,7 +89,7 @@ function locate(given: GuestFile, env: GuestOptions["env"]): { readonly file: st
   return { file, options: { ...options, env: { ...env, ...options.env } } };
 }
 
-/** A path from the file that calls a workload. */
+/** Resolves `entry` relative to the file that called the workload, which is found in the call stack. */
 export function absolute(entry: string): string {
   if (path.isAbsolute(entry)) return entryOf(entry);
   const { stackTraceLimit } = Error;

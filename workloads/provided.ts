@@ -1,4 +1,7 @@
-/** What Seedbed's own servers add to a workload's programs: credentials for `aws()`, and a replica for Redis. */
+/**
+ * Extra configuration for the servers that Seedbed provides: credentials for `aws()`, and durability and a replica for
+ * Redis.
+ */
 import { REDIS_KINDS } from "../nemesis/kinds/servers.ts";
 import { AWS_VARIABLES } from "../servers/aws/guest.ts";
 import { REPLICATED } from "../servers/redis/kind.ts";
@@ -7,10 +10,12 @@ import { isRedis, serverKindsOf } from "./faults.ts";
 
 type Provided = Pick<Definition<never>, "server" | "servers" | "faults">;
 
-/** It loses nothing in a crash, so that its clients can be held to their guarantees while it restarts. */
+/**
+ * Flags with which Redis loses nothing in a crash, so that its clients' guarantees can be checked across its restarts.
+ */
 const DURABLE = ["--appendonly", "yes", "--appendfsync", "always"];
 
-/** The server with the flags that this workload needs. */
+/** Returns the server with the Redis flags that this workload needs. Other servers are returned unchanged. */
 export function configured(server: Server, { faults = {} }: Provided, needsStorage: boolean): Server {
   if (typeof server !== "object") return server;
   const given = server instanceof URL ? { file: server } : server;
@@ -20,7 +25,7 @@ export function configured(server: Server, { faults = {} }: Provided, needsStora
   return added.length === 0 ? server : { ...given, argv: [...added, ...(given.argv ?? [])] };
 }
 
-/** The variables that every guest of the workload has by default. */
+/** Returns the default environment variables for every guest of the workload. */
 export function variablesOf(definition: Provided): { readonly [name: string]: string } {
   return serverKindsOf(definition).includes("aws") ? AWS_VARIABLES : {};
 }

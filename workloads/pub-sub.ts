@@ -1,4 +1,4 @@
-/** `pubSub`: each participant publishes to one or two topics, and subscribes to them. */
+/** The `pubSub` workload: each participant publishes to one or two topics, and subscribes to them. */
 import { z } from "zod";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
@@ -12,9 +12,15 @@ import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 
 export type PubSubFunctions = {
-  /** Publishes a new message, such as "m7". It is acknowledged when the function returns. `name` needs `names`. */
+  /**
+   * Publishes a new message, such as "m7". It counts as acknowledged when the function returns. `name` is passed only
+   * if the workload has `names`.
+   */
   readonly publish: (message: string, name?: string) => unknown;
-  /** Called once for each boot and topic. The subscriber calls `hear` for each message. It need not return. */
+  /**
+   * Subscribes to a topic, and calls `hear` for each message received. Called once for each boot and topic. It need not
+   * return.
+   */
   readonly subscribe: (hear: (message: string | Uint8Array) => void, name?: string) => unknown;
 };
 
@@ -23,19 +29,19 @@ const GUARANTEES = ["best-effort", "at-most-once", "at-least-once", "exactly-onc
 export type PubSubDefinition = Definition<PubSubFunctions> &
   Names & {
     /**
-     * How often a subscriber hears a message.
+     * The delivery guarantee to check.
      * - "best-effort" (default): Messages may be lost or repeated.
-     * - "at-most-once": No subscriber hears a message twice, unless it has restarted in between.
-     * - "at-least-once": Once a subscriber has heard a message since its last start, it hears every acknowledged one that
-     *   is published later, within `withinUs` after healing.
-     * - "exactly-once": Both.
-     * - "offline-queue": As "at-least-once", also for a message whose `publish` threw or never returned, unless its
-     *   process has crashed since. For clients that queue while they are offline.
+     * - "at-most-once": No subscriber receives a message twice, unless it has restarted in between.
+     * - "at-least-once": Once a subscriber has received a message since its last start, it receives every acknowledged
+     *   message that is published later, within `withinUs` after healing.
+     * - "exactly-once": Both of the above.
+     * - "offline-queue": Like "at-least-once", but also for a message whose `publish` threw or never returned, unless
+     *   its process has crashed since. For clients that queue messages while they are offline.
      */
     readonly guarantee?: (typeof GUARANTEES)[number];
     /**
-     * If a participant published one message after another was acknowledged, no subscriber may first hear them in the
-     * opposite order. Default: false.
+     * If true, when a participant publishes a message after its previous one was acknowledged, no subscriber may first
+     * receive them in the opposite order. Default: false.
      */
     readonly isOrdered?: boolean;
   };
@@ -46,14 +52,17 @@ type Event = {
   readonly stage: "offered" | "refused" | "published" | "heard";
 };
 
-/** `offered` and `acknowledged` are positions among all events, because several can have the same time. */
+/**
+ * A published message. `offered` and `acknowledged` are positions in the sequence of all events, because several events
+ * can have the same time.
+ */
 type Message = {
   readonly name: string;
   readonly topic: Name;
   readonly by: Moment;
   readonly offered: number;
   acknowledged?: number;
-  /** Its publisher must deliver it even without an acknowledgement, for as long as that process lives. */
+  /** True if the publisher must deliver this message even without an acknowledgement, as long as its process lives. */
   isQueued: boolean;
 };
 
@@ -61,22 +70,28 @@ type Message = {
 type Subscriber = {
   readonly host: string;
   readonly topic: Name;
-  /** The position at which it first heard a message, and so was certainly subscribed. */
+  /** The event position at which the subscriber first received a message, and so was certainly subscribed. */
   readonly since: number;
   readonly heard: Set<Message>;
-  /** For each boot of a publisher, the latest of its messages that were heard. */
+  /** For each boot of a publisher, the most recently published of its messages that this subscriber has received. */
   readonly latest: Map<string, Message>;
 };
 
 /** The prefix of the messages that are published after healing. */
 const PROBE = "last";
 
-/** A program that relies on the queue of its client does not wait longer before it publishes again. */
+/**
+ * With "offline-queue", how long a participant waits for `publish` before its next call. A program that relies on its
+ * client's queue would not wait longer.
+ */
 const QUEUED_US = 400_000;
 
 const WORDS = { offered: "publishes", refused: "is refused", published: null, heard: "hears" };
 
-/** Subscribers hear only what was published, as often as the guarantee says, and each hears again after healing. */
+/**
+ * Builds a scenario that tests publish/subscribe. Subscribers must receive only published messages, as often as the
+ * guarantee says, and each must receive messages again after healing.
+ */
 export function pubSub(definition: PubSubDefinition): Scenario {
   const { guarantee = "best-effort", isOrdered = false, withinUs = WITHIN_US } = definition ?? {};
   const mayLose = guarantee === "best-effort" || guarantee === "at-most-once";
@@ -108,7 +123,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
         const { monitors } = watchMonitors(control, context.clients, options, [topics]);
         const names = namesIn(definition, context);
         const rounds = new Map<object, number>();
-        // A subscriber may still be reconnecting, and miss a message, so each round publishes new ones.
+        // A subscriber that is still reconnecting may miss a message, so each polling round publishes new messages.
         const ask: Poll<PubSubFunctions>["ask"] = (participant) => {
           const round = rounds.get(participant) ?? 0;
           rounds.set(participant, round + 1);
@@ -208,7 +223,10 @@ class Topics implements Monitor<{ message: Event }> {
     return this.#heard === 0 ? "no subscriber heard a message" : null;
   }
 
-  /** Each subscriber must hear each other publisher after healing. Not every system echoes to the publisher. */
+  /**
+   * Returns a problem unless each subscriber has received a message from every other publisher after healing. Its own
+   * messages are not required, since not every system echoes them.
+   */
   deafness(hosts: readonly string[], topic: Name): Problem | null {
     const probes = this.#acknowledged().filter((each) => each.name.startsWith(PROBE) && each.topic === topic);
     if (probes.length === 0)

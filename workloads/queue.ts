@@ -1,4 +1,4 @@
-/** `queue`: each participant enqueues jobs, and runs a worker. */
+/** The `queue` workload: each participant enqueues jobs, and runs a worker. */
 import { z } from "zod";
 import type { Mismatch } from "../checkers/differences.ts";
 import { MID_JOB } from "../nemesis/draw/job-kills.ts";
@@ -14,9 +14,15 @@ import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn,
 import { type Participant, toJson } from "./participant.ts";
 
 export type QueueFunctions = {
-  /** Adds a new job, such as "j7". It is acknowledged when the function returns. `name` needs `names`. */
+  /**
+   * Adds a new job, such as "j7". It counts as acknowledged when the function returns. `name` is passed only if the
+   * workload has `names`.
+   */
   readonly enqueue: (job: string, name?: string) => unknown;
-  /** Starts this boot's worker of one queue, which awaits `handle(job)` for each job that it gets. It need not return. */
+  /**
+   * Starts a worker, which awaits `handle(job)` for each job that it receives. Called once for each boot and queue. It
+   * need not return.
+   */
   readonly work: (handle: (job: string) => Promise<void>, name?: string) => unknown;
 };
 
@@ -36,11 +42,11 @@ export type QueueDefinition = Definition<QueueFunctions> &
     readonly guarantee?: (typeof GUARANTEES)[number];
     /** The longest time that a job takes. Default: 1 s. */
     readonly jobUs?: number;
-    /** In some runs, the handler of one job never returns from its first attempt. Default: false. */
+    /** If true, in some runs the handler of one job never returns from its first attempt. Default: false. */
     readonly hasHangingJobs?: boolean;
     /**
-     * Until the first fault, crash or hanging job, no job may start twice. That finds a visibility timeout or a lock
-     * that is shorter than `jobUs`. Default: false.
+     * If true, no job may start twice before the first fault, crash or hanging job. This finds a visibility timeout or
+     * a lock that is shorter than `jobUs`. Default: false.
      */
     readonly repeatsOnlyAfterFaults?: boolean;
   };
@@ -66,10 +72,13 @@ const WORDS = {
 /** The name of the job whose first attempt hangs. A run has at most one, because each may cost the queue a timeout. */
 const HANGING = "hanging";
 const HANGING_PER_MILLION = 500_000;
-/** The runs in which that attempt has begun. */
+/** The runs in which the hanging job's first attempt has begun. */
 const hung: WeakSet<ScenarioContext> = new WeakSet();
 
-/** Jobs are handled as often as the guarantee says, and after healing none stays stuck. */
+/**
+ * Builds a scenario that tests a job queue. Jobs must be handled as often as the guarantee says, and none may stay
+ * stuck after healing.
+ */
 export function queue(definition: QueueDefinition): Scenario {
   const { guarantee = "at-least-once", jobUs = 1_000_000, hasHangingJobs } = definition ?? {};
   return assemble(definition, {
@@ -87,14 +96,14 @@ export function queue(definition: QueueDefinition): Scenario {
     lastWrites: { enqueue: (id) => ({ f: "enqueue", value: `again${id}` }) },
     waiting: ["work"],
     runsWithoutCalls: true,
-    // No queue can know whether a worker that died had finished its job.
+    // Exactly-once is impossible with kills: no queue can know whether a dead worker had finished its job.
     killsParticipants: guarantee !== "exactly-once",
     usualCalls: JOBS,
     loadMax: 32,
     invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),
     scenario: withNames("queue", definition, {
       title: `each job is ${guarantee.startsWith("started") ? "" : "handled "}${guarantee.replaceAll("-", " ")}`,
-      // Healthy workers hide one that is stuck, so some runs have only one.
+      // Healthy workers would hide a stuck worker, so some runs have only one worker.
       settings: {
         ...(hasServers(definition ?? {}) && definition.participants === undefined && { clients: WORKERS }),
         hasBacklog: BACKLOG,
@@ -145,7 +154,7 @@ function watchOf(definition: QueueDefinition, guarantee: (typeof GUARANTEES)[num
     const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
     const pending = (): string | null => {
       const reason = jobs.standstill(namesIn(definition, context));
-      // The count shows that a backlog still moves.
+      // Include the count of started jobs, because a changing reason shows that a backlog is still moving.
       return reason && loadOf(context) > 1 ? `${reason} Workers have started ${jobs.judged()} others.` : reason;
     };
     return { monitors, counts, eventually: [{ ...allFinish, pending, mismatch }] };
@@ -170,7 +179,8 @@ function invoker(
       report(job, "hangs", queue);
       await new Promise(() => {});
     }
-    // Workers that keep up fill a journal with finished jobs. Those that fall behind leave more jobs for a crash to lose.
+    // Workers that keep up fill a journal with finished jobs. Workers that fall behind (`hasBacklog`) leave more jobs
+    // for a crash to lose.
     const isLong = host.random.chance(
       Math.ceil(250_000 / (context.settings["hasBacklog"] === true ? 1 : loadOf(context))),
     );

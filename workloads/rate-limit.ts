@@ -1,4 +1,4 @@
-/** `rateLimit`: all participants call one limiter, with one key, in bursts that exceed its limit. */
+/** The `rateLimit` workload: all participants call one limiter, with one key, in bursts that exceed its limit. */
 import { z } from "zod";
 import { type Interval, ms } from "../checkers/holders.ts";
 import type { HostRecords, Listeners, Monitor, Violation } from "../checkers/monitor.ts";
@@ -15,7 +15,7 @@ import type { Answer, Participant } from "./participant.ts";
 import { type Poll, polled, type Stage } from "./polling.ts";
 
 export type RateLimitFunctions = {
-  /** Whether the limiter admits one call. It must not wait for a free slot. */
+  /** Returns whether the limiter admits one call. It must not wait for a free slot. */
   readonly admit: () => Awaitable<boolean>;
 };
 
@@ -40,16 +40,19 @@ type Event = { readonly call: number; readonly stage: Stages };
 type Call = { readonly host: string; readonly startUs: number; endUs: number; stage: Stages };
 
 const LIMIT_MAX = 1_000;
-/** About so many calls in a run, unless the limit needs more. */
+/** Approximate number of calls in a run, unless exceeding the limit needs more. */
 const CALLS = 300;
-/** How far two wall clocks differ without faults (docs/simulation/clocks.md). */
+/** Maximum difference between two wall clocks without faults (docs/simulation/clocks.md). */
 const OFFSET_US = 100_000;
 const DRIFT_PPM = 400;
 const ADMIT = { f: "admit", value: null };
 
 const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", unknown: "gets an error from admit()" };
 
-/** The limiter admits no more calls than its limit allows, and admits each participant again after healing. */
+/**
+ * Builds a scenario that tests a rate limiter. It must admit no more calls than its limit allows, and must admit each
+ * participant again after healing.
+ */
 export function rateLimit(definition: RateLimitDefinition): Scenario {
   const { limit, windowUs, guarantee = "any", withinUs = WITHIN_US, timeoutUs = TIMEOUT_US } = definition ?? {};
   return assemble(definition, {
@@ -63,7 +66,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
     writes: ["admit"],
     signatures: { admit: "" },
     lastWrites: { admit: () => ADMIT },
-    // Without a server, the participants keep the count.
+    // Without a server, the participants hold the limiter's count, so they are not killed by default.
     killsParticipants: hasServers(definition ?? {}),
     usualCalls: CALLS / (definition?.participants ?? 3),
     loadMax: 3,
@@ -74,7 +77,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
       settings: chaosFor(windowUs || 0),
       limits: { livenessUsMax: withinUs + timeoutUs * (2 * limit + 1) },
       operations: bursts(limit, windowUs),
-      // More than any algorithm admits, so that a count that never expires is used up.
+      // After healing, make more calls than any algorithm admits, to exhaust a counter that wrongly never expires.
       livenessOperations: (process, { clients }) =>
         Array.from({ length: Math.ceil((2 * limit + 1) / clients.length) }, () => ({ process, afterUs: 0, ...ADMIT })),
       watch: (control, context, options) => {
@@ -89,7 +92,10 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
   });
 }
 
-/** Most bursts follow a quiet period, after which the limiter's state is known. The others meet a window's end. */
+/**
+ * Plans bursts of calls. Most follow a quiet period, after which the limiter's state is known. The rest start sooner,
+ * to cross the end of a window.
+ */
 function bursts(limit: number, windowUs: number): Scenario["operations"] {
   return (random, { clients, settings }) => {
     const spacingUs = Math.ceil(
@@ -130,7 +136,10 @@ function admit(participant: Participant<RateLimitFunctions>): Promise<Answer<boo
   });
 }
 
-/** Some limiters count rejected calls too, so participants ask one at a time, with a quiet period after a rejection. */
+/**
+ * Returns the condition that each participant is admitted again. Some limiters count rejected calls too, so
+ * participants call one at a time, with a quiet period after each rejection.
+ */
 function admittedAgain(stage: Stage, quietUs: number): Eventually {
   const { control, context, definition } = stage;
   const waiting = new Set(context.clients);
@@ -183,7 +192,9 @@ class Calls implements Monitor<{ admission: Event }> {
     this.#offsetUs = offsetUs;
   }
 
-  /** A limiter may read the clock of any host, in whole milliseconds. */
+  /**
+   * The limiter's rules with the tolerated clock skew. A limiter may read the clock of any host, in whole milliseconds.
+   */
   get #rules(): RateRules {
     const driftUs = Math.ceil((this.#control.nowUs * DRIFT_PPM) / 1_000_000);
     return { ...this.#given, skewUs: this.#offsetUs + driftUs + 2_000 };
@@ -205,7 +216,10 @@ class Calls implements Monitor<{ admission: Event }> {
     return this.#in("admitted", "rejected").length;
   }
 
-  /** The run is evidence only if a limiter that admits everything would have failed it. */
+  /**
+   * Returns a reason if the run tested too little, or else null. A run counts only if a limiter that admits everything
+   * would have failed it.
+   */
   idle(): string | null {
     if (firstExcess(this.#in("admitted", "rejected"), this.#effects(), this.#rules) !== null) return null;
     return "the calls never exceeded the limit. Configure a lower limit or a longer window, or add participants";
@@ -215,7 +229,10 @@ class Calls implements Monitor<{ admission: Event }> {
     return [...this.#calls.values()].filter(({ stage }) => stages.includes(stage));
   }
 
-  /** A call without an answer can reach the limiter for as long as a fault may keep it on its way. */
+  /**
+   * Returns the interval in which each call may have reached the limiter. Without a response, that lasts as long as a
+   * fault may have delayed the call.
+   */
   #effects(): Interval[] {
     const faults = faultTimes(this.#control);
     return [...this.#calls.values()].map(({ startUs, endUs, stage }) => {

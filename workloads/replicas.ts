@@ -1,4 +1,4 @@
-/** `replicas`: copies that accept edits while offline, and must agree later. */
+/** The `replicas` workload: replicas accept edits while offline, and must converge later. */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
@@ -24,7 +24,7 @@ export type ReplicaFunctions = {
    * script calls it as the operation "edit" or "add".
    */
   readonly edit: (item: string) => unknown;
-  /** The items that this replica has, in any order. */
+  /** Returns the items that this replica has, in any order. */
   readonly read: () => Awaitable<Iterable<string>>;
   /** Removes an item that `read` has returned. In a script, it is called only if this replica has the item. */
   readonly remove?: (item: string) => unknown;
@@ -33,18 +33,30 @@ export type ReplicaFunctions = {
    * must omit these keys.
    */
   readonly update?: (key: string, value: string) => unknown;
-  /** With `hasItemUpdates`: sets one field of an item's record, and keeps the others. Does nothing if it is gone. */
+  /**
+   * With `hasItemUpdates`: sets one field of an item's record, and keeps its other fields. It does nothing if the item
+   * was removed.
+   */
   readonly updateItem?: (item: string, value: string) => unknown;
-  /** With `hasItemUpdates`: every record of this replica by its item, as an object or a Map, without local metadata. */
+  /**
+   * With `hasItemUpdates`: returns all records of this replica, keyed by item, as an object or a Map. Omit local
+   * metadata.
+   */
   readonly readRecords?: () => Awaitable<{ readonly [item: string]: object } | ReadonlyMap<string, object>>;
-  /** Anything else that must become equal on all replicas, as JSON: the order of a list, or whole documents. */
+  /**
+   * Returns any other data that must become equal on all replicas, as JSON, such as the order of a list or whole
+   * documents.
+   */
   readonly state?: () => unknown;
   /**
-   * Whether the library says that this replica has nothing left to send or to receive. After healing, it must become
-   * true.
+   * Returns whether the library reports that this replica has nothing left to send or receive. After healing, it must
+   * become true.
    */
   readonly isSettled?: () => Awaitable<boolean>;
-  /** The items of the server's own copy, for example from its database. They must become those of the replicas. */
+  /**
+   * Returns the items in the server's own copy, for example from its database. They must converge to the replicas'
+   * items.
+   */
   readonly readServer?: () => Awaitable<Iterable<string>>;
 };
 
@@ -58,8 +70,8 @@ export type ReplicasDefinition = Definition<ReplicaFunctions> & {
    */
   readonly durableAfterUs?: number;
   /**
-   * In most runs, replicas also update items that others remove. Each item must end up gone or whole. It needs `remove`,
-   * `updateItem` and `readRecords`. Default: false.
+   * If true, in most runs replicas also update items that other replicas remove. Each item must end up either fully
+   * removed or complete. It requires `remove`, `updateItem` and `readRecords`. Default: false.
    */
   readonly hasItemUpdates?: boolean;
 };
@@ -75,7 +87,10 @@ const NO_UPDATES = {
 };
 
 const UPDATES_PER_MILLION = 300_000;
-/** Not in every run, because the removal of an updated item need not last. */
+/**
+ * The setting `updatesItems`. It is off in some runs, because the removal of an updated item need not persist and so
+ * cannot be checked.
+ */
 const UPDATES_ITEMS = {
   kind: "boolean",
   truePerMillion: 750_000,
@@ -83,12 +98,18 @@ const UPDATES_ITEMS = {
   about: "replicas update items that can be removed",
 } as const;
 
-/** The remainder of its number decides which function an "edit" calls (see `invoker`). No planned edit has these. */
+/**
+ * Builds an edit for the writes after the final reads. Its number modulo 5 (`remainder`) selects the function that an
+ * "edit" calls (see `invoker`). No planned edit has such a high number.
+ */
 function lastEdit(f: string, remainder = 0): (id: number) => Step {
   return (id) => ({ f, value: `e${5 * (1_000_000 + id) + remainder}` });
 }
 
-/** After healing, all replicas must agree without a further edit, and have each acknowledged edit once. */
+/**
+ * Builds a scenario that tests eventually consistent replicas. After healing, all replicas must agree without a further
+ * edit, and contain each acknowledged edit once.
+ */
 export function replicas(definition: ReplicasDefinition): Scenario {
   const { guarantee, durableAfterUs, hasItemUpdates } = definition ?? {};
   const isDurable = guarantee === "durable";
@@ -124,14 +145,15 @@ export function replicas(definition: ReplicasDefinition): Scenario {
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
     runsWithoutCalls: definition?.participants !== 1,
     usualCalls: EDITS,
-    // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
-    // quadratic time that no count of events shows.
+    // High load is only needed to reach a store's compactions. Many libraries merge the whole document on each edit,
+    // which takes quadratic real time that no count of events shows.
     loadMax: survivesCrashes ? 16 : 2,
     invoker: (participant, context) => invoker(participant, context, withEditionDefaults(definition).stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
       settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },
-      // The participant may lack this function. If it has it, its calls are accounted for as "remove()".
+      // Do not report "remove" as untested: the participant may lack that function, and otherwise its calls are counted
+      // as "remove()".
       acceptedGaps: ["operations: remove"],
       leftOut: [...(survivesCrashes ? [] : [NO_DURABILITY]), ...(hasItemUpdates ? [NO_UPDATES] : [])],
       operations: (random, context) =>
@@ -188,8 +210,9 @@ export function replicas(definition: ReplicasDefinition): Scenario {
 }
 
 /**
- * The number of a generated "edit" decides which function it calls, among those that the participant has. The other
- * operations name their function. Without an item, "remove" does nothing, and the others add a new one.
+ * Returns the function that executes operations. The number of a generated "edit" selects which of the participant's
+ * functions it calls; other operations name their function. If no suitable item exists, "remove" does nothing, and the
+ * other operations add a new item.
  */
 function invoker(
   participant: Participant<ReplicaFunctions>,
@@ -205,7 +228,7 @@ function invoker(
     return isRefused ? "refused" : `${action} ${item}`;
   };
   const itemsOf = (found: unknown): PlainJson[] => (found === "refused" ? [] : participant.listOf("read", found));
-  // Concurrent removals must not choose the same item, and those of a bulk share one read.
+  // Concurrent removals must not choose the same item. When thousands of removals run at once, they share one read.
   const chosen = new Set<PlainJson | undefined>();
   let reading: Promise<ReadonlySet<PlainJson>> | null = null;
   const ofBulk = async (functions: ReplicaFunctions, item: PlainJson): Promise<PlainJson | undefined> => {
@@ -250,7 +273,10 @@ function invoker(
   };
 }
 
-/** Prefers an item whose removal has not arrived here, and else a recent one, as removals do. Notes its fields. */
+/**
+ * Chooses an item to update, and records its fields. It prefers an item whose removal has not reached this replica, or
+ * else a recent item, as removals do.
+ */
 function chooseUpdate({ add, remove, updated }: Ledger, records: Records | "refused", id: number): string | undefined {
   if (records === "refused") return undefined;
   const items = [...add.keys()].filter((item) => Object.hasOwn(records, item));
@@ -262,7 +288,7 @@ function chooseUpdate({ add, remove, updated }: Ledger, records: Records | "refu
 
 function recordsOf(participant: Participant<ReplicaFunctions>, found: unknown): Records | "refused" {
   if (found === "refused") return found;
-  // The Map of a guest is of another realm, so instanceof would miss it.
+  // A guest's Map comes from another realm, so instanceof would miss it.
   const isMap = Object(found)[Symbol.toStringTag] === "Map";
   const json = toJson(isMap ? Object.fromEntries(found as Map<string, unknown>) : found);
   const isObject = (each: unknown): each is object => typeof each === "object" && each !== null && !Array.isArray(each);

@@ -1,4 +1,7 @@
-/** What any workload requires of a replicated system: equal `state()`, and progress while a minority stays down. */
+/**
+ * The checks that every workload applies to a replicated system: equal `state()` on all replicas, and progress while a
+ * minority stays down.
+ */
 import type { PlainJson } from "../checkers/history.ts";
 import { jsonOf } from "../checkers/linearizability/plain/results.ts";
 import { STATES_PROPERTY as NAME } from "../run/actions/presumed.ts";
@@ -22,7 +25,10 @@ import { editionOf } from "./editions.ts";
 const MAY_NEED_ARGUMENTS =
   "state() is not compared, because it may need arguments: set hasState to true to compare it, or else to false";
 
-/** Servers are compared with those of the same program, and participants unless the workload uses their `state`. */
+/**
+ * Returns the condition that `state()` converges. Servers are compared with servers of the same program. Participants
+ * are compared too, unless the workload uses their `state` itself (`isTaken`).
+ */
 export function statesConverge(
   stage: Stage & { definition: Definition<never> },
   isTaken: boolean,
@@ -31,7 +37,8 @@ export function statesConverge(
   const { control, context, definition } = stage;
   const handlesAt = (host: string) => offersOfPart(stage, host).filter(({ state }) => typeof state === "function");
   const offers = (host: string): boolean => handlesAt(host).length > 0;
-  // A replica that never finishes its start offers nothing, but it runs the same program as one that does.
+  // A replica that never finishes starting exports nothing. It still counts as a member if another host with the same
+  // program exports `state`.
   const membersOf = (side: readonly string[]): string[] =>
     running(control, side).filter((host) =>
       control.host(host).handle && offersOfPart(stage, host).length > 0
@@ -47,9 +54,12 @@ export function statesConverge(
     warnOfLoners(servers.filter(offers), sides);
     return groups().length > 0;
   };
-  /** By host, the latest state that has no JSON: null for a removed member, and undefined for any other. */
+  /**
+   * The hosts whose latest `state()` was empty: null for a removed member, and undefined for any other result without
+   * JSON.
+   */
   const blanks = new Map<string, null | undefined>();
-  // Such a `state` may be a call of the tested API. Only its answers can show that it lacks an argument.
+  // A variadic `state(...args)` may belong to the tested API. Only its results can show that it needs an argument.
   const isLenient =
     behavioursOf(context.settings).ignoresForwardedState && !editionOf(definition).comparesForwardedState;
   const mayBeForeign = (host: string): boolean => isLenient && handlesAt(host).some((it) => it.isStateForwarded);
@@ -121,7 +131,10 @@ function problemAmong(
   return asked.length === 0 ? null : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
 }
 
-/** A system counts as replicated if several nodes run the same program. */
+/**
+ * Returns what a test of a replicated system leaves untested. A system counts as replicated if several nodes run the
+ * same program.
+ */
 export function unreplicated(
   definition: Definition<never>,
   lacksState: boolean,
@@ -145,13 +158,16 @@ function byProgram(definition: Definition<never>, hosts: readonly string[]): str
   return hosts.map((host) => alike(definition, hosts, host)).filter(([first], i) => first === hosts[i]);
 }
 
-/** The hosts that `survivesMinorityDown` names are replicas of each other, whatever their programs. */
+/**
+ * Returns the `hosts` that run the same program as `host`. The hosts that `survivesMinorityDown` covers count as one
+ * program.
+ */
 function alike(definition: Definition<never>, hosts: readonly string[], host: string): string[] {
   const { servers, survivesMinorityDown: claim } = definition;
   const programOf = (name: string): string | null => {
     if (Array.isArray(claim) ? claim.includes(name) : claim) return null;
     const server = Object(servers)[name];
-    // Functions count by their source text, because each replica may have its own closure.
+    // Compare functions by their source text, because each replica may have its own closure.
     return starterOf(Object(server))?.command ?? String(server?.file ?? server);
   };
   return hosts.filter((other) => programOf(other) === programOf(host));

@@ -1,4 +1,7 @@
-/** `stress: true`: what some runs of a workload get, because a participant may rely on never meeting it. */
+/**
+ * Implements the option `stress`. Some runs get concurrent calls or thousands of operations at once, which a
+ * participant may wrongly assume never happen.
+ */
 import type { PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
 import type { SettingsSpec } from "../run/settings.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
@@ -10,22 +13,32 @@ import { USUAL_SIZE } from "../run/fitted/sizes.ts";
 export type Step = Omit<PlannedOperation, "process" | "afterUs">;
 
 export type Stressed = {
-  /** Whether concurrent calls of one participant would test nothing, or break the workload's own rules. */
+  /** True if concurrent calls on one participant would test nothing, or would break the workload's own rules. */
   readonly isSerial?: boolean;
-  /** How many calls a participant may have open: with `isSerial` in every run, and otherwise with `isOpenLoop`. */
+  /**
+   * Maximum number of open calls per participant. With `isSerial` it applies to every run, and otherwise to runs with
+   * `isOpenLoop`.
+   */
   readonly callsMax?: number;
-  /** For each bulk, in order, the operation on its item with this number. */
+  /**
+   * The batches of thousands of simultaneous operations, in order. Each function returns the operation for one item of
+   * its batch.
+   */
   readonly bulks?: readonly ((item: number) => Step)[];
 };
 export type LeftOut = NonNullable<Scenario["leftOut"]>;
 
 const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
 const OPEN_CALLS_MAX = 32;
-/** An edition derives the chance from the share of bulks instead. */
+/**
+ * Chance that a run has thousands of operations at once (`hasBulk`). An edition instead derives the chance from the
+ * share of events for such runs.
+ */
 const BULK_RUNS_PER_MILLION = 50_000;
 /**
- * Pages, batches and compaction thresholds are mostly round numbers up to a few thousand. Many libraries need quadratic
- * time and memory for a bulk, and a larger one would exceed the limits of a run.
+ * The numbers of simultaneous operations in a run with `hasBulk`. They exceed typical page sizes, batch sizes and
+ * compaction thresholds, which are round numbers up to a few thousand. Larger numbers would exceed a run's limits,
+ * because many libraries need quadratic time and memory.
  */
 const BULK_ITEMS = { kind: "choice", of: [1_100, 3_300], about: "number of calls in a bulk" } as const;
 
@@ -60,7 +73,10 @@ export function callsMaxOf({ isSerial, callsMax }: Stressed, { settings }: Scena
   return settings["isOpenLoop"] === true && settings["hasBulk"] !== true ? (callsMax ?? OPEN_CALLS_MAX) : 1;
 }
 
-/** What `stress` adds. With `unless`, only the runs with that setting have it. */
+/**
+ * Lists what `stress` tests, for reporting as untested. An entry with `unless` is tested only by runs with that
+ * setting.
+ */
 export function stressParts({ isSerial, bulks }: Stressed, hasDatabase: boolean): LeftOut {
   return [
     ...(isSerial ? [] : [{ what: "concurrent calls", unless: "hasBursts" }]),
@@ -73,7 +89,7 @@ export function stressed(operations: Scenario["operations"], { bulks = [] }: Str
   return (random, context) => {
     const { hasBursts, hasBulk, bulkItems, chaosUs } = context.settings;
     const planned = operations(random, context);
-    // After a late bulk, less work follows that could repair its damage.
+    // Sometimes start the batch of operations late, so that less work follows that could repair its damage.
     const mayBeLate = bulks.length === 1 && behavioursOf(context.settings).variesBulkTime;
     const eighths = mayBeLate ? random.fork("bulk").pick([1, 4, 5]) : 1;
     if (hasBulk) return withBulks(planned, { bulks, length: Number(bulkItems), chaosUs }, eighths);
@@ -81,7 +97,10 @@ export function stressed(operations: Scenario["operations"], { bulks = [] }: Str
   };
 }
 
-/** Joins runs of a participant's operations. The next one waits for their pauses too, so the workload lasts as long. */
+/**
+ * Groups consecutive operations of a participant into concurrent bursts. The next operation waits for their skipped
+ * pauses too, so the workload keeps its duration.
+ */
 function inBursts(random: Random, operations: readonly PlannedOperation[]): PlannedOperation[] {
   const states = new Map<number, { left: number; owedUs: number }>();
   return operations.map((operation) => {
@@ -94,7 +113,10 @@ function inBursts(random: Random, operations: readonly PlannedOperation[]): Plan
   });
 }
 
-/** The first participant makes the bulks and nothing else, so that they come on time, and each has time to spread. */
+/**
+ * Replaces the first participant's operations with the batches in `bulks`, so that each batch starts on time and has
+ * time to propagate.
+ */
 function withBulks(
   operations: readonly PlannedOperation[],
   { bulks, length, chaosUs }: Required<Pick<Stressed, "bulks">> & { readonly length: number; readonly chaosUs: number },

@@ -1,4 +1,7 @@
-/** `transactions`: participants append to lists and read them, and the history is checked for its isolation level. */
+/**
+ * The `transactions` workload: participants append to lists and read them, and the history is checked against an
+ * isolation level.
+ */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { satisfies } from "../run/named-checks.ts";
@@ -35,14 +38,22 @@ export type TransactionsDefinition = Definition<TransactionFunctions> & {
   readonly guarantee?: (typeof LEVELS)[number];
 };
 
-/** Above the elements of all planned and renewed transactions. */
+/**
+ * Start of the elements appended after the final reads. It is above the elements of all planned and forwarded
+ * transactions.
+ */
 const LAST_FROM = 100_000_000;
-/** Here every call is a transaction, so fewer words suffice to recognize an abort. */
+/**
+ * Matches the error of an aborted transaction. It can be broad, because every call in this workload is a transaction.
+ */
 const ABORT = /abort|conflict|serializ|deadlock|roll(ed)?.?back|retry|busy|locked|concurrent/i;
 
 type Micro = readonly ["append" | "r", string, PlainJson];
 
-/** Transactions that append to lists and read them show no anomaly that the isolation level forbids. */
+/**
+ * Builds a scenario that tests transactions, which append to lists and read them. The history must show no anomaly that
+ * the isolation level forbids.
+ */
 export function transactions(definition: TransactionsDefinition): Scenario {
   const { guarantee = "serializable" } = definition ?? {};
   const readAll: Step = { f: "txn", value: KEYS.map((key) => ["r", key, null]) };
@@ -86,7 +97,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     scenario: {
       title: `transactions satisfy ${guarantee}`,
       operations: (random, context) => {
-        // Most anomalies need two keys.
+        // Even with volleys of simultaneous calls, usually keep several keys, because most anomalies need two.
         const keys = hasVolleys(context) ? KEYS.slice(0, random.between(1, KEYS.length)) : KEYS;
         return spreadWithReserve(OPERATIONS / 2, draw.bind(null, keys))(random, context);
       },

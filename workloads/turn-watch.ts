@@ -1,4 +1,4 @@
-/** Follows the calls for a lock, and checks them with the rules of checkers/lock-liveness.ts. */
+/** Tracks each attempt to acquire a lock, and checks the attempts with the rules in checkers/lock-liveness.ts. */
 import type { Moment } from "../checkers/monitor.ts";
 import { earlyLoss, type Finding, lateGrant, type LockAttempt } from "../checkers/lock-liveness.ts";
 import { validVerdict } from "../run/checks.ts";
@@ -9,22 +9,29 @@ import type { Control } from "../sim/control.ts";
 import { type Change, faultTimes, holderOf, inEachLock, type OfLock, violated } from "./holder-watch.ts";
 import { hostOf } from "./lost-grants.ts";
 
-/** For both bounds, a fault lasts until the end of its grace period, and a `blackhole` until the end of the run. */
+/**
+ * Optional time bounds for a lock. For both, a fault counts as lasting until the end of its grace period, and a
+ * `blackhole` until the end of the run.
+ */
 export type TurnBounds = {
   /**
-   * For this long after its grant, a holder is neither notified of a loss nor replaced, unless a fault has affected it
-   * or a node since it asked. The lock's TTL is a typical value. Default: not checked.
+   * For this long after its grant, a holder must be neither notified of a loss nor replaced, unless a fault has
+   * affected it or a node since it requested the lock. The lock's TTL is a typical value. Default: not checked.
    */
   readonly keptUs?: number;
   /**
-   * After a release, no `acquire` waits longer for the free lock, and no later one is rejected without a competitor.
-   * After a fault or an error the lock may have stayed behind, so the check resumes with the next grant. Return false
-   * instead of throwing if the lock is taken. The retry interval is a typical value. Default: not checked.
+   * The longest time that an `acquire` may wait for the free lock after a release. After that time, no `acquire` may be
+   * rejected unless it has a competitor. A fault or an error may leave the lock held, so the check then resumes with
+   * the next grant. Return false instead of throwing if the lock is taken. The retry interval is a typical value.
+   * Default: not checked.
    */
   readonly grantedWithinUs?: number;
 };
 
-/** The steps of a turn that a `Change` does not show. They are observed only if there is a bound. */
+/**
+ * The steps of a lock attempt that the "holder" observations do not show. They are observed only if `keptUs` or
+ * `grantedWithinUs` is set.
+ */
 export type TurnStep = "rejected" | "expired" | "freed" | "threw";
 type Noted = OfLock & { readonly step: TurnStep };
 

@@ -1,13 +1,17 @@
 /**
- * The moment that decided a failure. The share of futures that fail, given everything up to an event, rises from what
- * it was at the start to all of them at the end; where it rises most, the failure was decided.
+ * Searches for the event that decided a failure. A future is a rerun that matches the run up to some event, and uses
+ * other random choices from there on. The share of failing futures rises to 100% as more of the run is fixed. The
+ * deciding event is the one at which that share rises most.
  */
 import type { TraceRecord } from "../../sim/trace.ts";
 import type { Share } from "./futures.ts";
 
-/** Of `futures` schedules that match the run up to and including `event`, `failed` fail. */
+/** One measurement: of `futures` reruns that match the run up to and including `event`, `failed` reruns fail. */
 export type CurvePoint = {
-  /** At 0 nothing is fixed. At the last event everything is, and every schedule fails. */
+  /**
+   * The last event that is fixed. At 0 nothing is fixed. At the run's last event everything is, so every schedule
+   * fails.
+   */
   readonly event: number;
   readonly timeUs: number;
   readonly failed: number;
@@ -15,37 +19,48 @@ export type CurvePoint = {
 };
 
 export type Decision = {
-  /** The sampled event that raised the failing share the most. */
+  /** The sampled event that most increased the share of failing reruns. */
   readonly event: number;
   readonly timeUs: number;
-  /** The failing share with everything before the event fixed. `after` also fixes the event. */
+  /** The share of reruns that fail with everything before the deciding event fixed. `after` also fixes that event. */
   readonly before: Share;
   readonly after: Share;
 };
 
-/** A failure of more futures than this share was not decided by any one event. */
+/** If more than this share of reruns fails with nothing fixed, no single event decided the failure. */
 const LIKELY = 0.75;
-/** An event that changes less than this share of the futures did not decide anything. */
+/** Minimum increase in the share of failing reruns for an event to count as deciding. */
 const CLEAR = 0.25;
-/** The run is looked at in even steps first: its share may rise more than once. */
+/** The search first samples the run in this many equal intervals, because the failing share may rise more than once. */
 const STEPS = 4;
-/** Beyond the steps. Halving a million events takes 17; the others are for a second rise. */
+/**
+ * Maximum number of bisection probes after the initial samples. A million events need 17; the rest allow for a second
+ * rise.
+ */
 const LOOKS_MAX = 20;
 
-/** A look only has to show which half to search. The result is confirmed with more futures. */
+/** Reruns per probe. A probe only has to show which half to search; the result is then confirmed with more reruns. */
 export const LOOK_FUTURES = 8;
-/** With so few futures, a smaller rise between two looks is mostly chance. */
+/**
+ * Minimum rise of the failing share between two probes. With so few reruns per probe, a smaller rise is mostly chance.
+ */
 const RISE_MIN = 3 / LOOK_FUTURES;
 
-/** How many reruns the looks take if the share rises at one event. */
+/** Returns how many reruns the search for the deciding event needs if the failing share rises at a single event. */
 export function rerunsToDecide(events: number): number {
   return LOOK_FUTURES * (STEPS - 1 + Math.ceil(Math.log2(Math.max(1, events / STEPS))));
 }
 
-/** The share when everything before this event is kept; of none when the budget is spent. `round`: each asks other futures. */
+/**
+ * Measures the share of failing reruns with everything before `atEvent` fixed. Returns 0 of 0 if the budget is spent.
+ * Each `round` uses different seeds.
+ */
 export type FuturesAfter = (atEvent: number, round: number) => Promise<Share>;
 
-/** Null as decision: no single event made a clear difference. */
+/**
+ * Bisects the run for its deciding event, and returns the sampled points too. `decision` is null if no single event
+ * made a clear difference.
+ */
 export async function decide(
   futuresAfter: FuturesAfter,
   whole: Share,
@@ -77,7 +92,10 @@ export async function decide(
   return { curve, decision: null };
 }
 
-/** The steepest of many steps is steep by chance, too: what decides does so for futures that had no part in the choice. */
+/**
+ * Measures the rise from `low` to `high` again with fresh seeds, because the steepest of many intervals may be steep by
+ * chance. Returns null if the rise is not confirmed.
+ */
 async function confirm(futuresAfter: FuturesAfter, low: CurvePoint, high: CurvePoint): Promise<Decision | null> {
   const before = await futuresAfter(low.event + 1, 1);
   const after = await futuresAfter(high.event + 1, 1);
@@ -85,7 +103,10 @@ async function confirm(futuresAfter: FuturesAfter, low: CurvePoint, high: CurveP
   return { event: high.event, timeUs: high.timeUs, before, after };
 }
 
-/** The neighbours between which the share rises most; of equal ones the nearest, so that halving comes to an end. */
+/**
+ * Returns the adjacent points between which the failing share rises most. Ties go to the narrowest interval, so that
+ * bisection ends.
+ */
 function steepest(curve: readonly CurvePoint[]): readonly [CurvePoint, CurvePoint] {
   const steps = curve.slice(1).map((high, i) => [curve[i]!, high] as const);
   const width = ([low, high]: (typeof steps)[0]): number => high.event - low.event;
@@ -99,7 +120,10 @@ function riseOf([low, high]: readonly [CurvePoint, CurvePoint]): number {
   return high.failed / high.futures - low.failed / low.futures;
 }
 
-/** An event that left no record has the time of the last one before it. */
+/**
+ * Returns a function from an event's number to its time. An event without a trace record gets the time of the last
+ * earlier record.
+ */
 function timesOf(trace: readonly TraceRecord[]): (event: number) => number {
   const times = new Map(trace.map((record) => [record.event, record.timeUs]));
   return (event) => {

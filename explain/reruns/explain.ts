@@ -1,10 +1,11 @@
 /**
- * Why a run failed: which faults it needs, the moment that decided it, and where it was first wrong.
+ * Measures why a run failed: which faults the failure needs, which event decided it, and where the run was first wrong.
  *
- * One schedule proves little: a fault that is taken away also moves what happens later. So each question is asked of
- * several futures (futures.ts). The futures of a rare failure keep the start of the original run. Removing a fault
- * shifts that start, so they are also run with a no-op in the fault's place, and both tests must agree. If too few
- * futures fail for a comparison, the original run is repeated without the fault (without.ts), and that decides.
+ * One schedule proves little, because removing a fault also shifts later events. So each measurement uses several
+ * futures: reruns with other random choices from some event on (futures.ts). The futures of a rare failure keep the
+ * start of the original run. Removing a fault shifts that start, so they are also run with a no-op in the fault's
+ * place, and both tests must agree. If too few futures fail for a comparison, repeating the original run without the
+ * fault decides (without.ts).
  */
 import type { Plan } from "../../nemesis/index.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
@@ -23,41 +24,55 @@ import { isTelling } from "./without.ts";
 
 /** Why a run failed, measured by running it under other schedules (docs/campaigns/explaining.md). */
 export type Explanation = FaultAnswers & {
-  /** How many schedules fail with every fault that was injected before the violation. */
+  /** The share of fully reseeded reruns that fail, with every fault that was injected before the violation. */
   readonly whole: Share;
-  /** If choices lose or delay individual messages: the failing share with and without those choices. */
+  /**
+   * The share of reruns that fail with and without the run's individual message losses and delays. Absent if it has
+   * none.
+   */
   readonly messages?: { readonly with: Share; readonly without: Share };
-  /** The failing share at each sampled event, in order, including the first and the last. */
+  /** The share of failing reruns at each sampled event, in order, including the first and the last event. */
   readonly curve: readonly CurvePoint[];
-  /** Null if most schedules fail from the start, or if no single event made a clear difference. */
+  /**
+   * The event that decided the failure. Null if most reruns fail from the start, or if no single event made a clear
+   * difference.
+   */
   readonly decision: Decision | null;
   /** Where the history first became invalid. Null for a monitor, whose violation is in the trace. */
   readonly wrong: FirstWrong | null;
-  /** The same input fails in the same way without any of its faults. */
+  /** True if the same input fails in the same way without any of its faults. */
   readonly needsNoFault?: boolean;
   /** The seed with which a control run of the campaign violated the same property without any fault. */
   readonly controlSeed?: string;
-  /** How many reruns were made. A share that was too costly to measure, or could not tell anything, is 0 of 0. */
+  /**
+   * How many reruns were made. A measurement that was too costly, or would have been inconclusive, is reported as 0 of
+   * 0.
+   */
   readonly effort?: Effort;
-  /** What the text says below the violated property, sentence by sentence and step by step. */
+  /** The text of the explanation that is printed below the violated property, as sentences and steps. */
   readonly story?: readonly StoryLine[];
 };
 
 export type StoryLine = {
-  /** "fault": what the failure needs. "step": what a host did. "end": where a stalled run stands. "note": the rest. */
+  /**
+   * The line's section. "fault": what the failure needs. "step": what a host did. "end": the final state of the run.
+   * "note": anything else.
+   */
   readonly part: "fault" | "step" | "end" | "note";
   readonly text: string;
   /** Where the line is in the trace; null for a sentence about the whole run. */
   readonly step: {
     readonly event: number;
     readonly timeUs: number;
-    /** Why the step stands out, such as "violation"; empty for most. */
+    /** A label that highlights the step, such as "violation". Empty for most steps. */
     readonly mark: string;
-    /** "file:line" of the code under test that observed, sent or logged it. Absent where that is not known. */
+    /**
+     * The "file:line" in the code under test that made this step's observation, message or log line. Absent if unknown.
+     */
     readonly source?: string;
     /** For a guest, the calls of its libraries at this step, the innermost first: "name (file:line)". */
     readonly calls?: readonly string[];
-    /** With `calls`: the step is a message. Otherwise a library has called back or logged. */
+    /** Set with `calls`. True if the step sends a message; false if a library invoked a callback or logged. */
     readonly isSent?: boolean;
   } | null;
 };
@@ -70,22 +85,34 @@ export type Subject = {
   readonly trace: readonly TraceRecord[];
 };
 
-/** When a smaller share fails from the start, one more or less is chance, and says nothing about a fault. */
+/**
+ * A failure is rare if less than this share of fully reseeded reruns fails. Differences between such small counts are
+ * chance, and say nothing about a fault.
+ */
 const TELLING = 0.4;
 
-/** The search for the deciding event takes the most reruns, and often finds none. */
+/**
+ * Share of the rerun budget that the search for the deciding event may use. The search is expensive, and often finds
+ * nothing.
+ */
 const SEARCH_SHARE = 0.4;
 
-/** A run that goes on for longer after its faults is waiting for a deadline. */
+/**
+ * Time allowed for recovery after the faults end. A run that lasts longer is assumed to be only waiting for a deadline.
+ */
 const RECOVERY_US = 2_000_000;
 
-/** Null when the batch runner was stopped before the end. */
+/**
+ * Measures the causes of a failure with reruns. Returns null if the batch runner, which executes the reruns, was
+ * stopped early.
+ */
 export async function explain(
   batchRunner: BatchRunner,
   subject: Subject,
   options: RerunOptions = {},
 ): Promise<Explanation | null> {
-  // A fault that came after the violation, or never, is no cause. In a rerun, it could stand in for the one that is.
+  // A fault injected after the violation, or never, is not a cause. Make it a no-op, so that in a rerun it cannot
+  // substitute for the real cause.
   const { input, details } = subject.failing;
   const faults = input.plan.faults.map((fault) =>
     fault.struck && fault.struck.timeUs <= (violationUs(details) ?? Infinity) ? fault : { ...fault, isDummy: true },
@@ -109,15 +136,15 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const whole = await futures.whole();
   const others = choices.filter((choice) => !isFate(choice));
   const hasFaults = plan.faults.some(({ isDummy }) => !isDummy) || others.length < choices.length;
-  // A search that its part of the budget cannot finish is not begun.
+  // Search for the deciding event only if the search's share of the budget is enough to finish.
   const search = (): ReturnType<typeof decide> => {
     const isAffordable = futures.affords(rerunsToDecide(events) + 2 * whole.of, SEARCH_SHARE);
     const after: FuturesAfter = async (atEvent, round) =>
       isAffordable ? futures.ask({}, () => atEvent, round === 0 ? { countMax: LOOK_FUTURES } : { round }) : UNMEASURED;
     return decide(after, whole, events, trace);
   };
-  // A rare failure has to be given what decided it, so that comes first. Without a fault that may come some events
-  // later: the futures begin at different ones.
+  // Reruns of a rare failure must keep its deciding event, so search for that event first. Removing a fault may delay
+  // the deciding event, so the reruns are reseeded at different later events.
   const early = hasFaults && whole.failed < whole.of * TELLING ? await search() : null;
   const decided = early === null || early.decision === null ? null : early.decision.event + 1;
   const begin = (i: number): number =>
@@ -125,7 +152,8 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const all = decided === null ? whole : await futures.ask({}, begin);
   const compare = async (changes: Parameters<Futures["ask"]>[0]): Promise<Share> =>
     isTelling(all, all) ? futures.ask(changes, begin) : UNMEASURED;
-  // A dummy separates a fault's effect from the shift that its removal causes. A fully reseeded rerun needs none.
+  // A no-op in a fault's place separates the fault's effect from the shift in timing that its removal causes. Fully
+  // reseeded reruns do not need this test.
   const ask = async (changed: Plan, hasDummy = false): Promise<Share> =>
     hasDummy && decided === null ? UNMEASURED : compare({ plan: changed });
   const answers = await neededFaults(plan, all, ask);

@@ -1,22 +1,26 @@
 /**
- * Which faults a failure needs. One is needed when clearly fewer futures fail without it, and also when a dummy strikes
- * in its place: taking a fault away moves what happens later, and a failure may vanish by that alone.
+ * Determines which faults a failure needs. A fault is needed if clearly fewer reruns fail both without it and with a
+ * no-op in its place. The second test matters because removing a fault shifts later events, which alone can hide a
+ * failure.
  */
 import type { Plan } from "../../nemesis/index.ts";
 import type { Share } from "./futures.ts";
 import { planWithout } from "../../nemesis/execute/scripted.ts";
 
 export type FaultPart = {
-  /** Its index in the plan. */
+  /** The fault's index in the plan. */
   readonly index: number;
   readonly kind: string;
-  /** The failing share with every fault present. */
+  /** The share of reruns that fail with every fault present. */
   readonly with: Share;
-  /** The share without this fault, or without its group if several were removed together. */
+  /** The share of reruns that fail without this fault, or without its group if several were removed together. */
   readonly without: Share;
-  /** The share with a harmless fault in its place; null if removing it changed nothing, 0 of 0 if it was not asked. */
+  /**
+   * The share of reruns that fail with a no-op in this fault's place. Null if removing the fault changed nothing; 0 of
+   * 0 if not measured.
+   */
   readonly withDummy: Share | null;
-  /** Clearly fewer schedules fail without it, and also with the harmless replacement. */
+  /** True if clearly fewer reruns fail without this fault, and also with a no-op in its place. */
   readonly isNeeded: boolean;
   /** Whether the same run, with its own timing, fails without this fault. Absent if that was not tried. */
   readonly failsWithout?: boolean;
@@ -24,23 +28,26 @@ export type FaultPart = {
 
 /** A group of faults of which the failure needs at least one, but no particular one. */
 export type Redundancy = {
-  /** Indexes in the plan. */
+  /** The indexes of the group's faults in the plan. */
   readonly faults: readonly number[];
   readonly without: Share;
-  /** For each fault: the failing share when it is the only one of the group. */
+  /** For each fault of the group, the share of reruns that fail when the group's other faults are removed. */
   readonly alone: readonly Share[];
 };
 
 export type FaultAnswers = {
   readonly faults: readonly FaultPart[];
-  /** Only where no fault is needed by itself. */
+  /**
+   * A group of faults that the failure needs only collectively. Null if there is none, or if some fault is needed by
+   * itself.
+   */
   readonly redundant: Redundancy | null;
 };
 
-/** How many futures fail under this plan. */
+/** Measures how many reruns fail under `plan`. `hasDummy` is true if a no-op replaces one of its faults. */
 type Ask = (plan: Plan, hasDummy?: boolean) => Promise<Share>;
 
-/** `all`: the share with every fault. */
+/** Finds the needed faults by bisecting the plan. `all` is the share of reruns that fail with every fault present. */
 export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<FaultAnswers> {
   const parts: FaultPart[] = [];
   const without = (group: readonly number[]): Promise<Share> =>
@@ -49,7 +56,7 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
     const isNeeded = withDummy !== null && isClearlyLess(withDummy.of === 0 ? share : withDummy, all);
     return { index, kind: plan.faults[index]!.kind, with: all, without: share, withDummy, isNeeded };
   };
-  /** The smallest groups that matter only as a whole. */
+  /** The smallest groups of faults whose removal prevents the failure, although removing either half does not. */
   const together: (readonly number[])[] = [];
   let isWhole = true;
   const search = async (group: readonly number[]): Promise<boolean> => {
@@ -82,7 +89,7 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
     redundant: isAnyNeeded || !isWhole || group === undefined ? null : await redundancyIn(group),
   };
 
-  /** Leaves out of the group what can stay away from it. */
+  /** Reduces a group of faults to a minimal subset whose removal still prevents the failure. */
   async function redundancyIn(whole: readonly number[]): Promise<Redundancy> {
     let faults = whole;
     let share = await without(faults);
@@ -99,7 +106,10 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
   }
 }
 
-/** Too many fewer for chance. False for a share that was not measured. */
+/**
+ * True if `share` has fewer than half the failures of `than`, which is unlikely to be chance. False if `share` was not
+ * measured.
+ */
 export function isClearlyLess(share: Share, than: Share): boolean {
   return share.of > 0 && share.failed * 2 < than.failed;
 }

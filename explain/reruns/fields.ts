@@ -1,6 +1,8 @@
-/** The value of an observation as named texts, which can be compared and printed. */
+/** Flattens the value of an observation into named strings, which can be compared and printed. */
 
-/** A nested object's fields are named `outer.inner`. A list is one field. */
+/**
+ * An observation's fields as strings, by name. A nested object's fields are named `outer.inner`. A list is one field.
+ */
 export type Fields = { readonly [name: string]: string };
 
 const DEPTH_MAX = 6;
@@ -8,7 +10,10 @@ const ITEMS_MAX = 12;
 const FIELDS_MAX = 48;
 const TEXT_MAX = 200;
 
-/** Copies at once: a system may go on to change what it has reported. Functions, bytes and class instances are left out. */
+/**
+ * Returns the fields of `value` as strings. They are a snapshot, because the system may later mutate what it reported.
+ * Functions, bytes and class instances are omitted.
+ */
 export function fieldsOf(value: unknown): Fields {
   const fields = new Map<string, string>();
   const add = (name: string, each: unknown, depth: number): void => {
@@ -35,7 +40,7 @@ function textOf(value: unknown, depth: number): string | null {
   const entries = value instanceof Map ? [...value] : isPlainObject(value) ? Object.entries(value) : null;
   if (entries === null) return null;
   const shown = entries.slice(0, ITEMS_MAX).flatMap(([key, inner]) => {
-    // In a nested object, what is empty would crowd out the rest.
+    // Omit null, empty and false fields of a nested object, which would crowd out the informative ones.
     const text = inner === null || inner === "" || inner === false ? null : textOf(inner, depth + 1);
     return text === null ? [] : [`${textOf(key, depth + 1)}:${text}`];
   });

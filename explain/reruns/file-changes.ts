@@ -1,30 +1,36 @@
-/** What hosts did to their files, with what a trace leaves out: contents, offsets, new names and callers. */
+/** Records the file operations of hosts, with details that a trace omits: contents, offsets, new names and callers. */
 import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
 import type { LibraryCall } from "../../runtime/guest-bridge/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Change, ChangeRecorder, type Read } from "../../sim/disk/changes.ts";
 
-/** `source`: the "file:line" of the user's code. */
+/** The code that made a file operation. `source` is the "file:line" in the user's code. */
 type Caller = { readonly source?: string | undefined; readonly stack?: readonly LibraryCall[] };
 
-/** It comes before the record at `at`. */
+/** When and where a file operation happened. It precedes the trace record at index `at`. */
 type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
-/** `isKept`: it is one of the last writes before a crash, and the next boot has its bytes. */
+/**
+ * A read or change of a file. `isKept` is true for one of the last writes before a crash if its bytes are present at
+ * the next boot.
+ */
 export type FileChange = (Change | Read) & Step & { readonly boot: number; isKept?: boolean };
 
-/** The beginning of an asynchronous call. `doneAt` is the length of the trace at its end, or infinity. */
+/**
+ * The start of an asynchronous file call. `doneAt` is the length of the trace when the call ended, or infinity if it
+ * never did.
+ */
 export type FileCall = Step & { readonly name: string; readonly path: string; doneAt: number };
 
 export type FileSteps = { readonly fileChanges?: readonly FileChange[]; readonly fileCalls?: readonly FileCall[] };
 
-/** Bounds the memory. The latest changes are kept. */
+/** Maximum total size of the recorded file contents. The oldest changes are dropped first. */
 const BYTES_MAX = 64 * 1024 * 1024;
 
-/** So many writes before a crash are looked for afterwards. */
+/** Number of last writes before a crash that are checked for survival at the next boot. */
 const KEPT_MAX = 16;
 
-/** The result grows while the run goes on. */
+/** Starts recording the file operations of the hosts in `names`. The returned lists grow as the run proceeds. */
 export function followFiles({ world, hosts }: Control, names: ReadonlySet<string | null>): FileSteps {
   const fileCalls: FileCall[] = [];
   const changes: FileChange[] = [];
@@ -69,7 +75,10 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   return { fileChanges: changes, fileCalls };
 }
 
-/** Any file counts, because the written one may have been renamed. */
+/**
+ * Sets `isKept` on the last writes of the previous boot. All files are searched for the bytes, because the written file
+ * may have been renamed.
+ */
 function markKept(writes: readonly FileChange[], { disk }: Control["hosts"][number]): void {
   const last = writes
     .slice(-KEPT_MAX)

@@ -1,6 +1,7 @@
 /**
- * Futures of a failing run: from an event on, all random outcomes are drawn from another seed (`reseeds`). The share of
- * them that breaks the same property at about the same time says how likely the failure was when that event came.
+ * Runs futures of a failing run: reruns that draw all random outcomes from another seed, starting at a given event
+ * (`reseeds`). The share of futures that violate the same property at about the same time estimates how likely the
+ * failure was at that event.
  */
 import type { PropertyResult, RunInput } from "../../run/result.ts";
 import { seeking } from "../../campaign/shrink/candidates.ts";
@@ -15,45 +16,55 @@ export type Share = { readonly failed: number; readonly of: number };
 
 export type Effort = {
   readonly reruns: number;
-  /** The simulator's events in all of them. */
+  /** Total number of simulator events in all reruns. */
   readonly events: number;
-  /** The budget left a question unasked, or allowed fewer reruns for each. */
+  /** True if the budget forced a measurement to be skipped, or to use fewer reruns. */
   readonly isCutShort: boolean;
 };
 
 export type RerunOptions = {
-  /** The budget, in events. */
+  /** The budget for all reruns together, in simulator events. */
   readonly costMax?: number;
-  /** The events in which the run only waits for a deadline. */
+  /** Number of events at the end of the run during which it only waits for a deadline. */
   readonly waitingEvents?: number;
-  /** `spent`: the share of the budget, from 0 to 1. */
+  /** Called after each batch of reruns. `spent` is the share of the budget used so far, from 0 to 1. */
   readonly onRerun?: (reruns: number, spent: number) => void;
 };
 
-/** Each question is asked of this many, or of fewer where that would leave less than QUESTIONS_MIN questions. */
+/** Reruns per measurement. Fewer are used if the budget would otherwise allow fewer than QUESTIONS_MIN measurements. */
 const FUTURES = 20;
 const FUTURES_MIN = 5;
 const QUESTIONS_MIN = 5;
-/** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
+/**
+ * The default rerun budget. It counts events rather than time, so that the explanation is the same on every machine and
+ * with any number of workers.
+ */
 const COST_MAX = 250_000;
 const WAITING_RERUNS = 16;
 const WAITING_BUDGETS_MAX = 16;
-/** For each question about a failure that all of the first futures have. Few of them show a difference. */
+/**
+ * Budget per measurement, in events, if all of the first reruns fail. A few reruns then suffice to show a difference.
+ */
 const CERTAIN_COST_MAX = 12_000;
-/** A failure at the first boot comes after almost no time, so a multiple of that would cut every rerun short. */
+/**
+ * Lower bound on a rerun's limit of virtual time. The limit derives from the time of the failure, which is almost zero
+ * for a failure at the first boot.
+ */
 const RERUN_US_MIN = 100_000;
-/** To recognize an endless loop takes as long as this many events. */
+/** The cost of detecting an endless loop, as the equivalent number of events. */
 const COST_OF_LOOP = 5_000;
 
 export const UNMEASURED: Share = { failed: 0, of: 0 };
 
-/** The batch runner was stopped. */
+/** Thrown when the batch runner, which executes the reruns, was stopped before they finished. */
 export class Interrupted extends Error {}
 
 type Changes = Pick<RunInput, "plan" | "choices">;
 type Asking = { readonly round?: number; readonly countMax?: number };
 
-/** Asks questions of the futures of one run, within a budget. Its methods throw Interrupted. */
+/**
+ * Measures how often reseeded reruns of one failing run also fail, within a budget. Its methods may throw Interrupted.
+ */
 export class Futures {
   readonly #batchRunner: BatchRunner;
   readonly #as: ReturnType<typeof seeking>;
@@ -72,14 +83,14 @@ export class Futures {
     this.#failing = failing;
     const { events } = failing.details.result;
     const usual = costMax / factorOf(failing.details.result);
-    // A run that is long only because it waits still gets its first questions.
+    // If a run is long only because it waits for a deadline, raise the budget to allow the first measurements.
     const isShort = waitingEvents > 0 && costOf(1, events - waitingEvents) * FUTURES_MIN * 2 <= usual;
     const needed = isShort ? costOf(1, events) * WAITING_RERUNS : 0;
     this.#costMax = Math.max(usual, Math.min(needed, usual * WAITING_BUDGETS_MAX));
     // A rerun that never ends must not take the whole budget.
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
     const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
-    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
+    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!; // A failed run has an invalid property.
     const sought = seeking(bounded, this.#property.name, failing);
     this.#as = { ...sought, untilUs: Math.max(sought.untilUs, RERUN_US_MIN) };
     this.#onRerun = onRerun;
@@ -89,7 +100,10 @@ export class Futures {
     return { reruns: this.#reruns, events: this.#events, isCutShort: this.#isCutShort };
   }
 
-  /** The share with nothing kept. It is the first question, and its first runs show how many each question can afford. */
+  /**
+   * Measures the failing share of fully reseeded reruns. Must be called first, because the cost of these reruns sets
+   * the number of reruns for each later measurement.
+   */
   async whole(): Promise<Share> {
     if (costOf(1, this.#failing.details.result.events) * FUTURES_MIN * 2 > this.#costMax) return this.#unmeasured();
     const first = await this.#failed({}, () => 1, 0, FUTURES_MIN);
@@ -101,8 +115,8 @@ export class Futures {
   }
 
   /**
-   * How many futures fail with these changes of the input. `begin`: from which event on the outcomes of each are its
-   * own. Each `round` asks other futures. 0 of 0 if they would exceed the budget.
+   * Measures how many reruns fail with these changes to the input. `begin` returns the event at which each rerun is
+   * reseeded. Each `round` uses different seeds. Returns 0 of 0 if the reruns would exceed the budget.
    */
   async ask(
     changes: Changes,
@@ -114,7 +128,7 @@ export class Futures {
     return { failed: await this.#failed(changes, begin, 0, count, round), of: count };
   }
 
-  /** Whether this many more reruns fit in this share of the budget. */
+  /** True if `reruns` more reruns would keep the total cost within `share` of the budget. */
   affords(reruns: number, share = 1): boolean {
     return this.#count > 0 && this.#cost + reruns * this.#costOfOne <= this.#costMax * share;
   }
@@ -142,7 +156,7 @@ export class Futures {
     for (const result of await this.#batchRunner.run(this.#as, inputs)) {
       if (result === undefined) throw new Interrupted();
       this.#reruns++;
-      // A run that was killed has taken at least its share.
+      // A killed run reports no event count, so charge it the event limit of one rerun.
       this.#events += result.type === "done" ? result.summary.events : Math.ceil(this.#costMax / FUTURES_MIN);
       if (breaks(result, this.#property, this.#as.untilUs)) failed++;
     }
@@ -156,8 +170,8 @@ function costOf(runs: number, events: number): number {
 }
 
 /**
- * The property alone counts, not how a checker words it: one stale read is told in another way when a later read sees
- * the new value.
+ * True if the rerun violates `property` before `untilUs`. The checker's wording is ignored, because the same stale read
+ * is described differently when a later read sees the new value.
  */
 function breaks(result: PoolResult, property: PropertyResult, untilUs: number): boolean {
   if (result.type !== "done" || result.summary.virtualUs >= untilUs) return false;

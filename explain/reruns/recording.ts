@@ -1,6 +1,6 @@
 /**
- * A traced run with what a trace leaves out: the nested fields of observations, repeated observations, and marks.
- * Recording only listens, so it changes no digest.
+ * Executes a run with a trace, and also records what a trace omits: the nested fields of observations, repeated
+ * observations, and marks. Recording only listens, so it changes no digest.
  */
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -19,68 +19,76 @@ import { type Narrator, narratorOf } from "./sentences.ts";
 
 /** One call of `host.observe` or `host.mark`. */
 export type Report = {
-  /** The length of the trace when it was made: it follows the record at `at - 1`. */
+  /** The length of the trace when the report was made. The report follows the record at index `at - 1`. */
   readonly at: number;
   readonly event: number;
   readonly timeUs: number;
   readonly host: string;
   readonly kind: string;
-  /** Null for a mark. */
+  /** The observed value, flattened into strings. Null for a mark. */
   readonly fields: Fields | null;
-  /** From the scenario's `sentences`; empty if it has none for this report. */
+  /** The descriptions that the scenario's `sentences` functions gave for this report. Empty if there are none. */
   readonly sentences: readonly Sentence[];
 };
 
-/** Where the code under test observed, sent, logged or asserted. */
+/** A call site at which the code under test made an observation, sent a message, logged or asserted. */
 export type Site = {
   readonly event: number;
-  /** Null for anything but an observation or a mark. */
+  /** The observation or mark made at this call site. Null for messages, log lines and assertions. */
   readonly report: Report | null;
   /** The name of the observation or mark, the type of the message, or else the record's action. */
   readonly label: string;
-  /** As "file:line", the innermost first. Empty for a report that the code under test did not make. */
+  /** The call stack as "file:line", innermost first. Empty for a report that the code under test did not make. */
   readonly callers: readonly string[];
 };
 
-/** A step of `openJournal`, with the `fields` `verb`, `folder` and `json`, or a call of `agree`, with `key` and `json`. */
+/**
+ * An operation on a journal from `openJournal` (fields `verb`, `folder` and `json`), or a call of `host.agree` (fields
+ * `key` and `json`).
+ */
 type JournalStep = Report & { readonly fields: Fields };
 
 export type Recording = FileSteps & {
   readonly outcome: RunOutcome;
   readonly reports: readonly Report[];
   readonly sites?: readonly Site[];
-  /** For guests. A record of the trace has its index, and a report its `at` minus 0.5. */
+  /** A guest's library call stacks, by position in the trace: a record's index, or a report's `at` minus 0.5. */
   readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
-  /** By the index of its `net.send`, the JSON of a datagram, of which a trace has at most the beginning. */
+  /** The JSON of each datagram, by the index of its `net.send` record. The trace itself holds at most a prefix. */
   readonly contents?: ReadonlyMap<number, string>;
   readonly journal?: readonly JournalStep[];
   /** The first call of `host.agree` for each key. */
   readonly agreed?: readonly JournalStep[];
-  /** The latencies that its tape has set. */
+  /** The latencies that were set by the run's tape of recorded random choices. */
   readonly latencies?: Tape["latencies"] | undefined;
-  /** By host, its goroutines at the end of the run. */
+  /** The goroutines of each host at the end of the run, by host name. */
   readonly waiting?: ReadonlyMap<string, readonly Waiting[]> | undefined;
 };
 
 /** Executes a variant of the scenario with a trace, in this process. */
 export type TracedExecute = (scenario: Scenario) => Promise<RunOutcome>;
 
-/** Bounds the memory. The latest reports are kept, because they are nearest to the failure. */
+/** Maximum number of reports held in memory. The latest are kept, because they are nearest to the failure. */
 const REPORTS_MAX = 100_000;
-/** A longer datagram loses its middle. */
+/** Maximum recorded length of a datagram's text, with and without a call site. A longer text is cut in the middle. */
 const CONTENT_MAX = { withSite: 8000, without: 600 } as const;
-/** Each site costs a stack trace. A long run has them for its beginning and its end, between which it mostly waits. */
+/**
+ * Call sites are collected for this many events at the start and at the end of a run, because each costs a stack trace.
+ * In between, a long run mostly waits.
+ */
 export const SITE_EVENTS_MAX = 20_000;
 
-/** The kinds of observation that a traced run made. */
+/** Returns the kinds of observation that occur in a run's trace. */
 export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
   return new Set(typed(trace).flatMap(({ action, data }) => (action === "host.observe" ? data.observed : [])));
 }
 
 /**
- * `kinds`: the observations to listen to. A run that turns out to make others is executed once more.
- * `sitesFrom`: sites are collected from this event on, and then also in the first SITE_EVENTS_MAX events.
- * `storing`: the hosts whose file operations are collected.
+ * Executes the scenario and returns its recording.
+ * - `kinds`: the kinds of observation to record. If the run makes other kinds too, it is executed once more.
+ * - `sitesFrom`: call sites are collected from this event on, and in the first SITE_EVENTS_MAX events. Infinity
+ *   disables both.
+ * - `storing`: the hosts whose file operations are recorded.
  */
 export async function record(
   execute: TracedExecute,
@@ -131,7 +139,7 @@ function listen(
   });
 }
 
-/** Returns the function that notes the site of a report. */
+/** Starts collecting call sites and message contents. Returns a function that records the call site of a report. */
 function followSites(
   { world }: Control,
   from: number,
@@ -177,7 +185,8 @@ function followSites(
     if (action === "net.send") add(null, data.type ?? action, data.code);
     else if (action === "net.write") add(null, action, data.code);
     else if (action === "host.log") add(null, action, data["code"]);
-    // A monitor reports a sentence, and its site is that of the observation that it rejects.
+    // Skip violations whose details are a string. They come from a monitor, and their call site is that of the rejected
+    // observation.
     else if (action === "host.print" || (action === "property.violated" && typeof data.details !== "string"))
       add(null, action);
     else if (action === "net.refused" || (action === "net.open" && !data.isAccepted))

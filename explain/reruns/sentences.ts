@@ -1,14 +1,17 @@
-/** Applies a scenario's sentences to observations. */
+/** Describes observations in words, using the functions in a scenario's `sentences` option. */
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 
-/** The sentences of one observation or mark; none if it is routine, or of a kind without a function. */
+/**
+ * Returns the sentences that describe one observation or mark. The list is empty if the record is routine, or its kind
+ * has no function.
+ */
 export type Narrator = (kind: string, record: unknown, host: string) => readonly Sentence[];
 
 const SEE = "See docs/campaigns/explaining.md.";
 
-/** Throws UsageError unless the scenario's sentences are an object of functions. */
+/** Loads the scenario's `sentences`. Throws UsageError unless they are an object of functions. */
 export async function narratorOf({ name, sentences }: Scenario): Promise<Narrator> {
   if (sentences === undefined) return () => [];
   const where = `scenario ${quoted(name)}: sentences`;
@@ -26,7 +29,8 @@ export async function narratorOf({ name, sentences }: Scenario): Promise<Narrato
       throw new UsageError(`${where}: ${quoted(kind)}: expected a function, found ${quoted(each)}.\n${SEE}`);
   const copies = new WeakMap<object, Sentence>();
   return (kind, record, host) => {
-    // A faulty system may observe a malformed record, and the rest of the explanation is then still of use.
+    // A faulty system may emit a malformed observation. Catch the error, so that the rest of the explanation is still
+    // produced.
     try {
       return [functions.get(kind)?.(record, host) ?? []].flat().map((each) => sentenceOf(each, copies));
     } catch (error) {
@@ -35,7 +39,10 @@ export async function narratorOf({ name, sentences }: Scenario): Promise<Narrato
   };
 }
 
-/** `copies`: the results so far, by which a sentence finds its causes. */
+/**
+ * Validates and copies a sentence that the scenario returned. `copies` maps earlier sentences to their copies, to
+ * resolve `causes`.
+ */
 function sentenceOf(value: unknown, copies: WeakMap<object, Sentence>): Sentence {
   if (typeof value === "string") return { text: value, about: [] };
   const { text, about, values, causes, isWrong, legend } = Object(value) as Partial<Sentence>;

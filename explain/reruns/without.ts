@@ -1,4 +1,7 @@
-/** The same run without one fault: same seed and same schedule, up to the first effect of that fault. */
+/**
+ * Chooses the faults to suspect, and builds the input that repeats a run without them. The repetition has the same seed
+ * and schedule, up to the first effect of the removed fault.
+ */
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
 import { isFate } from "../../sim/fates.ts";
@@ -7,18 +10,26 @@ import type { Failing } from "../../campaign/shrink/failing.ts";
 import type { Explanation } from "./explain.ts";
 import { isClearlyLess } from "./faults.ts";
 
-/** Faults that are taken away together: indexes in the plan, or all message faults. */
+/**
+ * Faults that are removed together to test whether the failure needs them: indexes in the plan, or all message faults.
+ */
 export type Suspect = readonly number[] | "messages";
 
-/** With fewer failing reruns than this, the shares with and without a fault differ by chance. */
+/**
+ * Minimum number of failing reruns for a comparison. Below it, the shares with and without a fault differ only by
+ * chance.
+ */
 const TELLING_MIN = 3;
 
-/** Whether the reruns could tell if the failure depends on what they left out. */
+/**
+ * True if enough reruns failed with all faults, and the reruns without a fault were made, so that the two shares can be
+ * compared.
+ */
 export function isTelling(all: Explanation["whole"], without: Explanation["whole"]): boolean {
   return all.failed >= TELLING_MIN && without.of > 0;
 }
 
-/** The faults that were injected before the failure, as indexes in the plan. */
+/** Returns the plan indexes of the faults that were injected before the failure. */
 export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
   const wrongUs = violationUs(outcome) ?? Number.POSITIVE_INFINITY;
   return recordsOf(outcome.trace, "nemesis.strike").flatMap(({ timeUs, data }) =>
@@ -27,8 +38,8 @@ export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
 }
 
 /**
- * What the failure may depend on, the likeliest first: what the reruns showed to be needed, and then, the latest first,
- * the injected faults about which they could not tell.
+ * Returns the faults that the failure may depend on, most likely first. Faults that the reruns showed to be needed come
+ * first, followed by the injected faults with inconclusive reruns, latest first.
  */
 export function suspectsOf({ faults, redundant, messages }: Explanation, outcome: RunOutcome): readonly Suspect[] {
   const struck = struckBeforeFailure(outcome);
@@ -46,7 +57,10 @@ export function suspectsOf({ faults, redundant, messages }: Explanation, outcome
   ];
 }
 
-/** A dummy takes the place of a fault, so that no event moves by the removal alone. */
+/**
+ * Returns the failing input without `suspect`. A planned fault is replaced by a no-op, so that the removal itself
+ * shifts no event.
+ */
 export function inputWithout({ input }: Failing, suspect: Suspect): RunInput {
   if (suspect === "messages") return { ...input, choices: input.choices.filter((choice) => !isFate(choice)) };
   const faults = input.plan.faults.map((fault, i) => (suspect.includes(i) ? { ...fault, isDummy: true } : fault));

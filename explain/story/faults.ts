@@ -1,4 +1,7 @@
-/** The faults of a failing run in sentences: where and how long each struck, what it did, and whether it is needed. */
+/**
+ * Describes the faults of a failing run in sentences: where and for how long each was injected, its effects, and
+ * whether the failure needs it.
+ */
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 import type { Explanation } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
@@ -27,11 +30,11 @@ import { unplannedIn } from "../../run/unplanned-faults.ts";
 
 type Strike = RecordOf<"nemesis.strike">;
 
-/** A trace has this many effects of a fault at most. */
+/** Maximum number of effects that a trace records per fault. */
 const EFFECTS_TRACED_MAX = 1_000;
 const FRAGILE = 0.25;
 
-/** The records of the message faults, or those with which the faults of the plan begin. */
+/** Returns the trace records that inject `suspect`: dropped or late messages, or the start of each planned fault. */
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TypedRecord[] {
   if (suspect !== "messages") return plannedStrikes(suspect, trace);
   return typed(trace).filter(
@@ -44,24 +47,34 @@ export function plannedStrikes(suspect: Suspect, trace: readonly TraceRecord[]):
   return strikes.filter(({ data }) => suspect !== "messages" && suspect.includes(data.fault));
 }
 
-/** `replay` counts a fault as effective by the same calls that write these records. */
+/**
+ * True if the trace records an effect of the fault. `replay` agrees, because it counts effects in the calls that write
+ * these records.
+ */
 export function hasEffect(fault: number, trace: readonly TraceRecord[]): boolean {
   return typed(trace).some(({ action, data }) => action === "nemesis.effect" && data.fault === fault);
 }
 
-/** What a fault did to a packet or a disk stands behind its effect, and what it did to a machine before it. */
+/**
+ * Returns the records that describe a fault's effects. An effect on a packet or disk is recorded after its
+ * `nemesis.effect` record, and an effect on a host before it.
+ */
 function effectsOf(fault: number, trace: Trace): TypedRecord[] {
   return recordsOf(trace, "nemesis.effect").flatMap(({ at, event, data }) => {
     if (data.fault !== fault) return [];
     const isNear = (i: number, actions: RegExp): boolean => trace[i]?.event === event && actions.test(trace[i]!.action);
-    // A crash is followed by what it does to the disk and to connections.
+    // Search backwards through the event, because a crash's record is followed by its effects on the disk and on
+    // connections.
     for (let i = at - 1; trace[i]?.event === event; i--) if (trace[i]!.action === `host.${data.kind}`) return trace[i]!;
     if (isNear(at - 1, /^host\.(kill|power-loss|pause|wipe)$/)) return trace[at - 1]!;
     return trace[isNear(at + 1, /^(net|disk|action)\./) ? at + 1 : at]!;
   });
 }
 
-/** "Needs the partition of n3 at 250.000 ms for 1,200 ms, which dropped …. Reruns: 20 of 20 fail with it, 0 without." */
+/**
+ * Returns the sentence for a needed fault, such as "Needs the partition on n3 at 250.000 ms for 1,200 ms, which dropped
+ * …", followed by the rerun counts.
+ */
 function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
   if (suspect === "messages") return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
@@ -73,7 +86,10 @@ function neededSentence(suspect: Suspect, explanation: Explanation, outcome: Run
   return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
 }
 
-/** One rerun without a fault also shifts the timing, so only reruns under several schedules show that a fault is needed. */
+/**
+ * Returns the sentences about the suspected faults. A fault is called needed only if reruns under several schedules
+ * showed that, because a single run without it also shifts the timing.
+ */
 export function neededSentences(suspects: readonly Suspect[], explanation: Explanation, outcome: RunOutcome): string[] {
   const isOfOneRun = (suspect: Suspect): boolean => {
     const parts = suspect === "messages" ? [explanation.messages!] : suspect.map((i) => explanation.faults[i]!);
@@ -99,7 +115,10 @@ export function neededSentences(suspects: readonly Suspect[], explanation: Expla
   ];
 }
 
-/** What is left to say when `told` faults have had their sentences; null if nothing. */
+/**
+ * Returns the text about the faults other than `told`, which are already described. Returns null if there is nothing to
+ * add.
+ */
 export function otherFaultsSentence(
   told: readonly Suspect[],
   explanation: Explanation,
@@ -122,7 +141,7 @@ export function otherFaultsSentence(
     if (told.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
-    // A shrunk run is often fragile although its failure is frequent, so this says nothing of the failure.
+    // A shrunk run often depends on exact timing although its bug occurs often, so the text refers only to this run.
     const fragile = whole.failed < whole.of * FRAGILE ? " This run depends on its exact timing:" : "";
     const reruns = whole.of === 0 ? "" : `${fragile} ${rerunsText(whole)} fail.`;
     const kept = recordsOf(outcome.trace, "host.kill").filter(({ data }) => data.reason === KEPT_DOWN);
@@ -161,7 +180,9 @@ function evidenceText(part: { readonly with: Share; readonly without: Share }): 
   return `${rerunsText(part.with)} fail with it, ${part.without.failed} without.`;
 }
 
-/** " on n1, n2": the hosts or links that the fault was aimed at, or else the hosts at which it had an effect. */
+/**
+ * Returns text such as " on n1, n2": the hosts or links that the fault targeted, or else the hosts that it affected.
+ */
 function whereText({ data: { fault, hosts, links } }: Strike, { trace, result }: RunOutcome): string {
   if (isHoldOfScript(result.input.plan?.faults[fault])) return " by the script";
   const affected = effectsOf(fault, typed(trace)).flatMap(({ host }) => host ?? []);
@@ -192,7 +213,10 @@ function faultText(strike: Strike, outcome: RunOutcome): string {
   return `the ${isRollback ? "rollback" : kind}${form === undefined ? "" : ` (${form})`}${where} ${when}${remarks}${effectsText(effects)}${quarantine}`;
 }
 
-/** What a fault's options and trigger add to its kind. A reset may wait for data, but has no duration. */
+/**
+ * Returns remarks on a fault's options and trigger, and how long the fault lasts. A plain reset is instant, although it
+ * may wait for data.
+ */
 export function variantOf(fault: Fault): { readonly remarks: string; readonly lasts: "instant" | "span" | "forever" } {
   const isRefusing = fault.kind === "reset" && fault.refuses === true;
   const isSilent = fault.kind === "blackhole" && fault.isSilent === true;
@@ -209,14 +233,18 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
   return { remarks: remarks.length === 0 ? "" : ` (${remarks.join("; ")})`, lasts };
 }
 
-/** Which messages a delay selects: '"put" messages with their retries'. Empty if it selects none, and for other faults. */
+/**
+ * Describes the messages that a delay fault selects, such as '"put" messages with their retries'. Empty for a delay
+ * without a selection, and for other faults.
+ */
 export function delayedText(fault: Fault | undefined): string {
   if (fault?.kind !== "delay" || !(fault.type || fault.includesRetries)) return "";
   return `${fault.type ? `"${fault.type}" messages` : "datagrams"}${fault.includesRetries ? " with their retries" : ""}`;
 }
 
 function effectsText(effects: Trace): string {
-  // A delay counts as an effect only when its message arrives, which may be after the failure that it caused.
+  // Do not claim that the fault had no effect: a delay counts only when its message arrives, which may be after the
+  // failure that it caused.
   if (effects.length === 0) return "";
   const count = (some: readonly unknown[], noun: string): string =>
     `${effects.length >= EFFECTS_TRACED_MAX ? "at least " : ""}${counted(some.length, noun)}`;
@@ -224,7 +252,8 @@ function effectsText(effects: Trace): string {
   const texts = [...groupedBy(effects, sortOf)].flatMap(([action, all]) => {
     const drops = recordsOf(all, "net.drop");
     if (drops.length > 0) {
-      // Without its reset, one end of a connection does not learn that the other is gone.
+      // Mention dropped resets first: without the reset, one end of a connection does not learn that the other end is
+      // gone.
       const resets = drops.filter(({ data }) => data.segment === "rst");
       const what =
         resets.length > 0
@@ -246,7 +275,7 @@ function effectsText(effects: Trace): string {
     );
     if (action === "disk.harm") return [`damaged ${paths || "the disk"}`];
     if (paths !== "") return [`hit ${count(all, action.slice("disk.".length))} of ${paths}`];
-    // A crash or a pause is its own effect.
+    // The effect of a crash or pause is the crash or pause itself, so `host.` records are not counted.
     const total = action === "" ? effects.filter((each) => !each.action.startsWith("host.")) : all;
     return action.startsWith("host.") ? [] : [`took effect ${count(total, "time")}`];
   });

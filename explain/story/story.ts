@@ -1,6 +1,6 @@
 /**
- * Why a run failed, from what its hosts reported: the faults that it needs and what they changed, the few steps that
- * led to the violation, and where a stalled run stands.
+ * Assembles the text that explains why a run failed: the faults that the failure needs and what they changed, the few
+ * steps that led to the violation, and the final situation of a stalled run.
  */
 import { ACCESS } from "../../checkers/lost-updates/lost-updates.ts";
 import { contextOf } from "../../run/resolve.ts";
@@ -28,13 +28,13 @@ import { stepsOf } from "./state/steps.ts";
 import { failedIn, refutationIn, wrongRecord } from "./focus/violation.ts";
 import { DECISIVE, ms, STEPS_MAX, stepText } from "./lines/words.ts";
 
-/** The same run without a fault that the failure may depend on. */
+/** A recording of the failing run repeated without one suspected fault, for comparison. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
 
 const ADVICE = "The programs report no state. host.observe, or a guest's option `channels`, adds it to these steps.";
 export const FAULTS_TOLD_MAX = 3;
 
-/** Sentences for one part of the story, and the events that they refer to. */
+/** Sentences for one part of the explanation, and labels for the events that they refer to. */
 type Remarks = { readonly texts: readonly string[]; readonly marks: readonly Mark[] };
 
 const NO_REMARKS: Remarks = { texts: [], marks: [] };
@@ -89,7 +89,7 @@ export function storyOf(
     ...ofFaults,
     ...part("fault", difference.texts),
     ...steps.filter((line) => line.part !== "note"),
-    // Sentences that name a wrong step, or no values, have no use for what the hosts keep doing.
+    // If the scenario's sentences explain the run but yield no final values, omit what the hosts keep doing as well.
     ...part("end", isNarrated && steps.every((line) => line.part !== "end") ? [] : stall.texts),
     ...part("note", [refutationIn(outcome, explanation.wrong)]),
     ...steps.filter((line) => line.part === "note"),
@@ -100,7 +100,10 @@ export function storyOf(
 
 const LATENCIES_MAX = 3;
 
-/** The latencies that a tape sets before the violation. */
+/**
+ * Returns a sentence on the latencies that the run's tape (its recorded random choices) sets before the violation, or
+ * null if there are none.
+ */
 function tapeSentence({ latencies = [] }: Recording, untilUs = Infinity): string | null {
   const own = latencies.filter(({ timeUs }) => timeUs <= untilUs).sort((x, y) => y.us - x.us);
   const texts = own.slice(0, LATENCIES_MAX).map(({ kind, timeUs, us }) => {
@@ -113,19 +116,23 @@ function tapeSentence({ latencies = [] }: Recording, untilUs = Infinity): string
   return own.length === 0 ? null : `Its tape sets ${count}${which} ${texts.join("; ")}. All others are the median.`;
 }
 
-/** A program without observations is explained by its requests. Those of its database do not count. */
+/**
+ * True if the run should be explained by its requests: it uses a service or a data store, and the program makes no
+ * observations. Observations made by its database do not count.
+ */
 function isOfService({ reports, outcome }: Recording, { service }: Pick<Scenario, "service">): boolean {
   const isObserved = reports.some(
     ({ kind, fields }) => fields !== null && ![ACCESS, WITHOUT_DISK, SQLITE_STATEMENT].includes(kind),
   );
-  // Servers that only speak HTTP and keep their own data go wrong in what they send each other, and when that arrives.
+  // HTTP traffic alone does not count as a store. Servers that keep their own data are better explained by their
+  // messages and arrival times.
   const hasStore = typed(outcome.trace).some(({ action, data }) =>
     action === "net.write" ? data.requests && data.protocol !== "http" : action === "host.log" && data["requests"],
   );
   return !isObserved && (service !== undefined || hasStore);
 }
 
-/** Where the run first differs from the same run without each needed fault. */
+/** Returns remarks on where the run first differs from the same run without each needed fault. */
 function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
   const { recording, end, clients } = failure;
   const { trace, result } = recording.outcome;
@@ -148,7 +155,10 @@ function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
   return { texts: [...new Set(texts)], marks };
 }
 
-/** If something never happens to nodes that report their state: where progress stopped, and what each does from then on. */
+/**
+ * For a liveness failure of nodes that report their state, returns remarks on where progress stopped and what each node
+ * does afterwards.
+ */
 function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): Remarks {
   const { recording, evidence, end } = failure;
   if (end !== null || evidence.sort === "safety" || !reportsState(failure)) return NO_REMARKS;
@@ -157,7 +167,7 @@ function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): 
   const named = focusOf(evidence, recording.outcome.trace, null).hosts;
   const marks = stall.onsets.map((step) => ({ ...step, text: "repeats from here on" }));
   if (stall.last !== null) marks.push({ ...stall.last, text: "last change of state" });
-  // Sentences give the final state in their own words.
+  // Omit the raw state if the scenario has sentences, which already describe the final state.
   const isNarrated = isNarratedIn(failure);
   return {
     texts: waitingLines(steps, stall, { nodes, named }, (host) => (isNarrated ? [] : reader.stateOf(host))),
@@ -165,35 +175,42 @@ function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): 
   };
 }
 
-/** The event at which the share of failing reruns rises. */
+/** Returns a remark on the event at which the share of failing reruns rises, if that event is informative. */
 function decisionIn({ recording, evidence, end }: Failure, { decision }: Explanation): Remarks {
   if (decision === null) return NO_REMARKS;
   const { trace } = recording.outcome;
   const { event, before, after, timeUs } = decision;
   const call = trace.find((record) => record.event === event && record.action === "client.invoke");
   const calls = focusOf(evidence, trace, end).calls.map(({ from }) => trace[from]!);
-  // Reruns also fail through the call of another client, which then decided nothing about this violation.
+  // Skip a simultaneous call that is not part of this violation. Reruns can fail through such a call, but it decided
+  // nothing here.
   if (calls.some((each) => each.timeUs === call?.timeUs) && !calls.some((each) => each.event === event))
     return NO_REMARKS;
-  // Before the first message, an event only draws a random number, which tells a reader nothing.
+  // Skip an event before the first message. It only draws a random number, which means nothing to a reader.
   const started = trace.find(({ action }) => action === "net.deliver" || action === "net.data")?.event ?? 0;
   if (call === undefined && event < started) return NO_REMARKS;
   const shares = `${after.failed} of ${after.of} reruns fail if they keep that step, ${before.failed} if not`;
   return { texts: [`Timing matters at ${ms(timeUs)}: ${shares}.`], marks: [{ event, text: DECISIVE }] };
 }
 
-/** The same run without the fault decides where the reruns could not, or where the fault had no effect in this run. */
+/**
+ * True if the failure needs the suspected fault. If the reruns were inconclusive, or the fault had no effect in this
+ * run, the single run without the fault decides.
+ */
 function isNeeded({ suspect, recording }: Contrast, explanation: Explanation, outcome: RunOutcome): boolean {
   const part = suspect === "messages" ? explanation.messages! : explanation.faults[suspect[0]!]!;
   const isEffective = suspect === "messages" || suspect.some((fault) => hasEffect(fault, outcome.trace));
   const isGroup = suspect !== "messages" && explanation.redundant !== null;
   if (isEffective && (isGroup || isTelling(part.with, part.without))) return true;
   const broken = recording.outcome.result.properties.filter(({ verdict }) => verdict === "invalid");
-  const original = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
+  const original = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // A failed run has an invalid property.
   return !broken.some((each) => failsLike(original, each) || each.name === "bounded");
 }
 
-/** Only if a question got no reruns. The answer to any other says how many it had. */
+/**
+ * Returns a note if the budget left some measurement without any reruns. Other measurements state their own number of
+ * reruns.
+ */
 function effortNotes({ effort, whole, faults, messages }: Explanation): readonly string[] {
   const open = faults.filter(({ failsWithout }) => failsWithout === undefined);
   const shares = [whole, ...[...open, ...(messages === undefined ? [] : [messages])].map(({ without }) => without)];

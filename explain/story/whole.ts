@@ -1,4 +1,6 @@
-/** A whole run as text to search: one line for each step, with its contents, its parent event and its operation. */
+/**
+ * Prints a whole run as searchable text: one line for each step, with its contents, its parent event and its operation.
+ */
 import { grouped } from "../../runtime/text/numbers.ts";
 import { recordsOf } from "../../sim/trace-records.ts";
 import type { Recording } from "../reruns/recording.ts";
@@ -12,12 +14,18 @@ import { stepOf } from "./selection/pipeline.ts";
 import { withSources } from "./lines/sources.ts";
 import { ms, WHOLE_MAX } from "./lines/words.ts";
 
-/** A longer story keeps its first tenth and its end. */
+/**
+ * Maximum number of lines printed. For a longer run, a tenth of them are taken from the start and the rest from the
+ * end.
+ */
 const LINES_MAX = 20_000;
 
 export const COLUMNS = "time, event, the earlier event that caused it, the operation that caused it, step";
 
-/** With `words`, only the steps that follow one of them (follow.ts). Empty if there is none. */
+/**
+ * Returns a line for each step of the run. If `words` are given, returns only the steps related to one of them
+ * (selection/follow.ts), which may be none.
+ */
 export function wholeStory(recording: Recording, words: readonly string[] = []): string[] {
   const { outcome } = recording;
   const { trace } = outcome;
@@ -34,7 +42,7 @@ export function wholeStory(recording: Recording, words: readonly string[] = []):
   const followed = new Set(words.flatMap((word) => following(word, all, links, (line) => line.words(WHOLE_MAX))));
   const faults = others.map(({ at }) => at);
   const isApart = (line: Line): boolean => line.sort === "fault" || line.sort === "operation";
-  // A step repeats another only if the same operation caused both, or none.
+  // Append the operation's name, so that steps are merged as repeats only if the same operation (or none) caused them.
   const chosen = all
     .filter((line) => words.length === 0 || followed.has(line))
     .map((line) => ({ ...line, data: `${line.data} ${links.callOf(line)?.name}` }));

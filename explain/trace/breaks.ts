@@ -1,4 +1,6 @@
-/** Why a message never arrived, which ones were overtaken, and which connections replace one that ended. */
+/**
+ * Finds why a message never arrived, which datagrams were overtaken, and which connections replace an ended connection.
+ */
 import type { DropReason } from "../../sim/net/wire.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
@@ -17,10 +19,16 @@ const DROPS: { readonly [reason in DropReason]: string } = {
   choice: "message fault",
   broken: "broken connection",
 };
-/** A host that ends more connections with a peer, and writes little on each, opens one for each request. */
+/**
+ * Thresholds for recognizing a client that opens one connection per request: at least `endsMin` reconnections to a
+ * peer, with at most `writesMax` writes per connection on average.
+ */
 const PER_REQUEST = { endsMin: 3, writesMax: 3 } as const;
 
-/** Returns the function that words the reason. A connection resends what is dropped, so there it also names its end. */
+/**
+ * Returns a function that describes why a message was not received. TCP retransmits dropped packets, so for a
+ * connection it also says how the connection ended.
+ */
 export function lossReasons(trace: readonly TraceRecord[]): (message: Message) => string {
   const breaks = recordsOf(
     trace,
@@ -50,10 +58,12 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
         (action === "net.close" || action === "net.end" || action === "net.blackhole") &&
         `${data.port} ${data.peerPort}` === (host === from ? `${port} ${peerPort}` : `${peerPort} ${port}`);
       if (action === "net.blackhole" && isOfConnection) causes.add("blackhole");
-      // A sender that loses power resets nothing, so what has arrived can still be read.
+      // Ignore earlier records, and a sender's power loss after the data arrived: it sends no reset, so the data can
+      // still be read.
       if (place < at || (isReceived && host === from && action === "host.power-loss")) continue;
       if (action === "net.segment") {
-        // The first sequence number is that of the SYN.
+        // The data has arrived once `ack` exceeds `position`. They differ by one, because the SYN takes the first
+        // sequence number.
         if (isReceived || host !== from || data.port !== port || data.fromPort !== peerPort || data.ack <= position)
           continue;
         isReceived = true;
@@ -62,7 +72,8 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
         const isOwn = host === from && data.to === to && data.fromPort === port;
         if (isOwn && !isReceived && data.reason !== "broken") causes.add(DROPS[data.reason]);
       } else if (action === "net.end") {
-        // A program's own close has no record but that of its peer. A crash after it would be no cause.
+        // The receiver's own close appears only as `net.end` at the sender. Stop here, because a later crash is not the
+        // cause.
         if (host === from && isOfConnection && isBegun)
           return `is only partly read by ${to}, which closes its connection`;
       } else if (action !== "net.blackhole" && (action !== "net.close" || isOfConnection)) {
@@ -79,7 +90,7 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
   };
 }
 
-/** The indexes of the datagrams that arrived after a later one on their link. */
+/** Returns the trace indexes of the datagrams that arrived after a later datagram on the same link. */
 export function overtakenAmong(messages: readonly Message[]): ReadonlySet<number> {
   const overtaken = new Set<number>();
   const firstArrivals = new Map<string, number>();
@@ -91,7 +102,10 @@ export function overtakenAmong(messages: readonly Message[]): ReadonlySet<number
   return overtaken;
 }
 
-/** By the index of a `net.open`, when the same process last lost a connection to that peer. */
+/**
+ * Finds reconnections. Maps the trace index of each such `net.open` to the time at which the same process last lost a
+ * connection to that peer.
+ */
 export function reconnectionsIn(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
   const found = new Map<number, number>();
   type Link = { readonly open: Set<unknown>; readonly endsUs: number[]; readonly again: number[]; writes: number };

@@ -1,21 +1,24 @@
 /**
- * Which record of a trace caused which. Within an event its first record causes the others, or what a client asked in
- * it does; the first record is caused by a record of another event: the one that sent the message which arrives, or
- * else that event's first. What a fault made different stands next to its record and causes nothing.
+ * Computes which record of a trace caused which.
+ * - Within an event, a record is caused by the latest client invocation in that event, or else by the event's first
+ *   record.
+ * - An event's first record is caused by the send of the arriving message, or else by the first record of the causing
+ *   event.
+ * - A `nemesis.effect` record only annotates its neighbour, and causes nothing.
  */
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isRecord, type Trace, typed } from "../../sim/trace-records.ts";
 import { concurrentSendsOf } from "./concurrent-calls.ts";
 
-/** By record: the index of the one that caused it; -1 when the scenario did. */
+/** Returns, for each record, the index of the record that caused it, or -1 if the scenario itself did. */
 export function causesOf(trace: readonly TraceRecord[]): Int32Array {
   const causes = new Int32Array(trace.length).fill(-1);
   const heads = headsOf(trace);
   let inEvent = -1;
   trace.forEach((record, i) => {
-    // What happens before the first event is the scenario's doing.
+    // Records before the first event are caused by the scenario's setup.
     if (record.event === 0) return;
-    const head = heads.get(record.event)!; // every event of the trace has one
+    const head = heads.get(record.event)!; // Every event of the trace has a first record.
     if (i > head) {
       causes[i] = inEvent;
       if (record.action === "client.invoke") inEvent = i;
@@ -29,7 +32,9 @@ export function causesOf(trace: readonly TraceRecord[]): Int32Array {
   return causes;
 }
 
-/** By event: the index of its first record, or of the first that is more than the effect of a fault. */
+/**
+ * Maps each event to the index of its first record, skipping leading `nemesis.effect` records if the event has others.
+ */
 function headsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
   const heads = new Map<number, number>();
   trace.forEach(({ event, action }, i) => {
@@ -40,7 +45,10 @@ function headsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
   return heads;
 }
 
-/** From what a client asked, or the first cause there is, to the record itself. */
+/**
+ * Returns the causal chain of record `i` as trace indexes, from the client invocation (or the earliest cause) to the
+ * record itself.
+ */
 export function chainOf(trace: readonly TraceRecord[], causes: Int32Array, i: number): number[] {
   const chain = [i];
   for (let at = i; trace[at]!.action !== "client.invoke" && causes[at]! >= 0; ) {
@@ -50,7 +58,7 @@ export function chainOf(trace: readonly TraceRecord[], causes: Int32Array, i: nu
   return chain;
 }
 
-/** A trace with its causes, and the hosts that make the calls of the workload. */
+/** A trace with the cause of each record, and the names of the client hosts. */
 export type CausalTrace = {
   readonly trace: readonly TraceRecord[];
   readonly causes: Int32Array;
@@ -63,8 +71,9 @@ export function causalTrace(trace: readonly TraceRecord[]): CausalTrace {
 }
 
 /**
- * From a record back to its first cause: a client's call, or the last time that a node acted by itself. A client that
- * tries again still does so for its call, whereas the timer of a node may have been set by anything.
+ * Returns the causal chain from record `last` backwards, as trace indexes. It ends at a client invocation or at a
+ * node's timer, which anything may have set. A client's timer does not end it, because a retry still belongs to the
+ * call.
  */
 export function recordsBefore({ trace, causes, clients }: CausalTrace, last: number): readonly number[] {
   const chain = [last];
@@ -78,7 +87,10 @@ export function recordsBefore({ trace, causes, clients }: CausalTrace, last: num
   return chain;
 }
 
-/** A client only receives a wrong result. These are the records of the nodes that led to it, the latest first. */
+/**
+ * Returns the indexes of the nodes' records that led to the wrong result at client record `end`, latest first. Empty if
+ * `end` is not a client's record.
+ */
 export function answersBefore(causal: CausalTrace, end: number): readonly number[] {
   const { trace, clients } = causal;
   if (!clients.has(trace[end]!.host)) return [];

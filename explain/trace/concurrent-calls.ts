@@ -1,13 +1,20 @@
-/** Which of the calls that a client began together sent a message. They share their events, so causes cannot show it. */
+/**
+ * Attributes messages to calls that a client started in the same event. Such calls share their events, so the causal
+ * chain cannot distinguish them.
+ */
 import type { TraceRecord } from "../../sim/trace.ts";
 import { typed } from "../../sim/trace-records.ts";
 
-/** `owners`: by word, the index of the only call whose key or value has it; -1 if several have it. */
+/**
+ * Calls that one client started in one event. `owners` maps each word of their keys and values to the trace index of
+ * the only call that has it, or to -1 if several do.
+ */
 type Group = { readonly event: number; readonly owners: Map<string, number>; size: number };
 
 /**
- * By the index of each send of such a client, the index of its `client.invoke`, or -1 if that is unknown. A call is known
- * if it sent before the next one began, or if the message has its key and value and nothing peculiar to another call.
+ * For clients with concurrent calls, maps the trace index of each send to that of its `client.invoke`, or to -1 if
+ * unknown. A send is attributed if it precedes the next invocation, or if the message contains the call's key and value
+ * and nothing unique to another call.
  */
 export function concurrentSendsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
   const found = new Map<number, number>();
@@ -30,7 +37,7 @@ export function concurrentSendsOf(trace: readonly TraceRecord[]): ReadonlyMap<nu
       const group = groups.get(host);
       if (group === undefined || group.size === 1) continue;
       const words = wordsOf([data.messages, action === "net.send" ? data.content : data.requests]);
-      // A bare number may as well be a counter of the protocol.
+      // Ignore bare numbers, which could also be counters of the protocol.
       const owners = words.filter((word) => /\D/.test(word)).map((word) => group.owners.get(word) ?? -1);
       const [call = -1, other] = new Set(owners.filter((owner) => owner >= 0));
       const isCertain = other === undefined && argumentsOf.get(call)?.every((word) => words.includes(word));

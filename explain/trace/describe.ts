@@ -1,4 +1,4 @@
-/** Records of a trace in words: who did what, to whom. */
+/** Describes the records of a trace in English. */
 import { show } from "../../checkers/history.ts";
 import { readable } from "../../checkers/marked-values.ts";
 import { withEnds, withShortLists } from "../../sim/short-text.ts";
@@ -88,7 +88,10 @@ const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null, l
   "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,
 };
 
-/** `length` bounds each value of an operation. */
+/**
+ * Returns a phrase for a record, without its host, such as "syncs /wal". `length` limits the text of each value of an
+ * operation.
+ */
 export function describeRecord(record: TraceRecord, length: number = CONTENT_MAX): string {
   const data: Data = record.data ?? {};
   const words = WORDS[record.action as Action] as
@@ -100,7 +103,7 @@ export function describeRecord(record: TraceRecord, length: number = CONTENT_MAX
   return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
 }
 
-/** `  1234.567 ms  #369  n1  sends append to n2` */
+/** Formats a record as a line with its time, event and host, such as `1234.567 ms #369 n1 sends append to n2`. */
 export function formatRecord(record: TraceRecord): string {
   const time = `${(record.timeUs / 1000).toFixed(3)} ms`.padStart(13);
   return `${time}  ${`#${record.event}`.padEnd(7)} ${(record.host ?? "nemesis").padEnd(8)} ${describeRecord(record)}`;
@@ -122,7 +125,7 @@ function operation({ f, key, value, result, error }: Data, length: number): stri
   const show = (each: unknown): string => shortened(readable(each) ?? "nothing", length);
   const answer = result === undefined ? "" : ` -> ${show(result)}`;
   const why = error === undefined ? "" : `: ${show(error)}`;
-  // A read may have its result in both fields.
+  // Omit a null argument, and one that duplicates the result: a read may have its result in both fields.
   const argument =
     value === null || (typeof value === "object" && JSON.stringify(value) === JSON.stringify(result))
       ? ""

@@ -1,8 +1,8 @@
-/** Choices that hold the fate of single messages, in words. */
+/** Describes the recorded choices of a run that lose or delay individual messages. */
 import { FATE_LOST, isFate } from "../../sim/fates.ts";
 import type { Choice } from "../../sim/kernel.ts";
 
-/** "1 lost and 2 delayed messages"; null where no fate is held. */
+/** Returns a text such as "1 lost and 2 delayed messages", or null if no choice loses or delays a message. */
 export function describeFates(choices: readonly Choice[]): string | null {
   const fates = choices.filter(isFate);
   if (fates.length === 0) return null;
@@ -12,7 +12,10 @@ export function describeFates(choices: readonly Choice[]): string | null {
   return `${counts.join(" and ")} ${(late || lost) === 1 ? "message" : "messages"}`;
 }
 
-/** Their links, such as "n1>n2". An address begins with the name of a flow: "net/n1>n2#0" or "tcp/n1>n2/…". */
+/**
+ * Returns the links, such as "n1>n2", on which the choices lose or delay messages. A choice's address begins with its
+ * flow: "net/n1>n2#0" or "tcp/n1>n2/…".
+ */
 export function linksOfFates(choices: readonly Choice[]): string[] {
   return [...new Set(choices.filter(isFate).flatMap(({ at }) => /^\w+\/([^/#]+>[^/#]+)/.exec(at)?.[1] ?? []))];
 }

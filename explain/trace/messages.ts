@@ -1,39 +1,39 @@
-/** The messages of a trace: where each arrived, and what it replied to. */
+/** Reconstructs the messages of a trace, with their arrivals and their replies. */
 import { shownOf } from "../../servers/decoders.ts";
 import { PUSHED } from "../../servers/redis/decoder.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type RecordOf, typed } from "../../sim/trace-records.ts";
 
 export type Message = {
-  /** The index of its `net.send` or `net.write`. */
+  /** The trace index of the message's `net.send` or `net.write`. */
   readonly at: number;
   readonly record: RecordOf<"net.send" | "net.write">;
   readonly from: string;
   readonly to: string;
-  /** Null if the trace does not have it as text. */
+  /** The message's decoded text, or null if the trace does not have it. */
   readonly text: string | null;
-  /** The indexes of the records in which the receiver got all of it: none, one, or more for a duplicated datagram. */
+  /** The trace indexes at which the receiver got the complete message: none, one, or more for a duplicated datagram. */
   readonly arrivals: number[];
-  /** Its protocol has a reply for it. */
+  /** True if the message's protocol expects a reply to it. */
   readonly isRequest: boolean;
   reply: Message | null;
   isReply: boolean;
-  /** The receiver has read some of its bytes. That matters only if it has no arrival. */
+  /** True if the receiver has read some of the message's bytes. Relevant only if the complete message never arrived. */
   isBegun?: boolean;
 };
 
-/** Follows the status of an HTTP response that its server never ended. */
+/** Text appended to the status of an HTTP response that its server never finished. */
 export const STILL_OPEN = "(the response is still open)";
 
 /** One direction of a connection. */
 type Direction = {
-  /** Each with the positions in the stream at which its bytes begin and end. */
+  /** The messages that the receiver has not fully read, each with its start and end offsets in the stream. */
   readonly unread: { readonly message: Message; readonly start: number; readonly end: number }[];
-  /** The beginnings of a response, which the whole response replaces. */
+  /** The partial writes of a response in progress. The complete response supersedes them. */
   readonly parts: Message[];
-  /** By stream, the requests that were sent in this direction. */
+  /** The requests sent in this direction that await a reply, by stream id. */
   readonly unanswered: Map<number, Message[]>;
-  /** The position at which the last whole message ends. */
+  /** The stream offset at which the last complete message ends. */
   endOfLast: number;
   readTo: number;
 };
@@ -53,7 +53,8 @@ export function messagesOf(trace: readonly TraceRecord[]): readonly Message[] {
       all.push(messageOf(at, record, data.messages?.[0] ?? null));
       datagrams.set(`${host} ${data.to} ${data.ordinal}`, all.at(-1)!);
     } else if (action === "net.deliver") datagrams.get(`${data.from} ${host} ${data.ordinal}`)?.arrivals.push(at);
-    // The ports may be those of an earlier connection. An end writes nothing before it is open.
+    // A new connection may reuse the ports of an earlier one, so discard the old state. Nothing is written before
+    // `net.open`.
     else if (action === "net.open") directions.delete(`${host}:${data.port} ${data.peer}:${data.peerPort}`);
     else if (action === "net.data")
       read(directionOf(`${data.peer}:${data.peerPort} ${host}:${data.port}`), at, data.position);

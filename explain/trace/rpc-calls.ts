@@ -1,20 +1,26 @@
-/** The datagrams of `rpc` as the calls that a program made. */
+/** Reassembles the datagrams of the `rpc` library into the calls that a program made. */
 import type { Message } from "./messages.ts";
 
-/** The type of the first datagram of a call, which is sent from the caller's own stack. */
+/** The type of the first datagram of an RPC call. That datagram is sent from the caller's own stack. */
 export const RPC_HELLO = "rpc-hello";
 
 const HANDSHAKE: readonly unknown[] = [RPC_HELLO, "rpc-ticket"];
 
-/** The type of a datagram, or null if it has none of the program's choosing. */
+/** Returns the type that the program gave a datagram, or null if it has none or belongs to the RPC handshake. */
 export function ownType({ type = null }: { readonly type?: string | null }): string | null {
   return HANDSHAKE.includes(type) ? null : type;
 }
 
-/** A long datagram has lost its middle, so this is not parsed as JSON. */
+/**
+ * Matches the JSON of an RPC datagram. A pattern is used instead of a parser, because long datagrams are cut in the
+ * middle.
+ */
 const DATAGRAM = /^\{"type":"([^"]*)",(?:"(args|value|error)":(.*),)?"id":"([\d.]+)"(?:,"ticket":\[[\d,]*\])?\}$/s;
 
-/** Makes each call one request with its reply, without handshakes and retries. A datagram's `text` must be its JSON. */
+/**
+ * Merges the datagrams of each RPC call into one request with its reply, dropping handshakes and retries. A datagram's
+ * `text` must be its JSON.
+ */
 export function withRpcCalls(messages: readonly Message[]): Message[] {
   const calls = new Map<string, Message>();
   return messages.flatMap((message) => {
@@ -22,7 +28,7 @@ export function withRpcCalls(messages: readonly Message[]): Message[] {
     const { from, to, arrivals } = message;
     const key = type === RPC_HELLO || field === "args" ? `${from} ${to} ${id}` : `${to} ${from} ${id}`;
     const call = calls.get(key);
-    // The name of a call is sent only once its handshake has succeeded.
+    // Start with a placeholder text, because the call's name is sent only after its handshake has succeeded.
     if (call === undefined && type === RPC_HELLO)
       return calls.set(key, { ...message, text: "a call", arrivals: [], isRequest: true }).get(key)!;
     if (HANDSHAKE.includes(type ?? message.text)) return [];
@@ -30,7 +36,7 @@ export function withRpcCalls(messages: readonly Message[]): Message[] {
     const text = field === "error" ? `error ${json.replace(/,"code":"\w+"$/, "")}` : json;
     if (field === "args") Object.assign(call, { text: `${type}(${json.slice(1, -1)})` });
     else call.reply ??= { ...message, text, arrivals: [], isReply: true };
-    // Only the first copy has an effect.
+    // Keep only the earliest arrival, because later copies of a request or reply have no effect.
     const known = (field === "args" ? call : call.reply!).arrivals;
     if (arrivals.length > 0) known[0] = Math.min(...known, ...arrivals);
     return [];

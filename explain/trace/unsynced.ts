@@ -1,4 +1,4 @@
-/** The changes to a disk that a power loss could take back. */
+/** Finds the unsynced changes to a disk, which a power loss could undo. */
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isOfFile, type RecordOf } from "../../sim/trace-records.ts";
 
@@ -16,7 +16,7 @@ export function destroysData({
   return [sectorsLost, sectorsTorn, lengthsLost, namesLost].some((count) => count > 0);
 }
 
-/** " (not synced: write of /wal at 5.000 ms, …)", or "" if `unsyncedBefore` finds nothing. */
+/** Returns a remark such as " (not synced: write of /wal at 5.000 ms, …)", or "" if `unsyncedBefore` finds nothing. */
 export function unsyncedAt(trace: readonly TraceRecord[], at: number, isWanted?: IsWanted): string {
   const timeOf = (i: number): string => `${(trace[i]!.timeUs / 1000).toFixed(3)} ms`;
   const texts = unsyncedBefore(trace, at, isWanted).map((change) => {
@@ -30,7 +30,7 @@ export function unsyncedAt(trace: readonly TraceRecord[], at: number, isWanted?:
 /** A change to a disk, and the file or directory whose sync would have made it durable. */
 export type Unsynced = {
   readonly at: number;
-  /** The earliest change that needs the same sync. */
+  /** The trace index of the earliest change that needs the same sync. */
   readonly firstAt: number;
   readonly verb: string;
   readonly path: string;
@@ -38,7 +38,7 @@ export type Unsynced = {
   readonly isOfName: boolean;
 };
 
-/** The last changes to a host's disk that no sync had followed by this record, the latest first. */
+/** Returns the last changes to a host's disk that were still unsynced at trace record `at`, latest first. */
 export function unsyncedBefore(
   trace: readonly TraceRecord[],
   at: number,

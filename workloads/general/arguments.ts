@@ -1,4 +1,4 @@
-/** Draws the arguments of calls: before the run, or at the call if they depend on an earlier result. */
+/** Generates the arguments of calls: before the run, or at invocation if they depend on an earlier result. */
 import { type PlainJson, show } from "../../checkers/history.ts";
 import { copyOf, tagOf } from "../../checkers/linearizability/plain/data.ts";
 import { type Untyped, valueOfArguments } from "../../checkers/linearizability/plain/model.ts";
@@ -11,7 +11,7 @@ import type { Generators } from "./definition.ts";
 
 /**
  * The value of a planned call, as repros store it. `$call` is the version of this format. Without `value`, the call
- * draws its arguments from `seed` when it is invoked. Without `unique`, each attempt gets a new number.
+ * generates its arguments from `seed` when it is invoked. Without `unique`, each attempt gets a new number.
  */
 export type Planned = {
   readonly $call: 1;
@@ -19,20 +19,26 @@ export type Planned = {
   readonly seed?: number;
   readonly value?: PlainJson;
   readonly isFinal?: true;
-  /** After healing, the write that has thrown an expected error, and whose place this call takes. */
+  /** After healing, the name of the write that threw an expected error, and that this call replaces. */
   readonly insteadOf?: string;
 };
 
 export type Earlier = { readonly unique: number; readonly timeUs: number; readonly result: PlainJson };
 
-/** With `forksClones`, as in the repros of 0.7.0, a copy of fast-check's generator draws other numbers. */
+/**
+ * The inputs for generating one call's arguments. With `forksClones`, a clone of the generator given to fast-check
+ * draws different numbers, as repros of 0.7.0 expect.
+ */
 type Draw = { readonly f: string; readonly unique: number; readonly seed: number; readonly forksClones?: boolean };
-/** An integer of any size, as fast-check 3 writes it: words of 32 bits, the highest first. */
+/** An integer of any size, as fast-check 3 represents it: 32-bit words, most significant first. */
 type ArrayInt = { readonly sign: number; readonly data: readonly number[] };
 
 const NO_RESULT = new Error("There is no earlier result yet.");
 
-/** The arguments as a history has them. Undefined if `pick` has no result for a function that the generator names. */
+/**
+ * Generates a call's arguments, in the form that a history stores. Returns undefined if the generator needs an earlier
+ * result that `pick` does not have.
+ */
 export function drawValue(
   generators: Generators,
   { f, unique, seed, forksClones = false }: Draw,
@@ -64,7 +70,10 @@ export function drawValue(
   return valueOfArguments(given.map((each) => jsonOf(each)));
 }
 
-/** Each result draws its own lot, so the choice stays the same when shrinking removes other calls. */
+/**
+ * Picks a random earlier result, favouring recent ones. Each result gets an independent score, so the choice stays the
+ * same when shrinking removes other calls.
+ */
 export function recentOf(results: readonly Earlier[], random: Random, nowUs: number): Earlier | undefined {
   const lot = `${random.uint32()}`;
   const scores = results.map(({ unique, timeUs }) => (hashWords([lot, `${unique}`]) >>> 0) * (nowUs - timeUs + 10_000));
@@ -77,9 +86,11 @@ function isJson(value: unknown): boolean {
   return jsonOf(value) === value;
 }
 
-/** What an arbitrary uses of fast-check's class Random, so that Seedbed need not load the package. */
+/**
+ * Implements the methods of fast-check's class Random that arbitraries use, so that Seedbed need not load the package.
+ */
 function forFastCheck(random: Random, forksClones: boolean, drawn: number[] = [], position = 0): object {
-  // A copy has the same words as its original, and a position of its own among them.
+  // A clone shares the sequence of random words with its original, but has its own position in it.
   const nextWord = (): number => (drawn[position++] ??= random.uint32());
   const nextBigInt = (min: bigint, max: bigint): bigint => {
     let bits = BigInt(nextWord());

@@ -1,4 +1,4 @@
-/** Makes a check of a workload's `assert`, and finds the result that a failure is about. */
+/** Turns a workload's `assert` function into a check, and finds the call whose result made it fail. */
 import { pairOperations } from "../../checkers/history.ts";
 import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn } from "../../checkers/linearizability/plain/model.ts";
@@ -13,9 +13,9 @@ type Assertion = NonNullable<WorkloadDefinition["assert"]>;
 type Failure = {
   readonly calls: readonly RecordedCall[];
   readonly finals: readonly RecordedCall[];
-  /** Whether the assertion fails in the same way with other calls and final reads. */
+  /** Returns whether the assertion fails with the same message when given these calls and final reads. */
   readonly fails: (calls: readonly RecordedCall[], finals: readonly RecordedCall[]) => boolean;
-  /** The words of its message. */
+  /** The words in the assertion's failure message. */
   readonly words: ReadonlySet<string>;
 };
 
@@ -38,10 +38,11 @@ export function asserting(assert: Assertion): Check {
     const failure = failureOf(assert, calls, finals);
     if (failure === null) return validVerdict(name, all.length);
     const { error, message } = failure;
-    // These are mistakes in the assertion itself.
+    // A TypeError or ReferenceError is a bug in the assertion itself, not a failure of the system.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
     const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
-    // The search calls the assertion once for each final read, which campaigns and shrinking need not pay for.
+    // Search for the call to blame only in traced runs. The search reruns the assertion for each final read, which
+    // would slow campaigns and shrinking.
     if (!isTraced) return verdict;
     const fails: Failure["fails"] = (some, reads) => failureOf(assert, some, reads)?.message === message;
     const found = { calls, finals, fails, words: new Set(wordsIn(message)) };
@@ -52,8 +53,9 @@ export function asserting(assert: Assertion): Check {
 }
 
 /**
- * The call with which the assertion begins to fail, whatever the final reads return. Without those reads every item is
- * lost, so it must either not look at their results, or name that call as a read.
+ * Returns the first call with which the assertion fails, if it fails regardless of the final reads. Without final reads
+ * every item looks lost, so the call is blamed only if the assertion ignores their results, or its message names that
+ * call's function and that function is a read.
  */
 function blamedCall({ calls, finals, fails, words }: Failure): RecordedCall | undefined {
   let isRead = false;
@@ -76,8 +78,8 @@ function blamedCall({ calls, finals, fails, words }: Failure): RecordedCall | un
 }
 
 /**
- * One of the final reads that the failure needs, of one participant if possible. The message only chooses among those: a
- * lost item is in the correct results alone.
+ * Returns a final read that the failure needs, searching one participant's reads if those suffice. The failure message
+ * only breaks ties, because a lost item that it names appears only in the correct results.
  */
 function blamedRead({ calls, finals, fails, words }: Failure): RecordedCall | undefined {
   const own =

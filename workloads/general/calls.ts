@@ -1,4 +1,7 @@
-/** The calls of one run of `workload`: how participants make them, and the results that later calls can use. */
+/**
+ * Executes the calls of one run of `workload` on its participants, and keeps their results for the generators of later
+ * calls.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
@@ -16,29 +19,32 @@ import type { Generators, WorkloadDefinition } from "./definition.ts";
 import { WAITS } from "../../run/clients/call-records.ts";
 import { TIMEOUT } from "../logged-calls.ts";
 
-/** For each function that reads. */
+/** Limits for generating the final reads of each read function: the attempts, and the distinct argument lists. */
 const FINAL = { draws: 200, readsMax: 32 };
-/** Above the numbers of all planned calls. */
+/** Start of the unique numbers for unplanned calls. It is above the numbers of all planned calls. */
 const UNPLANNED_FROM = 1_000_000;
 
-/** Refused work draws new arguments, under a number that no planned call has. */
+/**
+ * Returns a new value for a refused call that is forwarded to another participant. Its arguments are generated again,
+ * under a number that no planned call has.
+ */
 export function renew(given: PlainJson): PlainJson {
   const { $call, unique, seed = unique } = Object(given);
   return $call === 1 && unique !== undefined ? { $call, unique: unique + UNPLANNED_FROM / 20, seed } : given;
 }
 
 export class Calls {
-  /** Set before the first call. */
+  /** Returns the run's virtual time. It must be assigned before the first call. */
   nowUs: () => number = () => 0;
-  /** Whether a call has thrown this error, and the test expects it. */
+  /** Returns whether a call has thrown `error`, and the test lists that error as expected. */
   isExpected: (error: string) => boolean = () => false;
-  /** Whether a call's own timer has ended it with this error. */
+  /** Returns whether `error` was thrown because a call's own timer expired. */
   hasTimedOut: (error: string) => boolean = () => false;
-  /** A final read of this function has had no result, because it may wait. */
+  /** Called when a final read of function `f`, which is listed in `mayWait`, has returned no result. */
   onFinalWait: (f: string) => void = () => {};
-  /** After healing, another write has succeeded in place of this one. */
+  /** Called after healing, when another write has succeeded in place of the write `f`. */
   onReplaced: (f: string) => void = () => {};
-  /** When the first final read was invoked. */
+  /** The time at which the first final read was invoked, or infinity before that. */
   finalUs: number = Infinity;
   readonly #definition: WorkloadDefinition;
   readonly #behaviours: Behaviours;
@@ -53,14 +59,18 @@ export class Calls {
     this.#results = new Map(Object.keys(this.#generators).map((f) => [f, []]));
   }
 
-  /** With `probes`, a write is sent only if the participant's last read succeeds again, so that few get no answer. */
+  /**
+   * Returns the client that invokes operations on a participant. With `probes`, it repeats the participant's last read
+   * before each write, and skips the write if that fails, so that few writes have an unknown outcome.
+   */
   clientOf(participant: Participant<UntypedFunctions>, probes: boolean): Client {
     const { writes, model } = this.#definition;
     const taskOf = (f: string, value: PlainJson) => (functions: UntypedFunctions) =>
       functions[f]!(...copyOf(argumentsIn(value)));
     let probe: ReturnType<typeof taskOf> | undefined;
     const mayWait = (this.#behaviours.excusesByFacts && this.#definition.mayWait) || [];
-    // The final reads that have waited. Their calls with other arguments would use up the deadline.
+    // The functions whose final read has blocked. Their remaining final reads are skipped, since they would use up the
+    // deadline.
     const waiting = new Set<string>();
     let prepared: ReturnType<Calls["prepare"]> | undefined;
     const invoke = async (operation: PlannedOperation): Promise<Outcome> => {
@@ -79,14 +89,14 @@ export class Calls {
         };
       const answer = await participant.call(async (functions) => {
         const returned = task(functions);
-        // The system may change an object that it has returned, so the copy must not wait.
+        // Copy a synchronous result without awaiting, because the system may mutate an object that it has returned.
         const result = this.#jsonOf(f, typeof returned?.then === "function" ? await returned : returned);
         if (result === "refused") return result;
         if (result !== null && result !== false) this.#results.get(f)!.push({ unique, timeUs: this.nowUs(), result });
         if (!isWrite && !mayWait.includes(f)) probe = task;
         return result;
       });
-      // The named checkers expect what a read returned in `value`.
+      // The built-in checkers expect a read's result in `value`.
       const fieldsOf = (result: PlainJson) => (isWrite || model !== undefined ? { result } : { value: result, result });
       const outcome = outcomeOf(
         answer,
@@ -97,7 +107,8 @@ export class Calls {
       if (outcome.type === "ok" && insteadOf !== undefined) this.onReplaced(insteadOf);
       if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f)) return outcome;
       const hasWaited = TIMEOUT.test(answer.error) || this.hasTimedOut(answer.error);
-      // A wait says nothing about the write whose place this one has taken.
+      // Report a blocked call as a permitted wait, unless it replaces another write: its wait says nothing about that
+      // write.
       if (insteadOf !== undefined || !(hasWaited || (isFinal && this.isExpected(answer.error)))) return outcome;
       if (isFinal) {
         waiting.add(f);
@@ -112,7 +123,10 @@ export class Calls {
     };
   }
 
-  /** The state may be the reason why a write throws an expected error after healing, so the others get a turn. */
+  /**
+   * Returns the operation to retry after healing. If a write threw an expected error, the system's state may be the
+   * reason, so the other writes are tried in turn.
+   */
   #nextAttempt(operation: PlannedOperation, error: string | null): PlannedOperation {
     const writes = Object.keys(this.#definition.writes);
     const { insteadOf = operation.f } = Object(operation.value) as Planned;
@@ -132,7 +146,10 @@ export class Calls {
     return drawValue(this.#generators, { f, unique, seed, forksClones: !this.#behaviours.copiesGenerators }, pick);
   }
 
-  /** A script gives the arguments themselves. */
+  /**
+   * Returns a call's unique number and arguments, generating them if necessary. A script's calls already have their
+   * arguments.
+   */
   prepare({ f, value: given }: Step): { readonly unique: number; readonly value: PlainJson | undefined } {
     const planned = (Object(given).$call === 1 ? given : { value: given }) as Planned;
     const { unique = ++this.#unplanned, seed = 0, value, isFinal } = planned;
@@ -144,7 +161,7 @@ export class Calls {
     return { unique, value: drawn };
   }
 
-  /** Each read, with the different arguments that its generator yields. */
+  /** Returns the final reads: each read function, once for each distinct argument list that its generator yields. */
   finalReads(): Step[] {
     return Object.keys(this.#definition.reads ?? {}).flatMap((f) => {
       const steps = new Map<string, Step>();

@@ -14,20 +14,23 @@ import type { Random } from "../../sim/random.ts";
 import { type Definition, requireDefinition } from "../definition.ts";
 import { editionOf, NEWEST_EDITION } from "../editions.ts";
 
-/** The second argument of a generator. */
+/** The second argument of a function that generates a call's arguments. */
 export type GeneratorContext<Functions = UntypedFunctions> = {
   /** A positive integer that no other call of the run gets. */
   readonly unique: number;
   /**
-   * A result that this function has returned to any participant, mostly a recent one, and never null or false. If there
-   * is none yet, the call is skipped.
+   * Returns a result that the function `name` has returned to any participant, usually a recent one, and never null or
+   * false. If there is none yet, the call is skipped.
    */
   readonly earlier: <Name extends keyof Functions>(
     name: Name,
   ) => Exclude<ResultOf<Functions[Name]>, null | undefined | false>;
 };
 
-/** No value has the second type. It makes TypeScript take a list for a tuple before it knows the participant. */
+/**
+ * The type of an argument list. No value has the type `[never]`; it makes TypeScript infer a tuple before it knows the
+ * participant's types.
+ */
 type Tuple<Args> = Readonly<Args> | readonly [never];
 
 /** For each function to call, a generator of its list of arguments, or a fast-check arbitrary of that list. */
@@ -39,41 +42,44 @@ export type Generators<Functions = UntypedFunctions> = {
 
 type CallOf<Functions> = {
   [Name in keyof Functions]: {
-    /** The name of the function. */
+    /** The name of the called function. */
     readonly f: Name;
-    /** Its arguments. */
+    /** The arguments of the call. */
     readonly args: ArgumentsOf<Functions[Name]>;
-    /** What it returned, as JSON. Undefined without an answer. */
+    /** The call's result, as JSON. Undefined if the call threw or never returned. */
     readonly result: ResultOf<Functions[Name]> | undefined;
   };
 }[keyof Functions];
 
-/** A call that took effect, or may have. It also has the name `f` of its function, `args` and `result`. */
+/** A call that took effect, or may have. It also has the fields `f` (the function's name), `args` and `result`. */
 export type RecordedCall<Functions = UntypedFunctions> = CallOf<Functions> & {
   /** The host that made the call. */
   readonly participant: string;
-  /** True if it threw or got no answer, so that it may or may not have taken effect. */
+  /** True if the call threw or never returned, so that it may or may not have taken effect. */
   readonly isPending: boolean;
-  /** When it began, in microseconds of the run. */
+  /** The time at which the call began, in microseconds since the start of the run. */
   readonly startUs: number;
-  /** When it returned, or Infinity if it is pending. */
+  /** The time at which the call returned, or Infinity if it is pending. */
   readonly endUs: number;
 };
 
-/** Like NoInfer, which would hide the names of the functions from a mapped type. */
+/** Blocks type inference, like NoInfer. NoInfer itself would hide the names of the functions from a mapped type. */
 type Later<T> = [T][T extends unknown ? 0 : never];
 
-/** Without an `edition`, it needs at least one of `model`, `assert` and `checks`. */
+/** The argument of `workload`. Without an `edition`, it needs at least one of `model`, `assert` and `checks`. */
 export type WorkloadDefinition<Functions = UntypedFunctions, State = Untyped> = Definition<Functions> & {
-  /** The functions that may change the system. */
+  /** The functions that may change the system, each with a generator of its arguments. */
   readonly writes: Generators<Later<Functions>>;
-  /** The functions that change nothing. Each participant also calls them at the end of the run. */
+  /**
+   * The functions that change nothing, each with a generator of its arguments. Each participant also calls them at the
+   * end of the run.
+   */
   readonly reads?: Generators<Later<Functions>>;
-  /** The calls must be linearizable under this model. */
+  /** A sequential model of the system. The calls must be linearizable under it. */
   readonly model?: PlainModel<State, Later<Functions>>;
-  /** Gets the calls before the final reads, and those reads. It throws or returns false to fail the run. */
+  /** An assertion that receives the ordinary calls and the final reads. It throws or returns false to fail the run. */
   readonly assert?: NoInfer<(calls: RecordedCall<Functions>[], finalReads: RecordedCall<Functions>[]) => unknown>;
-  /** Checks of the history, as in a scenario. */
+  /** Further checks of the history, like the `checks` of a scenario. */
   readonly checks?: readonly Check[];
   /** The pause before the final reads, for replicas that need time to agree, or workers with a backlog. Default: 0. */
   readonly settleUs?: number;
@@ -97,7 +103,7 @@ export const FIELDS: z.ZodRawShape = {
   settleUs: z.int().min(0).optional(),
 };
 
-/** Throws UsageError for the first mistake. */
+/** Validates the argument of `workload`, and throws UsageError for the first mistake. */
 export function requireWorkload(definition: WorkloadDefinition): void {
   requireDefinition("workload", definition as Definition<never>, FIELDS);
   const complain = (what: string): never => {

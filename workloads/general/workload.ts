@@ -16,7 +16,7 @@ import { editionOf } from "../editions.ts";
 import { ASSERTIONS } from "../../run/verdict/claims.ts";
 
 const WEIGHTS = [1, 1, 2, 4];
-/** For each participant. */
+/** Number of operations per participant, in a usual run and in a short run. */
 const OPERATIONS = { usual: 180, short: 12 };
 const LOAD_MAX = 2;
 
@@ -26,7 +26,10 @@ const share = (truePerMillion: number, about: string): Setting => ({
   inProfile: false,
   about,
 });
-/** To refute a history takes time that is exponential in its unanswered writes. Without small runs, these have few. */
+/**
+ * The setting `isShort`. Refuting a history takes time exponential in its writes with unknown outcomes. If the edition
+ * has no small runs, short runs provide histories with few of those.
+ */
 const shortness = (definition: WorkloadDefinition): Setting =>
   share(
     !editionOf(definition).hasRunClasses && definition.calls === undefined ? 150_000 : 0,
@@ -61,12 +64,12 @@ export function workload(definition: WorkloadDefinition): Scenario {
     signatures: Object.fromEntries(names.map((name) => [name, "…"])),
     lastWrites: Object.fromEntries(writes.map((f) => [f, (seed: number) => ({ f, value: { $call: 1, seed } })])),
     killsParticipants: false,
-    // An assertion may expect each participant to have heard what the others did.
+    // An assertion may expect every participant to have received what the others did, so all must start at boot.
     runsWithoutCalls: definition.participants !== 1 && (assert !== undefined || checks.length > 0),
     usualCalls: OPERATIONS.usual,
     loadMax: LOAD_MAX,
     renew,
-    // Each unanswered write multiplies the work of the checker.
+    // Limit concurrent calls, because each write with an unknown outcome multiplies the checker's work.
     ...(model && { callsMax: 3 }),
     invoker: (participant, context) => callsOf(context).clientOf(participant, context.settings["probes"] === true),
     scenario: {
@@ -74,7 +77,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
       settings: { ...(model && { isShort: shortness(definition) }), ...(model && hasReads && { probes: PROBES }) },
       operations: operationsOf(generators, writes),
       livenessOperations: (process, { settings }) => {
-        // A write that may wait proves nothing, so it is the last choice.
+        // A write listed in `mayWait` cannot show that the system has recovered, so it is the last choice.
         const waiting = behavioursOf(settings).excusesByFacts ? writes.filter((each) => mayWait.includes(each)) : [];
         const choices = [...writes.filter((each) => !waiting.includes(each)), ...waiting];
         const f = choices.find((each) => drawValue(generators, { f: each, unique: 1, seed: 0 }) !== undefined);
@@ -105,7 +108,10 @@ export function workload(definition: WorkloadDefinition): Scenario {
   });
 }
 
-/** A read that waits for lost data looks like one that waits for data which was never written. */
+/**
+ * Describes what is left untested if the final reads of `f` blocked. A read that waits for lost data looks the same as
+ * one that waits for data that was never written.
+ */
 function unreadData(f: string): string {
   return `the loss of data that only ${f}() reads (its final reads waited, so add a read that is not in mayWait)`;
 }

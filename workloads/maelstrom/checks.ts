@@ -28,7 +28,7 @@ const resultOf = ({ completion }: Call): PlainJson => completion!.value;
 const withOutcome = (calls: readonly Call[], f: string, outcome: Call["outcome"]): Call[] =>
   calls.filter((call) => call.invoke.f === f && call.outcome === outcome);
 
-/** The last read of each client. In a run that came to its end, that is its final one. */
+/** Returns the last successful read of each client. In a run that finished, that is the client's final read. */
 function finalReads(calls: readonly Call[], { clients }: RunData): Call[] {
   const reads = withOutcome(calls, "read", "ok");
   return [...new Map(reads.map((read) => [read.invoke.process % clients.length, read])).values()];
@@ -44,7 +44,10 @@ export const ECHOED: Check = checkOf("echoed", false, (calls, nodeOf) =>
     })),
 );
 
-/** `set-full` requires only the very last read to have an element. This requires it of every node. */
+/**
+ * Requires the final read of every node to contain all acknowledged elements. `set-full` requires that only of the very
+ * last read.
+ */
 export const SETS_CONVERGE: Check = checkOf("converged", true, (calls, nodeOf, run) => {
   const adds = calls.filter(({ invoke, outcome }) => invoke.f !== "read" && outcome === "ok");
   const reads = new Map(finalReads(calls, run).map((read) => [nodeOf(read), read]));
@@ -59,7 +62,10 @@ export const SETS_CONVERGE: Check = checkOf("converged", true, (calls, nodeOf, r
   });
 });
 
-/** Each final read is the sum of the acknowledged additions and of some of those whose outcome is unknown. */
+/**
+ * Requires each final read to equal the sum of the acknowledged additions, plus any subset of the additions with
+ * unknown outcomes.
+ */
 export const COUNTERS_CONVERGE: Check = checkOf("converged", true, (calls, nodeOf, run) => {
   const deltas = (outcome: Call["outcome"]): number[] =>
     withOutcome(calls, "add", outcome).map(({ invoke }) => Number(invoke.value));
@@ -79,7 +85,10 @@ export const COUNTERS_CONVERGE: Check = checkOf("converged", true, (calls, nodeO
     }));
 });
 
-/** Compares the share exactly. The checker, which words the failure, counts in thousandths. */
+/**
+ * Requires that at least `share` of the operations succeed. The comparison is exact; the underlying checker counts in
+ * thousandths, and only words the failure.
+ */
 export function availability(share: number): Check {
   const check = (run: RunData): Verdict => {
     const count = (wanted: string): number => run.history.filter(({ type }) => type === wanted).length;

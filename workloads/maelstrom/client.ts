@@ -1,4 +1,4 @@
-/** A client's requests to its node, one at a time. */
+/** Sends a Maelstrom client's requests to its node, one at a time, and validates the replies. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";
@@ -7,7 +7,10 @@ import { type Body, CODEC, DEFINITE_ERRORS, Message, PORT, refusedInReply, short
 
 export type Reply = { readonly type: "ok"; readonly value: PlainJson } | Exclude<Outcome, { readonly type: "ok" }>;
 
-/** How to take the result from a reply. `from` returns undefined if the reply does not have what is `expected`. */
+/**
+ * Describes how to extract the result from a reply. `from` returns undefined if the reply lacks what `expected`
+ * describes.
+ */
 export type Result = {
   /** The only field that the reply may have, besides its type and ids. */
   readonly name?: string;
@@ -45,13 +48,13 @@ export class Caller {
     return this.#host.timers.sleep(us);
   }
 
-  /** A request that changes nothing, so that one without a result has failed. */
+  /** Sends a request that changes nothing. An unknown outcome is therefore reported as a failure. */
   async read(request: Body, result: Result): Promise<Reply> {
     const reply = await this.call(request, result);
     return reply.type === "info" ? { ...reply, type: "fail" } : reply;
   }
 
-  /** A request whose reply only acknowledges it. */
+  /** Sends a request whose reply is only an acknowledgement. */
   async write(request: Body): Promise<Outcome> {
     const reply = await this.call(request, NO_RESULT);
     return reply.type === "ok" ? { type: "ok" } : reply;
@@ -109,7 +112,7 @@ function errorOf({ code = null, text }: Body): Reply {
   };
 }
 
-/** The field `name`, whatever it holds. */
+/** Extracts the field `name` from a reply, whatever its type. */
 export function field(name: string): Result {
   return { name, expected: `the field "${name}"`, from: (body) => body[name] };
 }
@@ -122,7 +125,10 @@ export function integer(name: string): Result {
   };
 }
 
-/** Go writes an empty slice as null. Undefined if the value is no list. */
+/**
+ * Returns `value` as a list, or undefined if it is not a list. Null counts as empty, because Go encodes a nil slice as
+ * null.
+ */
 export function listIn(value: PlainJson | undefined): readonly PlainJson[] | undefined {
   return value === null ? [] : Array.isArray(value) ? value : undefined;
 }

@@ -1,4 +1,7 @@
-/** What the nodes and clients of one run share: the links, the limits, and the first violation of the protocol. */
+/**
+ * The state that the nodes and clients of one Maelstrom run share: the links, the message limits, and the first
+ * protocol violation.
+ */
 import type { Verdict } from "../../checkers/verdict.ts";
 import { validVerdict, violatedVerdict } from "../../run/checks.ts";
 import type { ScenarioContext, WatchOptions } from "../../run/scenario.ts";
@@ -14,44 +17,53 @@ import type { Message } from "./messages.ts";
 import { runService, SERVICE_NAMES } from "./services.ts";
 
 export const PROTOCOL = "protocol";
-/** The sender of `init` and `topology`. It has no host. */
+/** The name of the client that sends `init` and `topology`. It has no simulated host. */
 export const SETUP_CLIENT = "c0";
 
-/** What pipes and processes add to each message. Without it, no two operations would overlap at a latency of 0. */
+/**
+ * The latency that pipes and processes add to each message. Without it, no two operations would overlap at a latency of
+ * 0.
+ */
 export const OVERHEAD_US = { min: 100, mean: 400, max: 700 } as const;
 const PROGRESS_MESSAGES = 256;
-/** The rate of messages is measured in slots of this length. */
+/** Length of the time slots in which the message rate is measured. */
 const SLOT_US = 10_000;
 
-/** A virtual time, and the number of messages before it. */
+/** A virtual time, and the number of messages sent before that time. */
 type Mark = { readonly atUs: number; readonly count: number };
 
 export class Cluster {
   readonly test: Test;
   readonly latencyUs: number;
-  /** False only in repros of Seedbed 0.3, which replay under the rules that they were recorded with. */
+  /**
+   * True if the run follows Maelstrom's rules exactly. False only in repros of Seedbed 0.3, which replay under the
+   * rules that they were recorded with.
+   */
   readonly followsMaelstrom: boolean;
   /** The nodes that have completed their setup, in any boot. */
   readonly started: Set<string> = new Set();
-  /** For each client, the id of its latest request. They count from 1. */
+  /** For each client, the id of its latest request. Ids start at 1. */
   readonly requestIds: Map<string, number>;
-  /** The errors of replies that did not have the expected form. */
+  /** The error messages for replies that did not have the expected form. */
   readonly malformed: Set<string> = new Set();
-  /** For each client, the last reply that fitted none of its requests. It explains a timeout. */
+  /**
+   * For each client, a description of the last reply that matched none of its requests. It is added to a timeout's
+   * message.
+   */
   readonly strays: Map<string, string> = new Map();
   readonly sent: { servers: number; clients: number } = { servers: 0, clients: 0 };
-  /** The number of lines that nodes have received. */
+  /** The number of messages delivered to nodes so far, which is also the id of the next message. */
   delivered = 0;
   readonly #control: Control;
   readonly #options: WatchOptions;
   readonly #isSteady: boolean;
   readonly #random: Random;
-  /** The nodes, and the services that have been called. */
+  /** The names of the nodes, and of the services that have been started. */
   readonly #servers: Set<string> = new Set();
   readonly #types: Map<unknown, number> = new Map();
   #admitted = 0;
   #slot: Mark = { atUs: 0, count: 0 };
-  /** Since then, every slot has had more than its share of `maxMessages`. */
+  /** The start of the current surge, in which every time slot has exceeded its share of `maxMessages`. */
   #surge: Mark = this.#slot;
   #violation: Verdict | null = null;
 
@@ -79,7 +91,7 @@ export class Cluster {
     return this.#servers.has(name) || this.requestIds.has(name) || SERVICE_NAMES.includes(name);
   }
 
-  /** Counts a message that a node sends. Returns false if it is one too many, which ends the run. */
+  /** Counts a message that a node sends. Returns false if it exceeds a message limit, which ends the run. */
   admit(host: Host, { dest, body }: Message): boolean {
     const { sent, test } = this;
     this.#advanceSlot(sent.servers + sent.clients);
@@ -120,7 +132,10 @@ export class Cluster {
     };
   }
 
-  /** Fails the run. `sentence` names no value, since it identifies the kind of failure. */
+  /**
+   * Fails the run with a protocol violation. `sentence` must contain no varying values, because it identifies the kind
+   * of failure.
+   */
   violate(sentence: string, details: readonly string[]): void {
     if (this.#violation !== null || !this.#options.hasMonitors) return;
     const first = `${sentence}, at ${(this.nowUs / 1000).toFixed(3)} ms${details.length > 0 ? ":" : "."}`;
@@ -132,7 +147,7 @@ export class Cluster {
     return this.#violation ?? validVerdict(PROTOCOL, this.#admitted + this.started.size);
   }
 
-  /** Only when it is first called, so that reports show no idle hosts. The nemesis does not know it. */
+  /** Starts a service at its first request, so that reports show no idle hosts. Faults never target a service. */
   #startService(name: string): void {
     this.#control.addHost({ name, program: (host) => runService(host, this.followsMaelstrom) });
     this.#connect(name);
@@ -147,7 +162,9 @@ export class Cluster {
     this.#servers.add(name);
   }
 
-  /** The overhead is constant for each link, so that a constant latency keeps messages in order. */
+  /**
+   * Draws the latency of one link. The overhead is fixed per link, so that a constant latency keeps messages in order.
+   */
   #latency(): Latency {
     const overheadUs = this.#isSteady ? OVERHEAD_US.mean : this.#random.between(OVERHEAD_US.min, OVERHEAD_US.max);
     const shape = this.#isSteady ? "constant" : this.test.latencyDist;

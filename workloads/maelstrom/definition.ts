@@ -10,7 +10,7 @@ import { TOPOLOGY_NAMES, type Topology } from "./topologies.ts";
 
 const TRANSACTION_FIELDS = ["consistencyModels", "keyCount", "maxTxnLength", "maxWritesPerKey"];
 
-/** The fields that only some workloads read. */
+/** For each workload, the optional fields that it uses and that some other workloads do not. */
 const OWN_FIELDS: { readonly [workload in MaelstromWorkload]: readonly string[] } = {
   broadcast: ["topology"],
   echo: [],
@@ -36,7 +36,10 @@ export type MaelstromWorkload =
   | "txn-rw-register"
   | "unique-ids";
 
-/** A JavaScript or TypeScript file, a Go package's folder or a Go module, as a path from the calling file. */
+/**
+ * The program of a node: a JavaScript or TypeScript file, a Go package's folder or a Go module, as a path relative to
+ * the calling file.
+ */
 export type MaelstromNode =
   | string
   | URL
@@ -46,54 +49,57 @@ export type MaelstromNode =
       readonly env?: { readonly [name: string]: string };
     };
 
-/** The fields have the meanings and defaults of Maelstrom's flags. */
+/** The argument of `maelstrom()`. The fields have the meanings and defaults of Maelstrom's flags. */
 export type MaelstromDefinition = {
   readonly workload: MaelstromWorkload;
   readonly node: MaelstromNode;
-  /** Default: "maelstrom-" and the workload. */
+  /** The scenario's name. Default: "maelstrom-" followed by the workload. */
   readonly name?: string;
-  /** A count, for n0, n1, …, or the names. Default: n1 to n5. */
+  /** The number of nodes, which are then named n0, n1, …, or a list of their names. Default: n1 to n5. */
   readonly nodes?: number | readonly string[];
   /** The number of clients; "2n" is two for each node. Default: "1n". */
   readonly concurrency?: number | `${number}n`;
   /** Operations per second, of all clients together. Default: 5. */
   readonly rate?: number;
-  /** How long operations and faults go on. Default: 60 s. */
+  /** How long operations and faults continue. Default: 60 s. */
   readonly timeLimitUs?: number;
   /** The mean latency between nodes, and to the services. Default: 0. */
   readonly latencyUs?: number;
-  /** Default: "constant". */
+  /** The distribution of the latency. Default: "constant". */
   readonly latencyDist?: "constant" | "uniform" | "exponential";
-  /** Default: no faults. */
+  /** The kinds of fault to inject. Default: none. */
   readonly nemesis?: readonly FaultKind[];
-  /** The mean length of a fault, and of the time until the next one of its kind. Default: 10 s. */
+  /** The mean duration of a fault, and of the pause before the next fault of its kind. Default: 10 s. */
   readonly nemesisIntervalUs?: number;
   /** The share of operations that must succeed. Default: none. */
   readonly availability?: number | "total";
-  /** Default: "grid". */
+  /** The topology that the broadcast workload suggests to the nodes. Default: "grid". */
   readonly topology?: Topology;
-  /** Default: strict-serializable. */
+  /** The consistency models that transactions must satisfy. Default: strict-serializable. */
   readonly consistencyModels?: readonly string[];
   /** How many keys are in use at a time. Default: 10. */
   readonly keyCount?: number;
-  /** Default: 4. */
+  /** The maximum number of steps in a transaction. Default: 4. */
   readonly maxTxnLength?: number;
-  /** Default: 16. */
+  /** The number of writes after which a key is replaced by a new one. Default: 16. */
   readonly maxWritesPerKey?: number;
-  /** A run whose nodes send more is unknown. Default: 200,000, and 500 more for each operation; a storm ends sooner. */
+  /**
+   * The maximum number of messages in a run; beyond it, the verdict is unknown. Default: 200,000 plus 500 per
+   * operation, and a sustained flood of messages ends the run sooner.
+   */
   readonly maxMessages?: number;
 };
 
-/** A definition with its defaults. */
+/** A Maelstrom definition with all defaults filled in. */
 export type Test = Required<Omit<MaelstromDefinition, "nodes" | "concurrency" | "availability">> & {
   readonly nodes: readonly string[];
   readonly concurrency: number;
   readonly availability: number | null;
-  /** The most messages in a row at a rate that would exceed `maxMessages` within the time limit. */
+  /** Maximum number of consecutive messages at a rate that would exceed `maxMessages` within the time limit. */
   readonly surgeMax: number;
 };
 
-/** The kinds that can affect a node which has only its messages, its clock and its disk. */
+/** The fault kinds that can affect a Maelstrom node, which has only its messages, its clock and its disk. */
 const KINDS: readonly FaultKind[] = [
   ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "pause", "kill", "power-loss"] as const),
   ...(["clock-step", "clock-drift", "clock-strobe", "clock-freeze", "clock-backward"] as const),
@@ -148,14 +154,14 @@ const SHAPE = {
 };
 const SCHEMA = z.strictObject(SHAPE).partial().required({ workload: true, node: true });
 
-/** Throws for a mistake in `field`. */
+/** Throws an error that reports the mistake `what` in `field`. */
 export type Complain = (field: string, what: string) => never;
 
 const complainOfField: Complain = (field, what) => {
   throw new UsageError(`maelstrom(): ${field && `${field}: `}${what}\ndocs/simulation/maelstrom.md lists the fields.`);
 };
 
-/** The given fields that would have no effect, each with the reason. */
+/** Returns the fields that the definition sets but that would have no effect, each with the reason. */
 export function idleFields(definition: MaelstromDefinition): (readonly [field: string, reason: string])[] {
   const { workload, nemesis = [] } = definition;
   const isForeign = (field: string): boolean =>
@@ -171,7 +177,7 @@ export function idleFields(definition: MaelstromDefinition): (readonly [field: s
 /** Validates the definition, and adds the defaults. */
 export function testOf(definition: MaelstromDefinition, complain: Complain = complainOfField): Test {
   const issues = SCHEMA.safeParse(definition).error?.issues ?? [];
-  // A misspelt field may be the one that is missing.
+  // Report an unknown field first, because it may be a misspelling of a missing field.
   const issue = issues.find(({ code, path }) => code === "unrecognized_keys" && path.length === 0) ?? issues[0];
   if (issue?.code === "unrecognized_keys" && issue.path.length === 0)
     complain("", `no field ${quoted(issue.keys[0])}. ${suggestion(issue.keys[0]!, Object.keys(SHAPE), "Fields")}`);
@@ -207,7 +213,7 @@ export function testOf(definition: MaelstromDefinition, complain: Complain = com
     maxTxnLength: definition.maxTxnLength ?? 4,
     maxWritesPerKey: definition.maxWritesPerKey ?? 16,
     maxMessages: definition.maxMessages ?? 200_000 + 500 * operations,
-    // Enough for all nodes to repeat every value at once when a partition heals.
+    // The default allows all nodes to resend every value at once when a partition heals.
     surgeMax: definition.maxMessages ?? 20_000 + 10 * operations * nodes.length,
   };
 }

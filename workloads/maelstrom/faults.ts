@@ -1,4 +1,7 @@
-/** The fault plans: each kind comes and goes by itself, in the rhythm of Maelstrom's partitions. */
+/**
+ * Builds the fault plans of Maelstrom tests. Each fault kind starts and ends independently, with the timing of
+ * Maelstrom's partitions.
+ */
 import type { Fault, Plan } from "../../nemesis/index.ts";
 import type { DrawContext } from "../../nemesis/kinds/record.ts";
 import { drawFault } from "../../nemesis/kinds/registry.ts";
@@ -8,7 +11,7 @@ import type { ScenarioContext } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import type { Test } from "./definition.ts";
 
-/** For each kind, so that all of them stay within the limit of a plan. */
+/** Maximum number of faults of each kind, so that all kinds together stay within a plan's size limit. */
 const FAULTS_MAX = 500;
 
 export function planOf(test: Test, random: Random, { settings, nodes }: ScenarioContext): Plan {
@@ -23,7 +26,7 @@ export function planOf(test: Test, random: Random, { settings, nodes }: Scenario
     return timesOf(draws, test.nemesisIntervalUs, context).map((time): Fault => {
       if (kind === "partition") return { kind, ...shapeOf(draws, nodes), ...time };
       const fault = drawFault(kind, draws, context, time);
-      // In Jepsen, at least one in six of these hits all nodes.
+      // As in Jepsen, at least one in six kills or pauses targets all nodes.
       const mayHitAll = fault.kind === "kill" || fault.kind === "pause";
       return mayHitAll && extents.below(6) === 0 ? { ...fault, hosts: ["all"] } : fault;
     });
@@ -31,7 +34,10 @@ export function planOf(test: Test, random: Random, { settings, nodes }: Scenario
   return { format: 1, faults: inOrder(faults) };
 }
 
-/** A test is often a single run. Its first fault is therefore neither late nor brief. */
+/**
+ * Draws the start and duration of each fault of one kind. A test is often a single run, so the first fault is neither
+ * late nor brief.
+ */
 function timesOf(random: Random, meanUs: number, { startUs, endUs }: DrawContext): { atUs: number; forUs: number }[] {
   const times: { atUs: number; forUs: number }[] = [];
   let atUs = startUs + random.below(Math.min(meanUs, Math.ceil((endUs - startUs) / 2)));
@@ -44,7 +50,10 @@ function timesOf(random: Random, meanUs: number, { startUs, endUs }: DrawContext
   return times;
 }
 
-/** One node, a third of them, a minority, or overlapping majorities. Clients and services stay reachable. */
+/**
+ * Draws a partition that isolates one node, a third of the nodes or up to half, or that forms overlapping majorities (a
+ * ring). Clients and services stay reachable.
+ */
 function shapeOf(random: Random, nodes: readonly string[]): { shape: "ring" } | { shape: "halves"; hosts: string[] } {
   const sizes = [1, Math.max(1, Math.floor((nodes.length - 1) / 3)), Math.floor(nodes.length / 2)];
   const size = random.pick(nodes.length > 3 ? [...sizes, null] : sizes);

@@ -17,18 +17,20 @@ type Logs = { [key: string]: readonly Entry[] };
 type FinalPolls = {
   readonly ends: ReadonlyMap<string, number>;
   readonly own: ReadonlySet<string>;
-  /** The keys that are left in this round. */
+  /** The keys that remain to be polled in this round. */
   readonly open: string[];
-  /** The keys for the next round: the node has yet to return an acknowledged message of each. */
+  /**
+   * The keys to poll again in the next round, because the node has not yet returned all their acknowledged messages.
+   */
   readonly behind: string[];
   readonly logs: Logs;
   deadlineUs: number | null;
 };
 
-/** The argument of the final `assign`: the client's share of all keys, from their beginning. */
+/** The argument of the final `assign` operation. It assigns the client its share of all keys, starting at offset 0. */
 const REWIND = "rewind";
 const KEYS_PER_POLL_MAX = 4;
-/** As in Maelstrom, final polls wait this long for a message, and are repeated five times a second. */
+/** How long the final polls wait for a missing message. As in Maelstrom, they are repeated five times a second. */
 const PATIENCE_US = 10_000_000;
 const REPEAT_US = 200_000;
 
@@ -50,13 +52,13 @@ export function kafka(test: Test): Workload {
     },
     final: [{ f: "assign", value: REWIND }, poll],
     start: (cluster) => {
-      /** For each key that was sent to, the highest acknowledged offset. */
+      /** For each key that a message was sent to, the highest acknowledged offset, or -1 if there is none. */
       const ends = new Map<string, number>();
       return {
         invoker: (caller, process) => {
           const share = (): string[] => [...ends.keys()].filter((_, i) => i % cluster.requestIds.size === process);
           const consumer = new Consumer(caller, cluster);
-          // One client of each node asks for the keys of the others, too.
+          // One client of each node also polls the keys of all other clients.
           const rewind = (): Promise<Outcome> => consumer.rewind(share(), ends, process < test.nodes.length);
           return async ({ f, value }: PlannedOperation) => {
             if (f === "poll") return consumer.poll();
@@ -94,7 +96,10 @@ class Consumer {
     this.#cluster = cluster;
   }
 
-  /** Maelstrom asks for the committed offsets, and then starts a key that was not assigned before at 0 anyway. */
+  /**
+   * Assigns `keys` to this consumer. Like Maelstrom, it requests the committed offsets, but then starts each newly
+   * assigned key at 0 anyway.
+   */
   async assign(keys: readonly string[]): Promise<Outcome> {
     const reply = await this.#caller.read({ type: "list_committed_offsets", keys }, COMMITTED);
     if (reply.type !== "ok") return reply;
@@ -104,7 +109,7 @@ class Consumer {
     return { type: "ok" };
   }
 
-  /** The next poll reads these logs, and with `readsAll` the others too, from their beginning to their end. */
+  /** Prepares the final poll, which reads the logs of `keys` (with `readsAll`, all logs) from beginning to end. */
   async rewind(keys: readonly string[], ends: ReadonlyMap<string, number>, readsAll: boolean): Promise<Outcome> {
     const { followsMaelstrom } = this.#cluster;
     this.#offsets = new Map(keys.map((key) => [key, 0]));
@@ -119,13 +124,16 @@ class Consumer {
     return reply.type === "ok" ? { type: "ok", value: [["poll", reply.value]] } : reply;
   }
 
-  /** A few keys at a time, since a node may need a round trip for each message. After a failure it resumes. */
+  /**
+   * Performs the final poll a few keys at a time, since a node may need a round trip for each message. After a failure,
+   * the next call resumes it.
+   */
   async #finish(final: FinalPolls): Promise<Reply> {
     if (!this.#cluster.followsMaelstrom) return this.#commit(await this.#drain());
     const { ends, own, open, behind, logs } = final;
     const offsetOf = (key: string): number => this.#offsets.get(key) ?? 0;
     while (open.length + behind.length > 0) {
-      // The client's own keys come first, and each is read once however long that takes.
+      // The deadline starts only after the client's own keys, which are each read once however long that takes.
       if (!own.has(open[0]!)) final.deadlineUs ??= this.#cluster.nowUs + PATIENCE_US;
       if (final.deadlineUs !== null && this.#cluster.nowUs > final.deadlineUs) break;
       if (open.length === 0) {
@@ -136,7 +144,7 @@ class Consumer {
       const reply = await this.#commit(onlyKeys(asked, await this.#fetch(asked)));
       if (reply.type !== "ok") return reply;
       for (const [key, entries] of Object.entries(reply.value as Logs)) logs[key] = [...(logs[key] ?? []), ...entries];
-      // A reply may leave out any key, so only one without news shows that the node has no more.
+      // A reply may omit any key, so only a reply without new messages shows that the node has no more.
       if ([...asked].some(([key, offset]) => offsetOf(key) > offset)) continue;
       behind.push(...open.splice(0, asked.size).filter((key) => offsetOf(key) <= ends.get(key)!));
     }
@@ -154,7 +162,7 @@ class Consumer {
     return reply;
   }
 
-  /** The final poll of a repro of Seedbed 0.3. */
+  /** Performs the final poll as Seedbed 0.3 did, for repros of that release. */
   async #drain(): Promise<Reply> {
     const logs: Logs = {};
     const open = new Map(this.#offsets);
@@ -177,7 +185,10 @@ class Consumer {
   }
 }
 
-/** Maelstrom's final polls ask for all keys at once, so a node need not leave any out. */
+/**
+ * Removes the keys that were not requested from a reply. Maelstrom's own final polls request all keys at once, so a
+ * node may always return all.
+ */
 function onlyKeys(asked: ReadonlyMap<string, number>, reply: Reply): Reply {
   if (reply.type !== "ok") return reply;
   return { ...reply, value: Object.fromEntries(Object.entries(reply.value as Logs).filter(([key]) => asked.has(key))) };
@@ -188,7 +199,10 @@ function highestOffsets(logs: Logs): Map<string, number> {
   return new Map(filled.map(([key, entries]) => [key, entries.reduce((most, [offset]) => Math.max(most, offset), -1)]));
 }
 
-/** An object whose values `convert` accepts. Go writes an empty map as null. */
+/**
+ * Extracts the field `name`, an object whose values `convert` must all accept. Null counts as empty, because Go encodes
+ * a nil map as null.
+ */
 function objectOf(name: string, values: string, convert: (value: PlainJson) => PlainJson | undefined): Result {
   return {
     name,

@@ -1,4 +1,4 @@
-/** The keys of transactions and logs. A key is replaced by a new one after a number of writes. */
+/** Chooses the keys for transactions and logs. A key is replaced by a new one after `maxWritesPerKey` writes. */
 import type { Random } from "../../sim/random.ts";
 import type { Test } from "./definition.ts";
 
@@ -19,14 +19,14 @@ export class Keys {
     return this.#pick().key;
   }
 
-  /** The value is unique for its key. */
+  /** Returns a key to write, and a value that is unique for that key. */
   toWrite(): [key: number, value: number] {
     const slot = this.#pick();
     if (slot.writes === this.#writesMax) Object.assign(slot, { key: this.#next++, writes: 0 });
     return [slot.key, ++slot.writes];
   }
 
-  /** Each key is used half as often as the one before it, so that operations conflict. */
+  /** Picks an active key. Each is picked half as often as the previous one, so that operations conflict. */
   #pick(): { key: number; writes: number } {
     let i = 0;
     while (this.#random.chance(500_000)) i++;

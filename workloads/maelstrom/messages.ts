@@ -32,9 +32,12 @@ const SHOWN_LENGTH_MAX = 200;
 export class Message {
   readonly src: string;
   readonly dest: string;
-  /** Integers beyond 2^53 are rounded here. */
+  /** The parsed body. Integers beyond 2^53 are rounded in it; `exactBody` keeps them. */
   readonly body: Body;
-  /** Without its line break. The receiver gets this text, so that nothing is rounded on the way. */
+  /**
+   * The message's JSON text, without its line break. The receiver gets this text, so that no number is rounded in
+   * transit.
+   */
   readonly line: string;
 
   constructor(src: string, dest: string, body: Body, line?: string) {
@@ -44,13 +47,19 @@ export class Message {
     this.line = line ?? JSON.stringify({ src, dest, body }).replace(MARKED_NUMBER, "$1");
   }
 
-  /** The body with large integers as marked values. Two 64-bit ids must not become equal by rounding. */
+  /**
+   * The body with large integers kept exactly, as specially marked strings. Two 64-bit ids must not become equal by
+   * rounding.
+   */
   get exactBody(): Body {
     return /\d{16}/.test(this.line) ? ((readOneValue(this.line, "json", 0) as Body)["body"] as Body) : this.body;
   }
 }
 
-/** The message, or what is wrong with the line. Further fields are allowed unless `followsMaelstrom`. */
+/**
+ * Parses a line into a message, or returns a description of what is wrong with it. Extra fields are allowed unless
+ * `followsMaelstrom`.
+ */
 export function parseMessage(line: string, followsMaelstrom = false): Message | string {
   let value: unknown;
   try {
@@ -67,12 +76,18 @@ export function parseMessage(line: string, followsMaelstrom = false): Message | 
   return refused === null ? new Message(src, dest, body, line) : `a message with ${refused}`;
 }
 
-/** Describes a field that Maelstrom does not allow in a successful reply whose own fields are `names`. */
+/**
+ * Describes the first field that Maelstrom would reject in a successful reply whose expected fields are `names`. Null
+ * if there is none.
+ */
 export function refusedInReply(body: Body, names: readonly string[]): string | null {
   return refusedField(body, ["type", "in_reply_to", ...names], "msg_id");
 }
 
-/** Besides `names`, only the integer `idName` is allowed. */
+/**
+ * Describes the first field of `object` that is neither in `names` nor the integer field `idName`. Null if there is
+ * none.
+ */
 function refusedField(object: Body, names: readonly string[], idName: string): string | null {
   for (const name of Object.keys(object)) {
     if (names.includes(name) || (name === idName && Number.isInteger(object[name]))) continue;

@@ -10,7 +10,10 @@ import type { Launch } from "./program.ts";
 /** How long a node may take to reply to `init`. */
 export const SETUP_US_MAX = 10_000_000;
 
-/** Real processes do not start in the same microsecond, and programs seed their generators with the time. */
+/**
+ * Maximum random delay of a node's start. Real processes do not start in the same microsecond, and programs seed their
+ * generators with the time.
+ */
 const START_US_MAX = 2_000;
 const LINE_LENGTH_MAX = 64_000_000;
 const LOG_LINES_SHOWN = 3;
@@ -19,22 +22,28 @@ export class NodeProcess {
   readonly #host: Host;
   readonly #cluster: Cluster;
   readonly #socket: DatagramSocket<Message>;
-  /** Requests that the node must acknowledge, one after the other, before it gets any from a client. */
+  /** The setup requests, which the node must acknowledge in order before it receives any client request. */
   readonly #setup: readonly Body[];
-  /** The number of those that it has acknowledged. */
+  /** The number of setup requests that the node has acknowledged. */
   #acknowledged = 0;
   #deadline: Timer | null = null;
   #write: ((text: string) => void) | null = null;
-  /** What has arrived and is not yet written to the node. */
+  /** Messages that have arrived, but have not yet been written to the node's standard input. */
   readonly #waiting: Message[] = [];
-  /** A fault may duplicate a datagram, but a client sends each request once. */
+  /**
+   * The client requests received so far, to drop duplicates. A fault may duplicate a datagram, but a client sends each
+   * request once.
+   */
   readonly #requests: WeakSet<Message> = new WeakSet();
   readonly #decoder: StringDecoder = new StringDecoder();
   #partialLine = "";
   #logged = 0;
   readonly #lastLogs: (string | Uint8Array)[] = [];
 
-  /** `setup` follows `init`. As in Maelstrom, a node that has completed it does not get it again after a restart. */
+  /**
+   * Starts the node. The `setup` requests follow `init`. As in Maelstrom, a node that has completed them gets only
+   * `init` after a restart.
+   */
   constructor(host: Host, cluster: Cluster, launch: Launch, setup: readonly Body[]) {
     this.#host = host;
     this.#cluster = cluster;
@@ -60,7 +69,7 @@ export class NodeProcess {
     else {
       const message = new Message(SETUP_CLIENT, this.#host.name, { ...request, msg_id: this.#acknowledged + 1 });
       const withinUs = this.#cluster.followsMaelstrom && this.#acknowledged > 0 ? TIMEOUT_US : SETUP_US_MAX;
-      // After a restart, a fault may be what delays the reply.
+      // Enforce the deadline only in the first boot. After a restart, a fault may be what delays the reply.
       if (this.#host.boot.incarnation === 1)
         this.#deadline = this.#host.timers.after(withinUs, () => this.#reportSilence(message, withinUs));
       this.#host.log(`receives ${request["type"]}`);
@@ -85,14 +94,20 @@ export class NodeProcess {
     this.#offer(message);
   }
 
-  /** A node may need its peers and the services to complete its setup. */
+  /**
+   * Delivers a message, or queues it if the node is not ready. Only client requests wait for the setup, since a node
+   * may need its peers and the services to complete it.
+   */
   #offer(message: Message): void {
     const isEarly = this.#acknowledged < this.#setup.length && this.#cluster.requestIds.has(message.src);
     if (this.#write === null || isEarly) this.#waiting.push(message);
     else this.#deliver(message);
   }
 
-  /** Maelstrom gives each message an id that is unique in the test, and some nodes use it. */
+  /**
+   * Writes a message to the node's standard input. Like Maelstrom, it adds an id that is unique in the test, which some
+   * nodes use.
+   */
   #deliver({ line }: Message): void {
     const id = this.#cluster.delivered++;
     this.#write!(line.startsWith('{"id":') ? `${line}\n` : `{"id":${id},${line.slice(1)}\n`);
@@ -126,13 +141,19 @@ export class NodeProcess {
     else if (this.#cluster.admit(this.#host, message)) this.#transmit(message);
   }
 
-  /** `src` may be that of a client, whose request the node forwards. */
+  /**
+   * Returns what is wrong with a message's addresses, or null. `src` may be a client's name, if the node forwards its
+   * request.
+   */
   #problemWith({ src, dest }: Message): string | null {
     if (!this.#cluster.has(src)) return "a message from an unknown src";
     return dest === SETUP_CLIENT || this.#cluster.has(dest) ? null : "a message to an unknown dest";
   }
 
-  /** A client ignores such a reply, as it does a late or repeated one. */
+  /**
+   * Describes a reply that matches no request of its client, or returns null. The client ignores such a reply, like a
+   * late or repeated one.
+   */
   #strayIn({ dest, body }: Message): string | null {
     const latestId = dest === SETUP_CLIENT ? this.#setup.length : this.#cluster.requestIds.get(dest);
     if (latestId === undefined) return null;
@@ -153,7 +174,7 @@ export class NodeProcess {
     }
     this.#acknowledged++;
     this.#deadline?.cancel();
-    // In an event of its own: the node is in the middle of a write.
+    // Continue in a new event, because the node is still in the middle of its write.
     this.#host.timers.after(0, () => this.#continueSetup());
   }
 
@@ -163,7 +184,8 @@ export class NodeProcess {
       this.#socket.send({ host: message.dest, port: PORT }, message);
       return;
     }
-    // The simulated loopback would be faster than the latency, and reorder.
+    // Deliver a node's message to itself with a timer. The simulated loopback would ignore the configured latency, and
+    // reorder messages.
     host.log(`sends ${CODEC.typeOf(message)} to itself`);
     host.timers.after(this.#cluster.latencyUs + OVERHEAD_US.mean, () => this.#offer(message));
   }
@@ -182,7 +204,7 @@ export class NodeProcess {
     if (this.#lastLogs.push(chunk) > LOG_LINES_SHOWN) this.#lastLogs.shift();
     if (this.#logged > PRINTED_MAX) return;
     this.#logged += chunk.length;
-    // The guards give it to the host.
+    // During a run, Seedbed intercepts `process.stderr`, so this text goes to the simulated host's log.
     process.stderr.write(chunk);
     if (this.#logged > PRINTED_MAX) process.stderr.write(`seedbed: this log is cut after ${PRINTED_MAX} bytes.\n`);
   }

@@ -17,7 +17,7 @@ import type { MaelstromNode } from "./definition.ts";
 export type Outputs = {
   readonly onStdout: (chunk: string | Uint8Array) => void;
   readonly onStderr: (chunk: string | Uint8Array) => void;
-  /** The program ends by itself, without an uncaught error. */
+  /** Called when the program exits by itself, without an uncaught error. */
   readonly onExit: (code: number) => void;
 };
 
@@ -31,7 +31,10 @@ const NODE_INTERPRETER = /[/\s](?:node|nodejs|tsx|ts-node)(?:\s|$)/;
 const SHELL = /[/\s](?:ba|da|z)?sh(?:\s|$)/;
 const HEAD_BYTES = 256;
 
-/** To be called while the scenario's file calls `maelstrom`. Throws UsageError for a program that cannot run. */
+/**
+ * Returns the function that starts a node's program. Call it only while the scenario's file is calling `maelstrom`,
+ * because relative paths are resolved from the call stack. Throws UsageError for a program that cannot run.
+ */
 export function launcherOf(node: MaelstromNode): Launch {
   const { file: given, ...options } = typeof node === "string" || node instanceof URL ? { file: node } : node;
   const file = typeof given === "string" ? absolute(given) : fileURLToPath(given);
@@ -54,7 +57,10 @@ function shebangOf(file: string): string {
   }
 }
 
-/** Null for what may be Go. The loader of Go has the messages for native binaries. */
+/**
+ * Returns why `file` cannot be simulated and what to do instead, or null if it may be a Go program. The Go loader
+ * reports native binaries itself.
+ */
 function nextStepFor(file: string, shebang: string): string | null {
   const elsewhere = "Test it with Maelstrom itself (docs/simulation/maelstrom.md#programs).";
   const has = (name: string): boolean => fs.existsSync(path.join(file, name));
@@ -65,7 +71,10 @@ function nextStepFor(file: string, shebang: string): string | null {
   return has("package.json") && !has("go.mod") ? "the folder of a Node project. Give the node's own file." : null;
 }
 
-/** Under Maelstrom the nodes are processes of one machine, and some use their ids. */
+/**
+ * Returns a distinct process id for each node and boot. Under Maelstrom the nodes are processes of one machine, and
+ * some use their ids.
+ */
 function machineOf(host: Host, index: number): { readonly pid: number } {
   return { pid: 1_000 * (host.boot.incarnation % 4_000) + index + 1 };
 }
@@ -84,7 +93,7 @@ function scriptLauncher(file: string, options: Arguments): Launch {
 function goLauncher(file: string, options: Arguments): Launch {
   const module = loadGo(file);
   return (host, _index, outputs) => {
-    // Longer stalls would distort the latencies that a test reports.
+    // Limit goroutine stalls to 1 ms, because longer stalls would distort the latencies that a test reports.
     const stdin = startGo(host, module, { ...options, ...outputs, isStdinOpen: true, stallUsMax: 1000 });
     return (text) => stdin.write(text);
   };

@@ -36,10 +36,16 @@ const WORKLOADS: { readonly [name in MaelstromWorkload]: (test: Test) => Workloa
   "unique-ids": uniqueIds,
 };
 
-/** With the second that every run waits after healing, the nodes have Maelstrom's 10 s to converge. */
+/**
+ * Pause before the final operations. With the 1 s that every run waits after healing, the nodes get Maelstrom's 10 s to
+ * converge.
+ */
 const FINAL_PAUSE_US = 9_000_000;
 const FINAL_US_MAX = 120_000_000;
-/** Maelstrom's network drops nothing. The limit of messages bounds the memory instead. */
+/**
+ * The capacity of a link, practically unlimited because Maelstrom's network drops nothing. `maxMessages` bounds the
+ * memory instead.
+ */
 const PACKETS_MAX = 2_000_000_000;
 
 type Run = { readonly cluster: Cluster; readonly clients: Clients; invoked: number };
@@ -83,13 +89,13 @@ export function maelstrom(definition: MaelstromDefinition): Scenario {
       ),
     faults: { kinds: test.nemesis, clientKinds: [] },
     plan: (random, context) => planOf(test, random, context),
-    // The links of clients. `Cluster` sets those between servers.
+    // This configures the clients' links. `Cluster` configures the links between servers.
     network: ({ settings }) => {
       const shape = settings.isSteady ? "constant" : "exponential";
       const latency = { shape, minUs: OVERHEAD_US.min, meanUs: OVERHEAD_US.mean } as const;
       return { link: { latency, capacityPackets: PACKETS_MAX } };
     },
-    // Maelstrom's nodes share the clock of one machine.
+    // Without clock faults, all clocks agree, because Maelstrom's nodes share the clock of one machine.
     ...(!test.nemesis.some((kind) => kind.startsWith("clock-")) && { clocks: () => ({ offsetUsMax: 0 }) }),
     watch: (control, context, options) => {
       const cluster = new Cluster(test, control, context, options);
@@ -113,8 +119,8 @@ function only(value: SettingValue, about: string): Setting {
 }
 
 /**
- * One schedule for all clients, which take turns. A busy client is passed over, so a slow node neither lowers the rate
- * nor leaves its clients behind on old keys.
+ * Plans one shared schedule, in which the clients take turns. A busy client is skipped, so a slow node neither lowers
+ * the rate nor leaves its clients behind on old keys.
  */
 function operationsOf(workload: Workload, rate: number, random: Random, context: ScenarioContext): PlannedOperation[] {
   const { clients, settings } = context;
@@ -130,7 +136,10 @@ function operationsOf(workload: Workload, rate: number, random: Random, context:
   return operations;
 }
 
-/** A run that stops before `endUs` has no figures. */
+/**
+ * Returns the monitors, conditions and counts of a run. A run that stops before `endUs` reports no message or latency
+ * statistics.
+ */
 function watchOf(run: Run, endUs: number): Watch {
   const { cluster, clients } = run;
   const { nodes } = cluster.test;
@@ -140,7 +149,7 @@ function watchOf(run: Run, endUs: number): Watch {
       { name: PROTOCOL, verdict: () => cluster.verdict() },
       { name: SERVED, verdict: (end) => servedVerdict(end, cluster) },
     ],
-    // A short run must not end before the deadline of a node's setup, or with requests outstanding.
+    // This condition keeps a short run from ending before the deadline of a node's setup, or with requests outstanding.
     silently: [
       {
         name: "initialized",

@@ -9,15 +9,21 @@ import { ERROR } from "./messages.ts";
 
 export const SERVED = "requests-served";
 
-/** Errors with which a node that works refuses some requests. */
+/** Matches the errors with which a correct node may refuse a request. */
 const REFUSAL = new RegExp(`^error (?:${ERROR.keyDoesNotExist}|${ERROR.preconditionFailed}|${ERROR.txnConflict}) `);
-/** So many failures without a visible cause are no bad luck. A node may also need time to recover from a fault. */
+/**
+ * Number of failures without a visible cause that rules out bad luck. It is higher with faults, because a node may need
+ * time to recover.
+ */
 const UNEXPLAINED_MIN = { withoutFaults: 3, withFaults: 10 };
 
 const errorOf = ({ completion }: Call): string => `${completion!.error}`;
 const isRefused = (call: Call): boolean => REFUSAL.test(errorOf(call));
 
-/** The run is unknown if faults, or the values that were drawn, may be all that kept a kind from succeeding. */
+/**
+ * Checks that each kind of request succeeded at least once. The verdict is unknown if faults or the generated values
+ * may explain all its failures.
+ */
 export function servedVerdict({ history, faultWindows }: RunEnd, cluster: Cluster): Verdict {
   const calls = cluster.hasViolation ? [] : pairCalls(history).filter(({ completion }) => completion);
   const meetsFault = ({ invoke, completion }: Call): boolean =>
@@ -45,7 +51,9 @@ export function servedVerdict({ history, faultWindows }: RunEnd, cluster: Cluste
     : violatedVerdict(SERVED, calls.length, sentence, lines);
 }
 
-/** In lin-kv, the refusals of a key that no earlier operation wrote, or of a cas that expected another value. */
+/**
+ * Returns the lin-kv calls that were rightly refused: their key was not yet written, or a cas expected another value.
+ */
 function expectedRefusals(calls: readonly Call[]): Set<Call> {
   const values = new Map<string, PlainJson>();
   const expected = new Set<Call>();
@@ -59,7 +67,10 @@ function expectedRefusals(calls: readonly Call[]): Set<Call> {
   return expected;
 }
 
-/** A partition never separates a client from its node. Any other fault may cost a request its reply. */
+/**
+ * Requires every echo to succeed, unless a fault may have cost it its reply. A partition is no excuse, because it never
+ * separates a client from its node.
+ */
 function echoVerdict(calls: readonly Call[], cluster: Cluster, meetsFault: (call: Call) => boolean): Verdict {
   const mayLose = cluster.test.nemesis.some((kind) => kind !== "partition");
   const isExcused = (call: Call): boolean => mayLose && meetsFault(call) && / did not reply /.test(errorOf(call));

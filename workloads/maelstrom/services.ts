@@ -1,20 +1,22 @@
-/** The services that nodes may call. Each is as weak as its name allows. */
+/**
+ * Maelstrom's built-in services, which nodes may call. Each provides only the weakest consistency that its name allows.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { canonicalText, isSameValue } from "../../checkers/values.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Body, CODEC, ERROR, isObject, Message, PORT } from "./messages.ts";
 
-/** Returns the body of the reply. */
+/** Handles a request to a service, and returns the body of the reply. */
 type Service = (request: Body, caller: string) => Body;
 
 /** A key's value, or undefined if it has none. */
 type Value = PlainJson | undefined;
 
-/** How many changes a caller of seq-kv can be behind. */
+/** Maximum number of changes by which a caller's view of the seq-kv service may lag. */
 const SEQUENTIAL_LAG_MAX = 31;
 const REPLICAS = 5;
 const GOSSIP_US_MAX = 50_000;
-/** How far a timestamp of lww-kv can be ahead. */
+/** Maximum time by which a timestamp of the lww-kv service may be ahead of the clock. */
 const SKEW_US_MAX = 5_000;
 
 const SERVICES: { readonly [name: string]: (host: Host) => Service } = {
@@ -26,10 +28,10 @@ const SERVICES: { readonly [name: string]: (host: Host) => Service } = {
 
 export const SERVICE_NAMES: readonly string[] = Object.keys(SERVICES);
 
-/** The program of a host that has the name of a service. */
+/** Runs the Maelstrom service that has the same name as `host`. */
 export function runService(host: Host, followsMaelstrom: boolean): void {
   const service = SERVICES[host.name]!(host);
-  // A fault may duplicate a datagram, which the caller of a service has no way to guard against.
+  // Drop duplicates. A fault may duplicate a datagram, which the caller of a service cannot guard against.
   const seen = new WeakSet<Message>();
   const socket = host.net.open<Message>({
     port: PORT,
@@ -52,7 +54,7 @@ const error = (code: number, text: string): Body => ({ type: "error", code, text
 const unsupported = ({ type = null }: Body): Body => error(ERROR.notSupported, `no request ${canonicalText(type)}`);
 const keyOf = ({ key = null }: Body): string => canonicalText(key);
 
-/** Applies a request to the value of its key. `written` is absent if it only reads. */
+/** Applies a request to the current value of its key. `written` is the new value, and is absent if nothing changes. */
 function apply(request: Body, value: Value): { readonly reply: Body; readonly written?: PlainJson } {
   const { type, from = null, to = null } = request;
   if (type === "write") return { reply: { type: "write_ok" }, written: request["value"] ?? null };
@@ -64,7 +66,7 @@ function apply(request: Body, value: Value): { readonly reply: Body; readonly wr
   return { reply: error(ERROR.preconditionFailed, `current value ${ednOf(value)} is not ${ednOf(from)}`) };
 }
 
-/** As Maelstrom prints a value. Some nodes parse the text of a failed cas. */
+/** Formats a value as EDN, as Maelstrom prints it. Some nodes parse the error text of a failed cas. */
 function ednOf(value: Value = null): string {
   if (value === null) return "nil";
   if (Array.isArray(value)) return `[${value.map(ednOf).join(" ")}]`;
@@ -84,8 +86,9 @@ function linearizableStore(): Service {
 }
 
 /**
- * A request is tried on any version of the store since the last one that its caller saw. If it changes nothing there,
- * as a read or a failed cas, that is its result. Otherwise it applies to the latest version.
+ * The seq-kv service. It tries a request on a random version of the store, no older than the last that its caller saw.
+ * If the request changes nothing there, like a read or a failed cas, that is its result. Otherwise it applies to the
+ * latest version.
  */
 function sequentialStore({ random }: Host): Service {
   const changes = new Map<string, { readonly version: number; readonly value: PlainJson }[]>();
@@ -109,10 +112,13 @@ function sequentialStore({ random }: Host): Service {
   };
 }
 
-/** A random replica serves each request. Writes reach the other replicas later, and the highest timestamp wins. */
+/**
+ * The lww-kv service. A random replica serves each request. Writes reach the other replicas later, and the highest
+ * timestamp wins.
+ */
 function lastWriteWinsStore({ random, clock }: Host): Service {
   type Write = { readonly value: PlainJson; readonly timestamp: number; readonly arrivalsUs: readonly number[] };
-  /** By timestamp. */
+  /** The writes of each key, sorted by timestamp. */
   const writes = new Map<string, Write[]>();
   return (request) => {
     const key = keyOf(request);

@@ -37,7 +37,10 @@ function setWorkload(names: Names): Workload {
   };
 }
 
-/** That checker knows a broadcast as "add". Until the final reads, a value that is missing may only be late. */
+/**
+ * Adapts the `set-full` checker, which expects each broadcast to be named "add". It needs the final reads, because
+ * until then a missing value may only be late.
+ */
 function setFull(): Check {
   const { name, check } = satisfies("set-full");
   const renamed = (event: HistoryEvent): HistoryEvent => (event.f === "read" ? event : { ...event, f: "add" });
@@ -49,7 +52,7 @@ function clientsOf(cluster: Cluster, names: Names): Clients {
   const elements: Result = {
     name: names.elements,
     expected: `a list in "${names.elements}"`,
-    // Maelstrom allows a value to be listed twice.
+    // Remove duplicates, because Maelstrom allows a value to be listed twice.
     from: (body) => listIn(body[names.elements]) && [...new Set(listIn(body[names.elements]))],
   };
   return {
@@ -74,7 +77,10 @@ function clientsOf(cluster: Cluster, names: Names): Clients {
 
 const QUANTILES = { Median: 0.5, P95: 0.95, P99: 0.99, Max: 1 };
 
-/** For each value, the time from when it was first acknowledged or read until the start of the last read without it. */
+/**
+ * Measures each value's stable latency: the time from when it was first acknowledged or read until the start of the
+ * last read that lacks it.
+ */
 class StableLatencies {
   readonly #values: Map<PlainJson, { knownUs: number; absentUs: number; presentUs: number }> = new Map();
 

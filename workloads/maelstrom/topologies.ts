@@ -1,8 +1,11 @@
-/** The neighbours that the broadcast workload suggests to each node. They do not restrict the network. */
+/**
+ * The topologies, which define the neighbours that the broadcast workload suggests to each node. They do not restrict
+ * the network.
+ */
 
 export type Topology = "grid" | "line" | "total" | "tree" | "tree2" | "tree3" | "tree4";
 
-/** The indexes of the neighbours of node `i`. Those that no node has are dropped. */
+/** Returns the indexes of the neighbours of node `i`. The caller drops indexes that are out of range. */
 type Rule = (i: number, count: number) => readonly number[];
 
 const range = (length: number): number[] => Array.from({ length }, (_, i) => i);

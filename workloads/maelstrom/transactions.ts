@@ -26,7 +26,10 @@ export function transactions(test: Test): Workload {
   };
 }
 
-/** The request's steps, with the values that the reply has for its reads. */
+/**
+ * Extracts a transaction's result from a reply: the requested steps, with the values that the reply gives for the
+ * reads.
+ */
 function completed(asked: readonly Micro[], hasLists: boolean): Result {
   return {
     name: "txn",

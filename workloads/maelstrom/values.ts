@@ -6,9 +6,9 @@ import { field, integer } from "./client.ts";
 import type { Test } from "./definition.ts";
 import { READ, stateless, type Workload } from "./workload.ts";
 
-/** Short histories keep the search for a linearization cheap. */
+/** Operations per lin-kv key before it is replaced. Short histories keep the search for a linearization cheap. */
 const OPERATIONS_PER_KEY = 60;
-/** Few values, so that a compare-and-set often finds the one that it expects. */
+/** Number of distinct register values. It is small, so that a compare-and-set often finds the value that it expects. */
 const REGISTER_VALUES = 5;
 
 export function echo(): Workload {
@@ -52,7 +52,7 @@ export function linearizableStore({ nodes, latencyUs }: Test): Workload {
       const keys = new Map<number, { readonly key: string; left: number; value?: number }>();
       let nextKey = 0;
       return (process) => {
-        // Two clients of each node share a key.
+        // Each key is shared by a group of clients, with two clients per node.
         const group = Math.floor(process / (2 * nodes.length));
         if (!keys.get(group)?.left) keys.set(group, { key: `${nextKey++}`, left: OPERATIONS_PER_KEY });
         const current = keys.get(group)!;
@@ -61,7 +61,7 @@ export function linearizableStore({ nodes, latencyUs }: Test): Workload {
         if (f === "read") return { f, key: current.key, value: null };
         const drawn = random.below(REGISTER_VALUES);
         const to = random.below(REGISTER_VALUES);
-        // Half of them expect the likely value, so that one succeeds even in a short test.
+        // Half of the compare-and-sets expect the likely current value, so that one succeeds even in a short test.
         const from = random.chance(500_000) ? (current.value ?? drawn) : drawn;
         if (f === "write" || from === current.value) current.value = to;
         return { f, key: current.key, value: f === "write" ? to : [from, to] };

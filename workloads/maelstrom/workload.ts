@@ -1,4 +1,4 @@
-/** What each of Maelstrom's workloads defines. */
+/** The interface that each of Maelstrom's workloads implements. */
 import type { Check, Client, PlannedOperation } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import type { Step } from "../stress.ts";
@@ -12,22 +12,25 @@ export type Workload = {
   readonly setup?: readonly Body[];
   /** How long a client waits for a reply. Default: 5 s. */
   readonly timeoutUs?: number;
-  /** Returns a function that draws the operations of a run in order. If `process` is busy, another client takes one. */
+  /**
+   * Returns a function that generates a run's operations in order. If client `process` is busy, another client executes
+   * the operation.
+   */
   readonly generator: (random: Random) => (process: number) => Step;
-  /** What each client does once the system has had time to converge. */
+  /** The operations that each client invokes once the system has had time to converge. */
   readonly final?: readonly Step[];
-  /** Called for each run. */
+  /** Creates the clients' shared state for one run. */
   readonly start: (cluster: Cluster) => Clients;
   readonly checks: readonly Check[];
 };
 
 export type Clients = {
-  /** Called for each client. */
+  /** Returns the function that executes the operations of one client. */
   readonly invoker: (caller: Caller, process: number) => Client["invoke"];
   readonly counts?: () => { readonly [name: string]: number };
 };
 
-/** For a workload whose clients keep no state. */
+/** Builds the `start` function of a workload whose clients keep no state. */
 export function stateless(
   invoke: (caller: Caller, operation: PlannedOperation) => ReturnType<Client["invoke"]>,
 ): Workload["start"] {

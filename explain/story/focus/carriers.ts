@@ -1,18 +1,21 @@
-/** The values that a violation names, and the requests that carry them. */
+/** Extracts the values that a violation names, and ranks the requests that contain them. */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { Exchange } from "../requests/exchanges.ts";
 
-/** The weight of each value. */
+/** The weight of each value of the violation, for ranking requests. Rarer values weigh more. */
 export type Weights = ReadonlyMap<string, number>;
 
 const CARRIERS_MAX = 6;
 
-/** A small number may be anything. */
+/** True if `value` is distinctive enough to search for. Numbers of up to three digits are not. */
 export function isTelling(value: string): boolean {
   return !/^\d{1,3}$/.test(value);
 }
 
-/** JSON carries bytes in base64, so a string that decodes to a word also counts as that word. */
+/**
+ * Returns the words in `text`. JSON carries bytes in base64, so a string that decodes to a word also counts as that
+ * word.
+ */
 export function wordsIn(text: string): Set<string> {
   const encoded = text.match(/(?<=":")(?:[\w+/]{4})*[\w+/]{2}[\w+/=]{2}(?=")/g) ?? [];
   const decoded = encoded.map((each) => Buffer.from(each, "base64").toString("latin1"));
@@ -22,8 +25,8 @@ export function wordsIn(text: string): Set<string> {
 }
 
 /**
- * What the check states knows best. In a list of otherwise unique values, the repeated ones count. Names of fields
- * are left out: they stand in every query.
+ * Returns the values that a violation is about. Values that the check names are preferred, then duplicates in a list of
+ * otherwise unique values, then any in the evidence. Field names are omitted, because they occur in every query.
  */
 export function valuesIn(evidence: Evidence): Set<string> {
   const { lines, proof, about = lines.length > 1 ? lines.slice(0, 1) : [] } = evidence;
@@ -36,7 +39,10 @@ export function valuesIn(evidence: Evidence): Set<string> {
   return wordsIn([...shown, ...given].join(" "));
 }
 
-/** The one value that a read of the proof returned, in the place of a later one. */
+/**
+ * Returns the result of each operation in the proof that returned a one-element list. Such a read returned a stale
+ * value instead of a later one.
+ */
 export function staleIn({ proof }: Evidence): string[] {
   return proof.flatMap(({ output }) => (Array.isArray(output) && output.length === 1 ? [String(output[0])] : []));
 }
@@ -49,7 +55,7 @@ function repeatedIn(value: unknown): string[] {
   return repeated.length * 2 <= texts.length ? repeated : [];
 }
 
-/** The fewer exchanges carry a value, the higher its weight. */
+/** Weights each value by rarity: the fewer requests and responses contain it, the higher its weight. */
 export function weightsOf(values: ReadonlySet<string>, exchanges: readonly Exchange[]): Weights {
   const words = exchanges.map(({ request, response }) => wordsIn(`${request} ${response}`));
   const weights = [...values].map((value) => {

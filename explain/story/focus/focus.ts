@@ -1,4 +1,4 @@
-/** What a failure is about: the keys, values, hosts and calls of its violation. */
+/** Determines what a failure is about: the keys, values, hosts and calls of its violation. */
 import type { Operation } from "../../../checkers/history.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -9,36 +9,46 @@ import { keyFieldIn, numberKeyOf } from "./key-field.ts";
 import { hasName } from "../lines/line.ts";
 
 export type Focus = {
-  /** Keys, values and the objects of sentences, the most exact first. */
+  /** The keys, values and named objects that the violation concerns, most specific first. */
   readonly values: readonly string[];
-  /** Those of the `values` that are keys. */
+  /** The keys that the violation concerns. */
   readonly keys: readonly string[];
-  /** Those that a model expected in the wrong result, and the amount by which a number is wrong. */
+  /**
+   * The values that the model expected instead of the wrong result, and the amount by which a numeric result is off.
+   */
   readonly expected: readonly string[];
-  /** The keys of the other calls, if they have no digits by which to tell them. */
+  /** The keys of unrelated calls. Lists only keys that are not ids such as "k1", which a pattern can recognize. */
   readonly otherKeys: readonly string[];
   readonly hosts: ReadonlySet<string>;
-  /** Hosts that a value should name and does not, such as the members that a view lacks. */
+  /** The hosts that the expected value names but the actual value lacks, such as the members missing from a view. */
   readonly missing: readonly string[];
-  /** The hosts at which two values differ only in the order of their parts. */
+  /** The hosts of the violation if its two compared values differ only in the order of their parts. Otherwise empty. */
   readonly orderedAt: ReadonlySet<string>;
-  /** The call with the wrong result first, and then the latest others of the proof. */
+  /**
+   * The client calls to show: first the call with the wrong result, then the latest other calls in the checker's proof.
+   */
   readonly calls: readonly Call[];
   /** The calls whose results are wrong. */
   readonly wrong: readonly Call[];
-  /** Records from this index on came after the violation. */
+  /** The index in the trace at which the violation showed. Later records are not part of the explanation. */
   readonly until: number;
 };
 
-/** `from` and `to` are the indexes of its invocation and its completion. */
+/** A client call. `from` and `to` are the indexes of its invocation and its completion in the trace. */
 export type Call = { readonly host: string; readonly from: number; readonly to: number };
 
 const VALUES_MAX = 8;
 const CALLS_MAX = 3;
-/** A result with more values, such as a whole set, does not say which of them is wrong. */
+/**
+ * Maximum number of values taken from one result. A larger result, such as a whole set, does not show which value is
+ * wrong.
+ */
 const RESULT_VALUES_MAX = 4;
 
-/** `end`: the record with which the run became wrong, if there is one. `objects`: those of the run's sentences. */
+/**
+ * Returns what the violation is about. `end` is the index of the trace record at which the run became wrong, or null.
+ * `objects` are the names that the scenario's sentences are about.
+ */
 export function focusOf(
   evidence: Evidence,
   trace: readonly TraceRecord[],
@@ -66,7 +76,7 @@ export function focusOf(
     ...expectedValues,
     ...operations.flatMap(valuesOf),
   ].filter((value) => !names.has(value));
-  // A check may state too little. The names in its text then stand in, however that text is worded.
+  // If the check's structured evidence names too little, fall back to the ids in its text, whatever the wording.
   const text = evidence.lines
     .slice(0, 2)
     .filter((line) => !/^\s*at /.test(line))
@@ -96,14 +106,17 @@ export function focusOf(
   };
 }
 
-/** The operation that ended with `last` and its key, and then the others that share a key or value with it, the latest first. */
+/**
+ * Returns the operations of the proof that matter, with their key and the expected values. The operation that completed
+ * at record `end` is first, followed by those that share a key or value with it, latest first.
+ */
 function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], end: number | null) {
   const wrong = proof.findLast(({ returnUs }) => returnUs === trace[end ?? -1]?.timeUs);
   const number = wrong?.key === undefined ? numberKeyOf(wrong?.input) : undefined;
   const field = number === undefined ? undefined : keyFieldIn(trace);
   const key = field ? `${field}:${number}` : wrong && keyOf(wrong.key, wrong.input);
   const { expected = null } = Object(details) as { readonly expected?: unknown };
-  // A sum is often wrong by the amount of one call.
+  // Also search for the difference from the expected number: a sum is often wrong by the amount of one call.
   const gap = typeof expected === "number" && typeof wrong?.output === "number" ? Math.abs(expected - wrong.output) : 0;
   const expectedValues = isLarge(expected) ? [] : wordsOfValue([expected, gap]);
   const wanted = [field ? `${number}` : (key ?? []), expectedValues, wrong ? valuesOf(wrong) : []].flat();
@@ -116,18 +129,18 @@ function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], en
   return { key, operations: wrong === undefined ? others : [wrong, ...others], expectedValues };
 }
 
-/** Without a key, the first argument usually names the object of a call. */
+/** Returns the key of a call. Without an explicit key, the first argument usually names the object of the call. */
 function keyOf(key: string | undefined, input: unknown): string | undefined {
   const first: unknown = [input].flat()[0];
   return key ?? (typeof first === "string" && (Array.isArray(input) || !isName(first)) ? first : undefined);
 }
 
-/** An id such as "k1", as opposed to a word of the language, a number or a time. */
+/** True if `word` is an id such as "k1", as opposed to an English word, a number or a time. */
 function isName(word: string): boolean {
   return /\d/.test(word) && !/^[\d.]+$/.test(word);
 }
 
-/** The texts in a value, and its numbers of several digits, without the names of its fields. */
+/** Returns the ids and the numbers of several digits in `value`, ignoring field names. */
 function wordsOfValue(value: unknown): string[] {
   if (typeof value === "object") return Object.values(value ?? {}).flatMap(wordsOfValue);
   return [...wordsIn(String(value))].filter((word) => isName(word) || (isNumber(word) && word.length > 1));

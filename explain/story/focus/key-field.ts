@@ -1,15 +1,21 @@
-/** A key that is a small number may be anything in a record. With the name of its field, as in `"account":3`, it is exact. */
+/**
+ * Finds the message field that holds numeric keys. A small number alone could match anything in a record, but with its
+ * field name, as in `"account":3`, the match is exact.
+ */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
 import { groupedBy } from "../state/habits.ts";
 
 const AGREEMENT_MIN = 0.75;
 
-/** The most frequent field of the messages whose values are nearly the first arguments of the calls. */
+/**
+ * Returns the most frequent message field whose values are nearly the same set as the calls' numeric first arguments,
+ * or undefined.
+ */
 export function keyFieldIn(trace: readonly TraceRecord[]): string | undefined {
   const calls = recordsOf(trace, "client.invoke").map(({ data }) => ({ f: data.f, key: numberKeyOf(data.value) }));
   const keyed = calls.filter(({ key }) => key !== undefined);
-  // An amount is no key. A run ends with reads, and those take no amounts.
+  // Rule out first arguments that are amounts rather than keys. A run ends with reads, which take a key but no amount.
   if (calls.at(-1)?.key === undefined || keyed.every(({ f }) => f === keyed[0]!.f)) return undefined;
   const keys = new Set(keyed.map(({ key }) => key));
   const pairs = recordsOf(trace, "net.send", "net.write").flatMap(({ action, data }) => {

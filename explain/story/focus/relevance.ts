@@ -1,19 +1,21 @@
-/** Whether a line is about the keys and values of a violation, about others, or about none. */
+/** Classifies each line of an explanation as concerning the violation's keys and values, other keys, or neither. */
 import type { Focus } from "./focus.ts";
 import { groupedBy, isNumber } from "../state/habits.ts";
 import { hasName, type Line } from "../lines/line.ts";
 
 export type Relevance = {
-  /** The keys and values of the violation that a line has, or else the ids under which they are stored. */
+  /** Returns the violation's keys and values that occur in a line, or else the ids under which they are stored. */
   readonly valuesIn: (line: Line) => readonly string[];
   readonly isNamed: (line: Line) => boolean;
-  /** It has none of them, but other keys, or other values of the same form. */
+  /** True if the line has none of the violation's keys and values, but has other keys or values of the same form. */
   readonly isOfOtherKey: (line: Line) => boolean;
 };
 
-/** A field of JSON whose value is a number or an id. */
+/** Matches a JSON field whose value is a number or an id. */
 const FIELD = /"\w+":(?:\d+|"[\w-]*\d[\w-]*")/g;
-/** A longer record, such as a snapshot, is about many keys. */
+/**
+ * Maximum length of a stored record from which ids are taken. A longer record, such as a snapshot, covers many keys.
+ */
 const RECORD_MAX = 300;
 const ROUTINE_MIN = 8;
 
@@ -32,7 +34,7 @@ export function relevanceOf(lines: readonly Line[], { values, keys, otherKeys }:
   for (const line of lines) {
     const among = (names: readonly string[]): string[] => names.filter((name) => hasName(line.data, name));
     const own = among(values);
-    // The same number under another key is another value.
+    // A matching number does not count if the line is about another key.
     if (own.length > 0 && !(own.every(isNumber) && ofOtherKey.test(line.data))) named.set(line, own);
     else if (ofOtherValue.test(line.data)) others.add(line);
     else if (among(ids).length > 0) named.set(line, among(ids));
@@ -45,7 +47,7 @@ export function relevanceOf(lines: readonly Line[], { values, keys, otherKeys }:
   };
 }
 
-/** Without the periodic traffic and reports after the last relevant change. */
+/** Returns the lines without the periodic messages and observations that follow the last relevant change. */
 export function withoutIdling(lines: readonly Line[], focus: Focus, isKept: (line: Line) => boolean): Line[] {
   const { isNamed } = relevanceOf(lines, focus);
   const unnamed = lines.filter((line) => /message|observation/.test(line.sort) && !isNamed(line));
@@ -60,14 +62,17 @@ export function withoutIdling(lines: readonly Line[], focus: Focus, isKept: (lin
   return lines.filter((line) => line.at < (last?.at ?? 0) || isKept(line) || !periodic.has(line));
 }
 
-/** The middle half of the intervals are about equal. */
+/** True if the lines occur at regular times: the middle half of their sorted intervals are about equal. */
 function isPeriodic(lines: readonly Line[]): boolean {
   const gaps = lines.slice(1).map(({ timeUs }, i) => timeUs - lines[i]!.timeUs);
   gaps.sort((x, y) => x - y);
   return lines.length >= ROUTINE_MIN && gaps[(3 * gaps.length) >> 2]! < 1.5 * gaps[gaps.length >> 2]!;
 }
 
-/** The fields that every stored record of a value has, such as its shard. What drops that shard names no key. */
+/**
+ * Returns the fields shared by every stored record of `value`, such as its shard. They identify steps that name no key,
+ * such as dropping that shard.
+ */
 function idsOf(value: string, lines: readonly Line[]): readonly string[] {
   const records = lines.filter(
     ({ sort, changes, data }) => sort === "stored" && changes && data.length < RECORD_MAX && hasName(data, value),
@@ -75,7 +80,7 @@ function idsOf(value: string, lines: readonly Line[]): readonly string[] {
   return records[0]?.data.match(FIELD)?.filter((field) => records.every(({ data }) => hasName(data, field))) ?? [];
 }
 
-/** Matches the `names` with any other numbers in them, and the `words` as they are. */
+/** Returns a pattern that matches `names` with their numbers replaced by any number, and `words` literally. */
 function patternOf(names: readonly string[], words: readonly string[]): RegExp {
   const escaped = (text: string): string => text.replace(/\W/g, "\\$&");
   const forms = names

@@ -1,4 +1,4 @@
-/** Where a failure showed in a trace. */
+/** Locates the record of a trace at which a failure became visible. */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import { CRASH_LOOP_PROPERTY } from "../../../run/stuck/crash-loops.ts";
@@ -7,7 +7,7 @@ import { recordsOf } from "../../../sim/trace-records.ts";
 import { describeRecord } from "../../trace/describe.ts";
 import { ms } from "../lines/words.ts";
 
-/** The first property that failed. */
+/** Returns the first violated property with its evidence. Throws RangeError if the run did not fail. */
 export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
   for (const { name, verdict } of verdicts) if (verdict.kind === "invalid") return { name, evidence: verdict.evidence };
   throw new RangeError("only a run that failed can be explained");
@@ -16,8 +16,8 @@ export function failedIn({ verdicts }: RunOutcome): { readonly name: string; rea
 const OPERATIONS_MAX = 3;
 
 /**
- * The operations below the heading: those that it names, or the call that a model rejects, and then the latest others.
- * Those with the first argument of that call are preferred.
+ * Returns the operations to print below the violation's heading: those that the evidence names or the model rejects,
+ * then the latest others. Operations that share the rejected call's first argument are preferred.
  */
 export function shownProof({ proof, details, named }: Evidence): Evidence["proof"] {
   const { failing } = Object(details) as { readonly failing?: number };
@@ -29,8 +29,8 @@ export function shownProof({ proof, details, named }: Evidence): Evidence["proof
 }
 
 /**
- * The record with which the run became wrong: an answer to a client, a violation, or an uncaught error. Null
- * where something should have happened and did not.
+ * Returns the index of the trace record at which the run became wrong: a reply to a client, a violation, or an uncaught
+ * error. Returns null if the failure is that something never happened.
  */
 export function wrongRecord(outcome: RunOutcome, wrong: FirstWrong | null): number | null {
   const { evidence } = failedIn(outcome);
@@ -41,7 +41,10 @@ export function wrongRecord(outcome: RunOutcome, wrong: FirstWrong | null): numb
   return recordOf(isOfProof ? endOfProof(outcome.history, evidence)?.entry : named, outcome);
 }
 
-/** The later end of a call with which the marked result became wrong, if there is one. */
+/**
+ * If the marked result became wrong only when a later call completed, returns a sentence about that completion.
+ * Otherwise returns null.
+ */
 export function refutationIn(outcome: RunOutcome, wrong: FirstWrong | null): string | null {
   const record = wrong && blamedIn(wrong) < wrong.entry && outcome.trace[recordOf(wrong.entry, outcome) ?? -1];
   if (!record) return null;
@@ -52,7 +55,8 @@ export function refutationIn(outcome: RunOutcome, wrong: FirstWrong | null): str
 function recordOf(index: number | undefined, { trace, history }: RunOutcome): number | null {
   const entry = history.find((each) => each.index === index);
   if (entry === undefined) return null;
-  // A process may complete several operations at one moment.
+  // A process may complete several operations at the same time, so match history entries to trace records by their
+  // order.
   const { type, process, timeUs } = entry;
   const alike = history.filter((each) => each.type === type && each.process === process && each.timeUs === timeUs);
   const records = recordsOf(trace, `client.${type}`).filter(
@@ -61,14 +65,21 @@ function recordOf(index: number | undefined, { trace, history }: RunOutcome): nu
   return records[alike.indexOf(entry)]?.at ?? null;
 }
 
-/** A result may be refuted only when another call ends, which until then could have explained it. */
+/**
+ * Returns the history index of the completion with the wrong result. It can precede `entry`, because a result may be
+ * refuted only when another call ends that could have explained it.
+ */
 function blamedIn({ entry, evidence: { proof, details } }: FirstWrong): number {
   return Math.min(entry, proof.find(({ id }) => id === Object(details).failing)?.return ?? entry);
 }
 
-/** An error that the scenario tolerates counts only where the system did not recover. */
+/**
+ * Returns the index of the trace record of the violation or uncaught error. An error that the scenario tolerates counts
+ * only if the system did not recover.
+ */
 function violationIn({ trace, result, verdicts }: RunOutcome): number | undefined {
-  // A run goes on after a departure from the design, which may or may not be the failure that is explained.
+  // A run continues after it breaks a design rule, so accept only records with the same rule (or none) as the explained
+  // failure.
   const [rule] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence.designRule] : []));
   const failed = result.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
   const records = recordsOf(trace, "host.kill", "property.violated").filter(({ action, data }) =>

@@ -1,16 +1,19 @@
-/** A message or a record within a given length. */
+/** Shortens the text of a message or record to a given length. */
 import { withEnds, withShortLists } from "../../../sim/short-text.ts";
 import { cutAround } from "../requests/exchanges.ts";
 import { hasName } from "./line.ts";
 import { WHOLE_MAX } from "./words.ts";
 
 const UNSPACED_MAX = 64;
-/** The beginning says what kind of message it is. */
+/** Number of leading characters that are always kept, because they show the kind of message. */
 const HEAD = 30;
-/** A shorter part is kept, since the mark of its absence would save little. */
+/** Minimum length of a part that is replaced by an ellipsis. Eliding less would save little. */
 const GAP_MIN = 12;
 
-/** `values` stay visible. A text that is too long first loses what an `earlier` one of its kind has too. */
+/**
+ * Shortens `text` to about `length` characters, keeping `values` visible. Parts shared with `earlier`, a previous text
+ * of the same kind, are elided first.
+ */
 export function brief(text: string, length: number, values: readonly string[], earlier?: string): string {
   if (length === WHOLE_MAX) return withEnds(withShortLists(text, length, values), length);
   const plain = plainOf(withShortLists(text, length, values), values);
@@ -18,7 +21,10 @@ export function brief(text: string, length: number, values: readonly string[], e
   return cutAround(isCut ? withoutSame(plain, plainOf(earlier, values), length, values) : plain, length, values);
 }
 
-/** The newest records of a long journal or file say the most about its state. The `values` stay visible too. */
+/**
+ * Shortens a journal or file to its end, because the newest records say the most about its state. `values` also stay
+ * visible.
+ */
 export function latestOf(text: string, length: number, values: readonly string[]): string {
   const whole = length === WHOLE_MAX ? text : plainOf(withShortLists(text, length, values), values);
   if (whole.length <= length) return whole;
@@ -28,10 +34,10 @@ export function latestOf(text: string, length: number, values: readonly string[]
   return `${cutAround(whole.slice(0, -length / 2), length / 2, earlier).replace(/…$/, "")}… ${endOf(length / 2)}`;
 }
 
-/** Long ids are cut. Long JSON gets spaces at which its line can break. */
+/** Truncates long ids, and adds spaces to long JSON so that the line can wrap. */
 function plainOf(text: string, values: readonly string[]): string {
   const isLongId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
-  // A time in microseconds has 16 digits, and differs from others in the last ones.
+  // Keep timestamps whole: a time in microseconds has 16 digits, and only the last digits distinguish it.
   const isTime = (word: string, at: number): boolean => /^\d{16}$/.test(word) && text[at - 1] !== ".";
   const short = text.replace(/[\w-]{16,}/g, (word, at) =>
     isLongId(word) && !isTime(word, at) ? `${word.slice(0, 8)}…` : word,
@@ -40,7 +46,7 @@ function plainOf(text: string, values: readonly string[]): string {
   return isJson ? short.replaceAll('\\"', '"').replace(/,(?="?[\w.-]+"?:|\{)|(?<=\]),(?=\[)/g, ", ") : short;
 }
 
-/** Takes out the longest unchanged parts, until the text fits. */
+/** Elides the longest parts that `text` shares with `earlier`, until it fits in `length`. */
 function withoutSame(text: string, earlier: string, length: number, values: readonly string[]): string {
   const fieldsOf = (each: string): string[] => each.split(/(?<=, | (?<!, ))/);
   const known = new Set(fieldsOf(earlier));
@@ -50,7 +56,7 @@ function withoutSame(text: string, earlier: string, length: number, values: read
   const isNew = (field?: string): boolean =>
     field !== undefined && (!known.has(field) || values.some((value) => field.includes(value)));
   for (const [i, field] of fields.entries()) {
-    // The field before a new one often says whose it is.
+    // Keep the field before a changed field too, because it often identifies what changed.
     const isSame = at >= HEAD && !isNew(field) && !isNew(fields[i + 1]);
     if (parts.at(-1)?.isSame === isSame) parts.at(-1)!.text += field;
     else parts.push({ text: field, isSame });

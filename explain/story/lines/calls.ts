@@ -1,4 +1,7 @@
-/** The operations of a run, and for each line the operation and the earlier step that caused it. */
+/**
+ * Finds the client operations of a run, and links each line of the explanation to the operation and the earlier step
+ * that caused it.
+ */
 import type { RunOutcome } from "../../../run/result.ts";
 import { isOfClient, typed } from "../../../sim/trace-records.ts";
 import { causesOf } from "../../trace/causes.ts";
@@ -7,23 +10,23 @@ import { groupedBy } from "../state/habits.ts";
 import type { Line } from "./line.ts";
 
 export type NamedCall = Call & {
-  /** "op7" is the seventh invocation of the run. */
+  /** The operation's name in the explanation: "op7" is the seventh invocation of the run. */
   readonly name: string;
-  /** The indexes in the history of its invocation and its completion. */
+  /** The history indexes of the operation's invocation and completion. */
   readonly entries: readonly number[];
-  /** Its key and its argument. */
+  /** The operation's key and argument. */
   readonly input: readonly unknown[];
 };
 
 export type Links = {
   readonly calls: readonly NamedCall[];
   readonly callOf: (line: Line) => NamedCall | undefined;
-  /** The nearest event among its causes that has a line. */
+  /** Returns the nearest event in the line's chain of causes that has a line of its own. */
   readonly parentOf: (line: Line) => number | undefined;
   readonly eventAt: (at: number) => number | undefined;
 };
 
-/** An operation without a completion has `to` equal to `from`. */
+/** Returns the client operations of a run. An operation that never completed has `to` equal to `from`. */
 export function callsIn({ trace, history }: Pick<RunOutcome, "trace" | "history">): NamedCall[] {
   const unmatched = groupedBy(history, ({ type, process, timeUs }) => `client.${type} ${process} ${timeUs}`);
   const open = new Map<number, NamedCall & { to: number; entries: number[] }>();
@@ -57,7 +60,8 @@ export function linksOf(outcome: RunOutcome, lines: readonly Line[]): Links {
   const calls = callsIn(outcome);
   const causes = causesOf(trace);
   const heads = new Map(trace.map(({ event }, at) => [event, at] as const).reverse());
-  // A reply belongs to its request, also if the server sends it with those of others after one sync.
+  // Attribute each delivery to the send of its message. A reply then belongs to its own request, even if the server
+  // sends several replies after one sync.
   for (const { at, message } of lines)
     for (const delivery of message?.deliveries ?? []) {
       const head = heads.get(trace[delivery.at]?.event ?? -1) ?? -1;
@@ -68,7 +72,8 @@ export function linksOf(outcome: RunOutcome, lines: readonly Line[]): Links {
   for (const [at, { action, timeUs }] of trace.entries()) {
     const root = roots[causes[at]!];
     const isArrival = /^(net\.(?!send|write)|disk\.)/.test(action);
-    // A periodic timer may have been set during any operation.
+    // Do not attribute a timer that fires after the operation ended: a periodic timer may have been set during any
+    // operation.
     const isLaterTimer = root !== undefined && root.to < at && !isArrival && trace[causes[at]!]!.timeUs < timeUs;
     roots.push(own.get(at) ?? (isLaterTimer || action === "host.boot" ? undefined : root));
   }

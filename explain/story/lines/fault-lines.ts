@@ -1,4 +1,4 @@
-/** The faults of a failure, as lines. */
+/** Builds the lines of an explanation that show its faults. */
 import type { RunOutcome } from "../../../run/result.ts";
 import { recordsOf, typed } from "../../../sim/trace-records.ts";
 import type { Suspect } from "../../reruns/without.ts";
@@ -11,9 +11,12 @@ import { listed, ms } from "./words.ts";
 
 export type FaultLine = {
   readonly line: Line;
-  /** The indexes of the records with which it begins and ends. */
+  /** The indexes of the trace records at which the fault begins and, if it lasts, ends. */
   readonly places: readonly number[];
-  /** The next change on the host of an action, whose name alone does not say what it did. */
+  /**
+   * For an action, the next state change on its host, because the action's name does not show what it did. Otherwise
+   * undefined.
+   */
   readonly change: Line | undefined;
   readonly isNeeded: boolean;
 };
@@ -22,7 +25,10 @@ type Words = { readonly places: number[]; readonly text: string; readonly actors
 
 const FAULTS_MAX = 5;
 
-/** The needed faults, and the `others` of the plan. Of many, those are kept that hit a message with the violation's values. */
+/**
+ * Returns the lines for the needed faults (`suspects`) and the `others` in the plan. If there are too many, it prefers
+ * faults that affected a message with the violation's values.
+ */
 export function faultLinesOf(
   outcome: RunOutcome,
   suspects: readonly Suspect[],

@@ -1,4 +1,7 @@
-/** What hosts did to their files, as lines. Text is shown itself, and other data by its size and the values in it. */
+/**
+ * Builds the lines of an explanation that show file operations. Text is shown verbatim, and binary data by its size and
+ * the relevant values in it.
+ */
 import { messageText, plainText } from "../../../runtime/text/message-text.ts";
 import { counted } from "../../../runtime/text/numbers.ts";
 import { type RecordOf, recordsOf } from "../../../sim/trace-records.ts";
@@ -10,12 +13,18 @@ import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
 import { isDatabaseServer } from "../selection/lost-data.ts";
 import { cut, listed, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
-/** A system with more kinds of observation is better explained by those than by its traffic and its files. */
+/**
+ * If a system has more than this many kinds of observation, they explain it better than its messages and file
+ * operations do.
+ */
 export const KINDS_MAX = 3;
 const OPERATIONS_MAX = 10_000;
 const BYTES_MAX = 65_536;
 
-/** The hosts whose file operations may become steps. Each operation costs a stack trace. */
+/**
+ * Returns the hosts whose file operations are recorded for the explanation. The set is limited, because each operation
+ * costs a stack trace.
+ */
 export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
   const { trace } = outcome;
   const isFollowed = (count: number): boolean => count <= OPERATIONS_MAX && kindsIn(outcome).size <= KINDS_MAX;
@@ -24,7 +33,7 @@ export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
   return [...new Set(records.map(({ host }) => host))].filter((host) => !isDatabaseServer(trace, host));
 }
 
-/** Each read and change, and the beginning of each asynchronous call. */
+/** Returns a line for each read and change of a file, and for the start of each asynchronous file call. */
 export function fileLines(recording: Recording, values: readonly string[]): Line[] {
   const { outcome, fileChanges = [], fileCalls = [] } = recording;
   const isOwn = outsideJournals(recording);
@@ -70,7 +79,10 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
   return { ...line, words, shape: shapeOf(`${verb} ${path}`) };
 }
 
-/** Binary formats need no separators, so a value such as "v12" may have any neighbours but a further digit. */
+/**
+ * True if the binary data `raw` contains `value`. Binary formats need no separators, so an id such as "v12" matches
+ * unless another digit follows.
+ */
 function hasValue(raw: string, value: string): boolean {
   return /^[a-z][\w-]*\d$/i.test(value) ? new RegExp(`${value}(?!\\d)`).test(raw) : hasName(raw, value);
 }
@@ -84,7 +96,7 @@ function textOf(change: FileChange): string {
   return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}${rest}`;
 }
 
-/** Those of the boot that the power loss ended. */
+/** Returns the unsynced changes that a power loss may have lost, from the boot that it ended. */
 function unsyncedOf(
   all: readonly FileChange[],
   { host, event, data: fate }: RecordOf<"disk.power-loss">,
@@ -103,7 +115,10 @@ function unsyncedOf(
   });
 }
 
-/** The disk knows an open file by the name under which it was opened, also after a rename. */
+/**
+ * Gives each change the current name of its file. The disk reports an open file under the name it was opened with, even
+ * after a rename.
+ */
 function withPresentNames(changes: readonly FileChange[]): FileChange[] {
   const names = new Map<string, string>();
   return changes.map((change) => {

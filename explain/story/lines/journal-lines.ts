@@ -1,4 +1,4 @@
-/** The records that hosts appended and loaded with `openJournal`, as lines. */
+/** Builds the lines of an explanation that show the records that hosts appended and loaded with `openJournal`. */
 import type { Recording } from "../../reruns/recording.ts";
 import { brief, latestOf } from "./brief.ts";
 import { type Line, placeOf, shapeOf } from "./line.ts";
@@ -20,7 +20,7 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
     const origin = { worded: step };
     const isOutcome = ({ host, fields }: typeof step): boolean =>
       host === step.host && fields["folder"] === folder && fields["verb"] !== "append";
-    // An empty journal is news only after a restart.
+    // Loading an empty journal is worth showing only after a restart.
     const isShown = verb === "load" && (json !== "[]" || journal.findIndex(isOutcome) < i);
     if (verb !== "append") return isShown ? { ...line(step, "loads", json, `from ${folder}`), origin } : [];
     const settles = (each: typeof step): boolean =>
@@ -40,7 +40,10 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
   });
 }
 
-/** A journal loses no record that it has confirmed, so its records stand for its files. */
+/**
+ * Returns a predicate that is true for files outside any journal. A journal never loses a confirmed record, so its
+ * records are shown instead of its files.
+ */
 export function outsideJournals({ journal = [] }: Recording): (file: { host: string; path: string }) => boolean {
   const folders = new Set(journal.flatMap(({ host, fields }) => [`${host} /`, `${host} ${fields["folder"]}`]));
   return ({ host, path }) => !folders.has(`${host} /${path.split("/")[1]}`);

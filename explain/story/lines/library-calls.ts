@@ -1,4 +1,7 @@
-/** Gives the steps of guests the few calls of their libraries that distinguish one step from another. */
+/**
+ * Annotates each step of a guest program with the few library calls from its stack that distinguish it from other
+ * steps.
+ */
 import { type LibraryCall, OWN } from "../../../runtime/guest-bridge/library-calls.ts";
 import { typed } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
@@ -9,7 +12,10 @@ type Stack = readonly LibraryCall[];
 
 const CALLS_MAX = 4;
 
-/** `isService`: the code under test is the user's own, and not the driver that it calls. */
+/**
+ * Returns the story with `calls` set on its steps. `isService` is true if the code under test is the user's own, rather
+ * than the driver that it calls.
+ */
 export function withLibraryCalls(
   story: readonly TracedLine[],
   { libraryCalls, fileChanges = [], outcome }: Recording,
@@ -22,10 +28,10 @@ export function withLibraryCalls(
     if (line.step === null || all === undefined) return line;
     const record = typed(outcome.trace)[at];
     const added = all.filter(({ library }) => library !== OWN);
-    // A command that the user's code has given to a driver speaks for itself.
+    // A command that the user's code passed directly to a driver is self-explanatory, so it needs at most one call.
     const isRequest = record?.action === "net.write" && record.data.requests && record.data.code !== undefined;
     const isDirect = isRequest && new Set(added.map(libraryOf)).size === 1;
-    // A step of a Node program names the user's line anyway.
+    // Only Go programs list the user's own calls, because a step of a Node program already names the user's line.
     const own = all.filter((call) => call.library === OWN && isGo(call));
     const chosen = isDirect
       ? added.slice(0, isService ? 0 : 1)
@@ -40,9 +46,12 @@ export function withLibraryCalls(
 }
 
 /**
- * Of a stack, the chooser keeps a few calls of the library under test, and one of the driver below it. That library is
- * the outermost that the user's code ever calls. Without one it is the outermost in Go. In Node it is the one
- * that stacks cross on the most paths, since a transport or a helper takes the same few whatever it carries.
+ * Returns a function that reduces a stack to a few calls of the library under test, and one call of the driver below
+ * it.
+ *
+ * The library under test is the outermost library that the user's code ever calls. If there is none, Go uses the
+ * outermost library. Node uses the library with the most distinct call paths, since a transport or helper takes the
+ * same few paths whatever it carries.
  */
 function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) => Stack {
   const distinct = [...new Map(stacks.map((stack) => [stack.map(({ key }) => key).join(), stack])).values()];
@@ -54,18 +63,20 @@ function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) =>
     (name) => name,
   );
   const countOf = (name: string): number => counts.get(name)!.length;
-  // A call that most of a library's stacks have, such as the one that writes to its socket.
+  // True for a call that occurs in most of its library's stacks, such as the write to its socket.
   const isPlumbing = ({ library, key }: LibraryCall): boolean =>
     countOf(key) > 2 && 2 * countOf(key) > countOf(library);
   const pathsOf = (name: string): number => new Set(distinct.map((stack) => pathIn(stack, name)).filter(Boolean)).size;
   return (stack) => {
-    // A transport is at both ends of a stack when a message that it delivers is answered. Only the inner end counts.
+    // If a delivered message triggers a reply, the transport library is at both ends of the stack. Only the inner end
+    // counts.
     const names = stack.map(libraryOf).filter((name, i, all) => i === 0 || name !== all[0]);
     const other =
       isDeep || isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (pathsOf(y) >= pathsOf(x) ? y : x));
     const tested = names.findLast((name) => called.has(name)) ?? other;
     const tellingOf = (name: string): Stack => {
-      // A stack goes on with the one that scheduled it, which often has the same functions again.
+      // A stack continues with the stack that scheduled it, which often repeats the same functions. Keep each function
+      // once.
       const ofLibrary = stack.filter(({ library }) => library === name);
       const own = [...groupedBy(ofLibrary, (call) => call.name || call.key).values()].map(([call]) => call!);
       const first = own.findIndex((call) => !isPlumbing(call));
@@ -75,7 +86,7 @@ function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) =>
   };
 }
 
-/** The innermost consecutive calls of a library. */
+/** Returns the innermost run of consecutive calls of library `name` in the stack, as one string. */
 function pathIn(stack: Stack, name: string): string {
   const end = stack.findIndex(({ library }, i) => library === name && stack[i + 1]?.library !== name);
   return `${stack.slice(0, end + 1).flatMap(({ library, key }) => (library === name ? key : []))}`;

@@ -1,4 +1,6 @@
-/** The one kind of line that an explanation chooses from, whatever it was made of. */
+/**
+ * Defines `Line`, the common form of every message, observation, file operation or fault that an explanation can show.
+ */
 import type { Sentence } from "../../../run/definition/sentences.ts";
 import type { LibraryCall } from "../../../runtime/guest-bridge/library-calls.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -8,35 +10,46 @@ import type { Message } from "../../trace/messages.ts";
 import type { Origin } from "./sources.ts";
 
 export type Line = Place & {
-  /** The host that acts. It is empty for a fault. */
+  /** The host that acts in this line. Empty for a fault. */
   readonly host: string;
-  /** The hosts that it addresses. */
+  /** The other hosts involved, such as the receivers of a message. */
   readonly peers: readonly string[];
   readonly sort: Sort;
-  /** The text is only displayed, so it is made only for the lines that are shown. Default length: TEXT_MAX. */
+  /**
+   * Formats the line within about `length` characters (default TEXT_MAX). It is lazy, because only the shown lines need
+   * a text.
+   */
   readonly words: (length?: number) => string;
   /** What the program sent, stored, logged or observed, uncut. */
   readonly data: string;
-  /** Lines with one shape differ only in their hosts, numbers and ids. */
+  /** A key for grouping similar lines. Lines with the same shape differ only in their hosts, numbers and ids. */
   readonly shape: string;
-  /** The host whose state it changes: its own, or the server of a request that writes. */
+  /**
+   * The host whose state this line changes: the acting host, or the server of a write request. Undefined if there is no
+   * change.
+   */
   readonly changes?: string | undefined;
-  /** Its host restarts without its memory, loses data on its disk, or has to replace a connection. */
+  /**
+   * What the host loses in this line: its memory at a restart, data on its disk, or a connection that it must replace.
+   */
   readonly loses?: "memory" | "data" | "connection" | undefined;
-  /** An error, or a message that was lost or late. */
+  /** True if the line shows an error, or a message that was lost or late. */
   readonly isTrouble?: boolean;
   readonly message?: Sending;
   readonly sentence?: Sentence;
   readonly file?: FileChange;
-  /** No sync followed that change before a power loss which destroyed some of its sort. */
+  /** True if this file change was still unsynced at a power loss that destroyed changes of its kind (data or names). */
   readonly isUnsynced?: boolean;
   readonly origin?: Origin | undefined;
-  /** For a file operation, which completes after its caller has returned. */
+  /**
+   * The "file:line" that made a file operation or sent a message. It is stored here because a file operation completes
+   * after its caller has returned.
+   */
   readonly source?: string | undefined;
   readonly stack?: readonly LibraryCall[] | undefined;
-  /** For a file call or a journal's record: the length of the trace when it was done, or infinity. */
+  /** For a file call or a journal append: the length of the trace when it completed, or infinity if it never did. */
   readonly doneAt?: number;
-  /** The later lines that it stands for: those of its own host, and the same at other hosts. */
+  /** Later lines that were merged into this one: `repeats` from the same host, and `echoes` from other hosts. */
   readonly repeats?: Line[];
   readonly echoes?: Line[];
 };
@@ -55,35 +68,41 @@ export type Sort =
   | "fault"
   | "finding";
 
-/** `at` is an index in the trace. What has no record of its own lies between two. */
+/** A position in the run. `at` is an index in the trace, and is fractional for a step that has no record of its own. */
 export type Place = { readonly at: number; readonly event: number; readonly timeUs: number };
 
 export type Sending = {
-  /** Its beginning, and its shape without its reply and its fate. */
+  /**
+   * Returns the start of the message's text. `shape` is the message's grouping key, without its reply and its delivery
+   * outcome.
+   */
   readonly head: () => string;
   readonly shape: string;
-  /** Its own, and those of its reply. */
+  /** The deliveries of the message and of its reply. */
   readonly deliveries: readonly Delivery[];
   readonly fates: readonly ("lost" | "late")[];
   readonly isRequest: boolean;
-  /** The index of its reply. */
+  /** The trace index at which the reply was sent. Undefined if there is no reply. */
   readonly repliedAt?: number | undefined;
 };
 
-/** `sentAt` and `at` are indexes in the trace. `at` is infinite for a message that is on its way when the run ends. */
+/**
+ * One delivery of a message. `sentAt` and `at` are trace indexes. `at` is infinite if the message is still in flight
+ * when the run ends.
+ */
 export type Delivery = Pick<Message, "from" | "to"> & {
   readonly text: string;
   readonly sentAt: number;
   readonly at: number;
 };
 
-/** A line that is already worded, at a record of the trace. */
+/** Creates a line with a fixed text, positioned at the trace record with index `at`. */
 export function lineAt(trace: readonly TraceRecord[], at: number, sort: Sort, text: string, origin?: Origin): Line {
   const { event, timeUs, host } = trace[at]!;
   return { at, event, timeUs, host: host ?? "", peers: [], sort, words: () => text, data: "", shape: sort, origin };
 }
 
-/** A report or a change of a file comes before the record at its `at`. */
+/** Returns the position of a report or file change, which lies just before the trace record at index `at`. */
 export function placeOf({ at, event, timeUs, host }: Pick<Report, keyof Place | "host">): Place & { host: string } {
   return { at: at - 0.5, event, timeUs, host };
 }
@@ -92,7 +111,7 @@ export function involves({ host, peers }: Line, name: string): boolean {
   return host === name || peers.includes(name);
 }
 
-/** Whether the text has the name as a whole word. Digits after a dot or a hyphen belong to the word before them. */
+/** True if `text` contains `name` as a whole word. Digits after a dot or a hyphen belong to the preceding word. */
 export function hasName(text: string, name: string): boolean {
   for (let at = text.indexOf(name); name !== "" && at >= 0; at = text.indexOf(name, at + 1)) {
     const end = at + name.length;
@@ -110,7 +129,9 @@ export function shapeOf(text: string): string {
     .join(" ");
 }
 
-/** A word with a digit, or with capitals where no name in camel case has them. */
+/**
+ * True if `word` looks like a generated id: it has a digit, or a pattern of capitals that camel case would not have.
+ */
 function isId(word: string): boolean {
   return /\d|[a-z][A-Z]{2,}[a-z].*[A-Z]|[A-Z][a-z][A-Z].*[A-Z]|^[a-z][A-Z].*[A-Z]/.test(word);
 }

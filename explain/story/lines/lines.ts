@@ -1,4 +1,7 @@
-/** Everything that hosts did, as lines: sentences, observations, logs, messages, stored data and operations. */
+/**
+ * Converts everything that hosts did into the lines of an explanation: sentences, observations, logs, messages, stored
+ * data and operations.
+ */
 import { MID_JOB } from "../../../nemesis/draw/job-kills.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import { isOfClient, isRecord, type Trace, typed } from "../../../sim/trace-records.ts";
@@ -16,12 +19,18 @@ import { messageLines } from "./message-lines.ts";
 import { isChange, type Step, stepsOf } from "../state/steps.ts";
 import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
-/** With `isWhole`, operations have lines even if sentences describe them. */
+/**
+ * Options for building lines: the values to keep visible. With `isWhole`, client operations get lines even if the
+ * scenario's sentences describe them.
+ */
 type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { readonly isWhole?: boolean };
 
-/** An error, or an operation without a known outcome. A host that aborts its own connection has no trouble. */
+/**
+ * Matches an error, or an operation with an unknown outcome. ECONNABORTED is excluded, because it means that a host
+ * aborted its own connection.
+ */
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
-/** What Seedbed itself observes is no step of the system. */
+/** Kinds of observation that Seedbed itself emits. They are not steps of the system under test. */
 const OWN_KINDS: readonly string[] = [WITHOUT_DISK, MID_JOB];
 const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
   ["disk.power-loss", "data"],
@@ -30,7 +39,10 @@ const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
   ["host.boot", "memory"],
 ];
 
-/** In the order of the run. With `isNarrated`, sentences take the place of traffic, stored data and observations. */
+/**
+ * Returns all lines of the run, in order. With `isNarrated`, the scenario's sentences replace messages, stored data and
+ * observations.
+ */
 export function linesOf(recording: Recording, focus: Named, isNarrated = false): Line[] {
   const { outcome, reports } = recording;
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
@@ -43,7 +55,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
     ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];
-  // What a server reports or stores says more about its state than the requests that it gets.
+  // If a server reports or stores its own state changes, do not also count the requests that it receives as changes.
   const reporting = new Set(own.map(({ changes }) => changes));
   const messages = (isNarrated ? [] : messageLines(recording, focus)).map((line) =>
     reporting.has(line.changes) ? { ...line, changes: undefined } : line,
@@ -54,7 +66,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   );
 }
 
-/** The first value that `host.agree` got for each key, or for this one. */
+/** Returns a line for the first `host.agree` call of each key, or only of `key` if given. */
 export function agreedLines({ agreed = [] }: Recording, key?: unknown): Line[] {
   return agreed
     .filter(({ fields }) => key === undefined || fields["key"] === key)
@@ -65,7 +77,10 @@ export function agreedLines({ agreed = [] }: Recording, key?: unknown): Line[] {
     });
 }
 
-/** If a host gives the values of its objects, only the sentences that change one are changes. */
+/**
+ * Returns a line for each of the scenario's sentences. If a host's sentences carry `values`, only those that change a
+ * value count as state changes.
+ */
 function sentenceLines({ reports }: Recording): Line[] {
   const hosts = new Set(reports.map(({ host }) => host));
   const valued = new Set(
@@ -93,14 +108,17 @@ function sentenceLines({ reports }: Recording): Line[] {
   );
 }
 
-/** What a host observed or logged in one event, or what happened to its machine. */
+/**
+ * Returns the line for what a host observed or logged in one event, or for a machine event such as a crash. Null if
+ * there is nothing to show.
+ */
 function stepLine(whole: Step, values: readonly string[]): Line | null {
-  // The checksum of a reply is there only to compare runs.
+  // Omit the logged checksums of replies, which exist only to compare runs.
   const isChecksum = ({ record }: Fact): boolean =>
     isRecord(record, "host.log") && record.data.message.startsWith(REPLY_OF);
   const facts = whole.facts.filter((fact) => !isChecksum(fact));
   const { event, timeUs, host } = whole;
-  // What a program prints at its first start is the same in every run.
+  // Omit what a program prints at its first start, which is the same in every run.
   if (facts.length === 0 || (timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return null;
   const isLog = ({ record }: Fact): boolean => isRecord(record, "host.log", "host.print");
   const observed = facts.filter(({ report }) => report !== undefined);
@@ -123,7 +141,7 @@ function stepLine(whole: Step, values: readonly string[]): Line | null {
   };
 }
 
-/** All fields of its observations, and not only those that changed. */
+/** Formats a step with all fields of its observations, including those that did not change. */
 function wholeText({ host, facts }: Step): string {
   const texts = facts.map(({ head, report }) => {
     const fields = Object.entries(report?.fields ?? {}).map(([name, value]) => `${name} ${value}`);
@@ -132,7 +150,10 @@ function wholeText({ host, facts }: Step): string {
   return `${host} ${texts.join("; ")}`;
 }
 
-/** Operations and connections. Sentences say what an operation did, but not that it failed. */
+/**
+ * Returns the lines for client operations and connection events. With `hasSentences`, only operations with an error get
+ * a line, because sentences do not report failures.
+ */
 function clientLines(trace: Trace, values: readonly string[], hasSentences: boolean): Line[] {
   const closed = new Set<string>();
   const reconnections = reconnectionsIn(trace);
@@ -151,7 +172,7 @@ function clientLines(trace: Trace, values: readonly string[], hasSentences: bool
     if (!isRecord(record, "net.open", "net.end", "net.refused", "net.close")) return [];
     const { port, peer, peerPort, error } = record.data;
     if (record.action === "net.open" && record.data.isAccepted) return [];
-    // A reset shows at both ends at once.
+    // Skip clean closes, and the second record of a reset, which both ends record at the same time.
     if (action === "net.close" && (error === undefined || closed.has(`${timeUs} ${peer}:${peerPort} ${host}:${port}`)))
       return [];
     if (action === "net.close") closed.add(`${timeUs} ${host}:${port} ${peer}:${peerPort}`);

@@ -1,21 +1,27 @@
-/** Lines with the same contents, as one line. */
+/** Merges lines of an explanation that have the same contents into one line. */
 import { groupedBy } from "../state/habits.ts";
 import { involves, type Line, shapeOf } from "./line.ts";
 
-/** Hosts that do the same within this time share a line. */
+/** Identical steps of different hosts within this time are merged into one line. */
 const TOGETHER_US = 20_000;
 const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "sentence", "observation", "machine"];
-/** These only tell one message from the next: its own id or that of its request, a time, or a random number. */
+/**
+ * Matches the fields that differ between otherwise identical messages: a message id, a request id, a time or a random
+ * number.
+ */
 const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
 
 function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): string {
-  // The line of a late message has the time of its arrival.
+  // A late message's line shows its arrival time, so late messages are equal only if they arrive together.
   const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
-  // A message is often sent again from another line. A write from another line may be a second effect.
+  // Ignore the source line of a message, since retries often come from another line. A write from another line may be a
+  // separate effect.
   return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : `${data} ${source}`} ${fate} ${isUnsynced}`;
 }
 
-/** Replicas that do the same at about the same time share the line of the first. */
+/**
+ * Merges identical steps that several hosts take at about the same time into the first host's line, as its `echoes`.
+ */
 export function withEchoes(lines: readonly Line[], isApart: (line: Line) => boolean): Line[] {
   const firsts = new Map<string, Line & { echoes: Line[] }>();
   return lines.flatMap((line) => {
@@ -34,8 +40,9 @@ export function withEchoes(lines: readonly Line[], isApart: (line: Line) => bool
 }
 
 /**
- * A line stands for those that repeat it, until its hosts lose something or one of the `faults` begins or ends. Another
- * change in between also ends the repeats of a change. With `isRoutine`, the same shape is enough for a repeat.
+ * Merges each line that repeats an earlier line into that line's `repeats`. A series ends when one of its hosts loses
+ * memory, data or a connection, or when one of the `faults` begins or ends. A different change in between also ends a
+ * series of changes. With `isRoutine`, the same shape is enough for a repeat.
  */
 export function withRepeats(
   lines: readonly Line[],
@@ -64,12 +71,15 @@ export function withRepeats(
   });
 }
 
-/** Required lines are never cut. While there are more than `max`, the largest group of one shape keeps two lines. */
+/**
+ * Shortens a list of required lines by merging, since they may not be dropped. While there are more than `max`, the
+ * largest group of similar lines is folded into two.
+ */
 export function folded(lines: readonly Line[], max: number, markOf: (line: Line) => string): Line[] {
   const joined = withEchoes(lines, ({ sort }) => sort !== "machine");
   const keyOf = (line: Line): string => {
     const { host, peers, echoes, message, shape } = line;
-    // Messages that arrived are alike, however late or often they did.
+    // Group messages that arrived together, however late or how often they arrived.
     const kind = message && !message.isRequest && !message.fates.includes("lost") ? message.shape : shape;
     return `${host} ${[...new Set(peers)]} ${echoes?.map((each) => each.host)} ${kind} ${shapeOf(markOf(line))}`;
   };
@@ -80,14 +90,14 @@ export function folded(lines: readonly Line[], max: number, markOf: (line: Line)
     .flatMap((group) => {
       const isRepeated = group.length > 2 && group[0]!.message && new Set(group.map(contentsOf)).size === 1;
       if (!isRepeated && (count <= max || group.length <= 2)) return group;
-      // The last of a series is the nearest to the violation.
+      // Keep the last line of a series separate, unless all are identical, because it is nearest to the violation.
       const end = isRepeated ? group.length : group.length - 1;
       count -= end - 1;
       return [{ ...group[0]!, repeats: group.slice(1, end) }, ...group.slice(end)];
     });
 }
 
-/** A line with all those that it stands for. */
+/** Returns a line and all lines that were merged into it. */
 export function membersOf(line: Line): Line[] {
   return [line, ...(line.repeats ?? [])].flatMap((each) => [each, ...(each.echoes ?? [])]);
 }

@@ -1,4 +1,7 @@
-/** The messages of a run as lines. A request shares its line with its reply, and a message with its copies for other hosts. */
+/**
+ * Builds the lines of an explanation that show messages. A request shares a line with its reply, and a broadcast has
+ * one line for all receivers.
+ */
 import { shownOf } from "../../../servers/decoders.ts";
 import { mayWrite } from "../../../servers/kit/statement.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -14,20 +17,26 @@ import { groupedBy } from "../state/habits.ts";
 import { type Line, lineAt, shapeOf } from "./line.ts";
 import { listed, ms, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
-/** What became of the messages of a run. */
+/** Reports whether each message of a run was on time, late or lost. */
 type Fates = {
   readonly of: (message: Message) => "lost" | "late" | null;
-  /** " (never arrives: partition)", or "" for a message that was on time, unless the line has the length WHOLE_MAX. */
+  /**
+   * Returns a remark such as " (never arrives: partition)". It is normally empty for a punctual message, unless
+   * `length` is WHOLE_MAX.
+   */
   readonly text: (message: Message, length: number, subject?: string) => string;
   readonly isLate: (message: Message, arrival: number) => boolean;
 };
 
-/** Cuts a text where it is like the last one of its kind. */
+/**
+ * Returns a function that shortens `text` by eliding the parts that it shares with the previous text of the same
+ * `kind`.
+ */
 type Briefly = (text: string, kind: string) => (length: number) => string;
 
 const HEAD_MAX = 60;
 const REPLY_MAX = 110;
-/** A message is late if it took this much longer than twice the fastest one between its hosts. */
+/** A message is late if its latency exceeds twice the lowest latency between its two hosts by more than this. */
 const LATE_US = 100_000;
 
 export function messageLines(
@@ -35,7 +44,7 @@ export function messageLines(
   { values, orderedAt }: Pick<Focus, "values"> & Partial<Focus>,
 ): Line[] {
   const sent = messagesOf(trace).flatMap((message) => {
-    // A `Host` program's datagram is an object, of which the trace has at most the beginning.
+    // A `Host` program sends datagrams as objects. The trace holds at most a prefix, so prefer the recorded contents.
     const { action, data } = message.record;
     const text =
       message.text ?? (action === "net.send" ? (contents?.get(message.at) ?? data.content ?? data.type) : null);
@@ -55,7 +64,8 @@ export function messageLines(
     latest.set(kind, text);
     return (length) => brief(text, length, values, earlier);
   };
-  // A late datagram acts long after the line of its sending. If the violation is one of order, every arrival matters.
+  // Give a late or duplicated datagram a line at its arrival, since it takes effect long after it was sent. If the
+  // violation is about order, every arrival gets a line.
   const receipts = shown.flatMap((message) =>
     message.arrivals.flatMap((at, i): Line | [] => {
       const { from, to, text, record } = message;
@@ -77,7 +87,7 @@ export function messageLines(
 
 function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
   const linkOf = ({ from, to }: Message): string => [from, to].sort().join();
-  // A fault may delay most messages of one direction, which their median would hide.
+  // Compare with each link's lowest latency. The median would hide a fault that delays most messages in one direction.
   const fastestUs = new Map<string, number>();
   for (const [link, own] of groupedBy(sent, linkOf)) {
     const timesUs = own.flatMap(({ arrivals, record }) => arrivals.map((at) => trace[at]!.timeUs - record.timeUs));
@@ -87,7 +97,7 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
     trace[arrival]!.timeUs - message.record.timeUs > LATE_US + 2 * fastestUs.get(linkOf(message))!;
   const of: Fates["of"] = (message) => {
     const [first, second] = message.arrivals;
-    // At the end of the run, it may only be on its way.
+    // A message that has not arrived may still be in flight when the run ends. It counts as lost only if it is overdue.
     if (first === undefined) return isLate(message, trace.length - 1) ? "lost" : null;
     return second !== undefined || isLate(message, first) ? "late" : null;
   };
@@ -97,7 +107,8 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
     if (of(message) !== null) return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
     if (length === WHOLE_MAX && times !== "") return ` (${subject}arrives at ${times})`;
-    // Without a library's protocol, the program itself has to cope with chunks and with reordering.
+    // Mention chunking and reordering only for raw messages. For requests and replies, a library's protocol handles
+    // them.
     if (message.isRequest || message.isReply || times === "") return "";
     return message.isBegun
       ? " (arrives in parts)"
@@ -108,7 +119,7 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
   return { of, text, isLate };
 }
 
-/** `group`: a message and its copies. */
+/** Builds the line for `group`: one message and its identical copies to other hosts. */
 function sendingLine(
   trace: readonly TraceRecord[],
   group: readonly Message[],
@@ -140,7 +151,7 @@ function sendingLine(
     return `${from} sends ${said(length)} to ${listed(receivers, length === WHOLE_MAX ? Infinity : undefined)}`;
   };
   const shape = shapeOf(text);
-  // Scripts and commands report success and failure as 1 and 0.
+  // Keep a reply of "0" in the line's shape, because scripts and commands report failure as 0 and success as 1.
   const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
   // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
   const sizes = text.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
@@ -151,7 +162,8 @@ function sendingLine(
     return arrivals.map((at) => ({ from: each.from, to: each.to, text: each.text ?? "", sentAt: each.at, at }));
   });
   return {
-    // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
+    // A decoded request shows only its own source line, if known. The other call sites of its event sent other
+    // messages.
     ...lineAt(trace, at, "message", "", callers || (!isRequest && code === undefined) ? { callers } : undefined),
     source: callers ? undefined : code,
     peers: group.map((each) => each.to),
@@ -170,7 +182,7 @@ function protocolOf({ record }: Message): string | undefined {
   return isRecord(record, "net.write") ? record.data.protocol : undefined;
 }
 
-/** The commands that Redis queues from MULTI to EXEC are one request, with the reply to EXEC. */
+/** Joins the Redis commands from MULTI to EXEC into one request, whose reply is the reply to EXEC. */
 function withTransactions(messages: readonly Message[]): Message[] {
   const joined: Message[] = [];
   let open: Message | null = null;
@@ -187,12 +199,15 @@ function withTransactions(messages: readonly Message[]): Message[] {
   return joined;
 }
 
-/** An HTTP status, or an error's code with its sentence. The tag of an SQL command, such as "DELETE 0", is neither. */
+/**
+ * True if `reply` is an HTTP error status, or an error code with a message. An SQL command tag such as "DELETE 0" is
+ * not an error.
+ */
 function isError(reply: string): boolean {
   return /^(?:[45]\d\d\b|ERROR\b|[A-Z]{3,}:? [A-Za-z].*[a-z])|\b[Ee]rror\b/.test(reply);
 }
 
-/** What a driver sends on each new connection, if it was answered. */
+/** True for routine connection setup that is not worth a line, such as a driver's handshake that got a reply. */
 function isCeremony(message: Message, isOnTime: boolean): boolean {
   const { text, isRequest, reply } = message;
   const protocol = protocolOf(message);

@@ -1,4 +1,4 @@
-/** Puts the steps of a script among those of its hosts. */
+/** Merges the steps of a test script into the hosts' steps in an explanation. */
 import { failsLike, SCRIPT_PROPERTY, SCRIPT_RECORD } from "../../../run/script/records.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
@@ -30,7 +30,10 @@ export function withScriptSteps(
   return lines;
 }
 
-/** A script that expects the effect of a fault ends early without it, whether or not the failure depends on that fault. */
+/**
+ * Returns a warning for each fault whose removal makes the script fail at another line. A script that expects a fault's
+ * effect stops early without it, even if the failure does not depend on that fault.
+ */
 export function scriptCaveats({ result }: RunOutcome, contrasts: readonly Contrast[]): StoryLine[] {
   return contrasts.flatMap(({ suspect, recording }) => {
     const script = recording.outcome.result.properties.find(({ name }) => name === SCRIPT_PROPERTY);

@@ -1,26 +1,34 @@
-/** Gives each step of a story the line of the code under test that observed, sent or logged it. */
+/**
+ * Annotates each step of an explanation with the source line of the code under test that observed, sent or logged it.
+ */
 import type { StoryLine } from "../../reruns/explain.ts";
 import type { Recording, Report, Site } from "../../reruns/recording.ts";
 import type { LibraryCall } from "../../../runtime/guest-bridge/library-calls.ts";
 import { groupedBy } from "../state/habits.ts";
 
-/** What a step shows of its event. If that is no report, the event's first site stands for it. */
+/** Identifies which call site of its event a step shows. If it names no report, the event's first call site is used. */
 export type Origin = {
-  /** The report whose sentence it is. */
+  /** The report (an observation or a mark) that the step's sentence describes. */
   readonly worded?: Report | null;
-  /** The reports whose names it has. */
+  /** The reports (observations or marks) that the step's text names. */
   readonly named?: readonly Report[];
-  /** Those of the datagram that it shows. */
+  /** The call stack that sent the datagram which the step shows. */
   readonly callers?: readonly string[] | undefined;
-  /** It is a violation, which comes at the end of its event. */
+  /** True if the step is a violation, which is the last call site of its event. */
   readonly isLast?: boolean;
 };
 
-/** A fault, a missed deadline and a message that names its sender's line have no origin. `at`: its place in the trace. */
+/**
+ * A line of the explanation before its source is resolved. `at` is its index in the trace. Faults, missed deadlines and
+ * messages whose source is already known have no `origin`.
+ */
 export type TracedLine = StoryLine & {
   readonly origin?: Origin | undefined;
   readonly at?: number;
-  /** For a file operation, which completes after its caller has returned. */
+  /**
+   * The library calls that made a file operation. They are stored here because the operation completes after its caller
+   * has returned.
+   */
   readonly stack?: readonly LibraryCall[];
 };
 
@@ -29,7 +37,7 @@ export function withSources(story: readonly TracedLine[], { sites = [] }: Record
   const labels = new Map<string, Set<string>>();
   for (const { label, callers } of sites)
     for (const place of callers) labels.set(place, (labels.get(place) ?? new Set<string>()).add(label));
-  // A line that sends or reports several things is in a helper, and its caller says more.
+  // A source line that sends or reports several kinds of thing belongs to a helper function, so prefer its caller.
   const isSpecific = (place: string): boolean => labels.get(place)?.size === 1;
   return story.map(({ origin, ...line }) => {
     if (line.step === null || origin === undefined) return line;
@@ -44,7 +52,8 @@ function siteOf({ worded, named = [], isLast }: Origin, sites: readonly Site[]):
   const isStep = ({ report }: Site): boolean =>
     report?.fields?.["name"] !== undefined && report.kind.split(".")[0] === worded?.kind.split(".")[0];
   const own = sites.find(({ report }) => report !== null && report === worded);
-  // A record of a whole turn is made after it. The first named step of its layer is where the work was done.
+  // A report that summarizes a whole event is made after the work. Prefer the call site of the first named step in the
+  // same layer.
   if (own !== undefined) return own.callers.length === 0 || isStep(own) ? own : (sites.find(isStep) ?? own);
   const shown = sites.filter(({ report }) => named.includes(report!));
   if (isLast === true) return shown.at(-1) ?? sites.at(-1);

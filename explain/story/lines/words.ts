@@ -1,16 +1,16 @@
-/** Short texts, and a step in words within a given length. */
+/** Text helpers for explanations, and the formatting of one step within a given length. */
 import { type Detail, detailText, type Fact, isHash } from "../state/facts.ts";
 import { hasName } from "./line.ts";
 import type { Step } from "../state/steps.ts";
 
-/** The mark of the step at which the share of failing reruns rises. */
+/** The label of the step at which the share of failing reruns rises. */
 export const DECISIVE = "timing decides";
 
-/** The steps that a reader gets, unless more than these must be shown. */
+/** Target number of steps in an explanation. More are shown if many steps are required. */
 export const STEPS_MAX = 25;
 
 export const TEXT_MAX = 220;
-/** The same for a message, a reply or a record in the story of the whole run. */
+/** Maximum length of the text of a message, a reply or a record in the story of the whole run. */
 export const WHOLE_MAX = 4000;
 
 const DETAIL_MAX = 48;
@@ -25,13 +25,16 @@ export function ms(us: number): string {
   return `${(us / 1000).toFixed(3)} ms`;
 }
 
-/** "n1, n2, n3, n4 and 5 more" */
+/** Joins the distinct names, and counts those beyond `max`: "n1, n2, n3, n4 and 5 more". */
 export function listed(names: readonly string[], max: number = HOSTS_MAX): string {
   const distinct = [...new Set(names)];
   return `${distinct.slice(0, max).join(", ")}${distinct.length > max ? ` and ${distinct.length - max} more` : ""}`;
 }
 
-/** "n1 gets append from n2: receive-append (lastIndex 5→4)". Details with the `values` are the last to be left out. */
+/**
+ * Formats a step, such as "n1 gets append from n2: receive-append (lastIndex 5→4)". If it is too long, details that
+ * contain one of `values` are dropped last.
+ */
 export function stepText({ host, received, isAfterRestart, facts }: Step, values: readonly string[]): string {
   const gets = received && `gets ${received.type}${received.isCopy ? " again" : ""} from ${received.from}`;
   const cause = gets ?? (isAfterRestart ? "after its restart" : null);
@@ -52,7 +55,7 @@ function factsText(all: readonly Fact[], lengthMax: number, values: readonly str
   );
   const textOf = ({ fact, details }: Shown, i: number): string => {
     const text = details.map((detail) => cut(detailText(detail), DETAIL_MAX)).join(", ");
-    // After a step's name, its changes of state need no name of their own.
+    // State changes that follow a named step are listed without the name of their observation.
     if (!fact.isNamed && shown.slice(0, i).some((each) => each.fact.isStep)) return text;
     return text === "" ? fact.head : `${fact.head} (${text})`;
   };
@@ -69,12 +72,12 @@ function factsText(all: readonly Fact[], lengthMax: number, values: readonly str
   return shown.map(textOf).join("; ");
 }
 
-/** A change of state says more than the argument of an event, and that more than what only accompanies it. */
+/** Ranks a detail by importance: 2 for a state change, 1 for an event's argument, and 0 for a minor or usual value. */
 function rankOf({ before, isMinor, isUsual }: Detail): number {
   return before !== null ? 2 : isMinor || isUsual ? 0 : 1;
 }
 
-/** A head without details stays only if it says something, and only once. */
+/** Drops the facts that have no details left, unless their heading is informative by itself and not shown elsewhere. */
 function withoutBare(shown: readonly Shown[]): Shown[] {
   const heads = new Set(shown.flatMap(({ fact, details }) => (details.length > 0 ? [fact.head] : [])));
   return shown.filter(({ fact, details }) => {
@@ -84,7 +87,10 @@ function withoutBare(shown: readonly Shown[]): Shown[] {
   });
 }
 
-/** Two observations of one step often report the same change, and a step is often taken once for each peer. */
+/**
+ * Removes duplicate facts and details. Two observations of one step often report the same change, and a step is often
+ * repeated for each peer.
+ */
 function distinct(all: readonly Shown[]): Shown[] {
   const said = new Set<string>();
   const keyOf = ({ name, value, before }: Detail): string => `${name.split(".").at(-1)} ${before} ${value}`;

@@ -1,4 +1,4 @@
-/** The decoded requests of a trace, each with its response. */
+/** Extracts the decoded requests of a trace, and pairs each with its response. */
 import { mayWrite, type Statement } from "../../../servers/kit/statement.ts";
 import { CONNECT } from "../../../servers/postgres/decoder.ts";
 import { PUSHED } from "../../../servers/redis/decoder.ts";
@@ -10,23 +10,25 @@ import { STILL_OPEN } from "../../trace/messages.ts";
 import { cut } from "../lines/words.ts";
 
 export type Exchange = {
-  /** The `net.write` of the request, and its index in the trace. */
+  /** The trace record that sent the request, normally a `net.write`. `at` is its index in the trace. */
   readonly record: Pick<TraceRecord, "event" | "timeUs"> & { readonly host: string; readonly data: Decoded };
   readonly at: number;
   readonly protocol: string;
   readonly request: string;
   readonly statement: Statement;
-  /** Null if the server never sent one. */
+  /** The text of the response, or null if the server never sent one. */
   response: string | null;
-  /** Infinite if the server never responded. */
+  /** The time of the response, or infinity if the server never responded. */
   respondedUs: number;
-  /** The requests from its BEGIN to its COMMIT or ROLLBACK; empty outside of a transaction. */
+  /** The requests of this request's transaction, from BEGIN to COMMIT or ROLLBACK. Empty outside a transaction. */
   readonly transaction: readonly Exchange[];
-  /** It belongs to a transaction for which no COMMIT was sent. */
+  /** True if the request belongs to a transaction for which no COMMIT was sent. */
   isUncommitted: boolean;
 };
 
-/** Without those that only set up a connection or a transaction. */
+/**
+ * Returns the requests of a trace with their responses, omitting those that only set up a connection or a transaction.
+ */
 export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   return allExchangesOf(trace).filter(({ request, response, statement: { role, reads, writes } }) => {
     const isCeremony = role !== "data" && role !== "rollback" && reads.length + writes.length === 0;
@@ -79,7 +81,7 @@ export function isWrite({ statement }: Exchange): boolean {
   return mayWrite(statement);
 }
 
-/** Whether it changed data, or may have. */
+/** True if the request changed data, or may have. */
 export function hasEffect(exchange: Exchange): boolean {
   return isWrite(exchange) && !exchange.isUncommitted && !changesNothing(exchange.protocol, exchange.response ?? "");
 }
@@ -89,12 +91,12 @@ export function changesNothing(protocol: string, response: string): boolean {
   return isIdle || shownOf(protocol).unchanged?.test(response) === true;
 }
 
-/** The default client gives each request a word such as w12w. */
+/** Returns the id, such as w12w, that the default client puts in each request. Undefined if the request has none. */
 export function idOf({ request }: Exchange): string | undefined {
   return /\bw\d+w\b/.exec(request)?.[0];
 }
 
-/** A long text is cut so that the `values` in it stay visible. */
+/** Formats a request and its response. A long text is shortened so that the `values` in it stay visible. */
 export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
   const { to, code } = record.data;
   const reply = response === null ? "no response" : cutAround(response, 90, values);
@@ -108,7 +110,8 @@ export function cutAround(text: string, length: number, values: readonly string[
     return at < 0 ? [] : { from: at, to: at + value.length };
   });
   if (places.every(({ to }) => to < length)) return cut(text, length);
-  // The beginning says what the text is. The margins around it and the values shrink until all fit.
+  // Keep the start of the text, which shows its kind, and each value. Shrink the margins around the values until all
+  // fit.
   for (let margin = length >> 1; ; margin -= 2) {
     let kept = text.slice(0, length >> 2);
     let end = length >> 2;
@@ -120,14 +123,17 @@ export function cutAround(text: string, length: number, values: readonly string[
   }
 }
 
-/** The request without its values. */
+/** Returns a key for grouping similar requests: the client, the server, and the request without its values. */
 export function shapeOf({ record, protocol, request }: Exchange): string {
   const { values } = shownOf(protocol);
   const text = values === undefined ? request.split(" ", 2).join(" ") : request.replace(values, "");
   return `${record.host} ${record.data.to} ${text.replace(/\w*\d\w*/g, "")}`;
 }
 
-/** A driver that queues or resends a request loses its source line. Others of its shape have it, if they all agree. */
+/**
+ * Fills in a request's missing source line from other requests of the same shape, if they all agree. A driver that
+ * queues or resends a request loses that line.
+ */
 export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
   const { record } = exchange;
   if (record.data.code !== undefined || /^EVAL/.test(exchange.request)) return exchange;

@@ -1,13 +1,16 @@
-/** The statements of a trace that waited for a lock of a real server, and the transactions that blocked them. */
+/**
+ * Finds the statements of a trace that waited for a lock in a real database server, and the transactions that blocked
+ * them.
+ */
 import { LOCK_WAIT } from "../../../runtime/engine/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
 import { allExchangesOf, type Exchange, isWrite } from "./exchanges.ts";
 
-/** `holder`: the statement of the blocking transaction that has most likely taken the lock. */
+/** A wait for a lock. `holder` is the statement of the blocking transaction that most likely took the lock. */
 type Wait = { readonly waiter: Exchange; readonly holder: Exchange; readonly sinceUs: number };
 
-/** A deadlock, a lock timeout, or a cancelled statement. */
+/** Matches the Postgres and MySQL errors for a deadlock, a lock timeout or a cancelled statement. */
 const LOCK_ERROR = /\bERROR (?:40P01|55P03|57014|1205|1213|1317)/;
 const LOCKING = /\bFOR (?:NO KEY |KEY )?(?:UPDATE|SHARE)\b|advisory|SHARE MODE|GET_LOCK/i;
 const TABLE = /(?:\b(?:UPDATE|INTO|FROM|TABLE)|^(?:insert|delete|findAndModify)(?= \S+ \{))\s+([\w."`]+)/i;
@@ -15,8 +18,9 @@ const CONDITION = /\bWHERE .*?(?= FOR | RETURNING | LIMIT |$)/i;
 const WAITS_MAX = 3;
 
 /**
- * The marks of the waits that matter, by the index of each statement's record: those of the statements in `shown`, the
- * last one that failed before `end`, and those that last beyond it. Transactions are named T1, T2, ….
+ * Returns labels for the relevant lock waits, by the trace index of each statement. Relevant are the waits of the
+ * statements in `shown`, the wait of the last lock error before `end`, and a wait that lasts beyond `end`. Transactions
+ * are named T1, T2, ….
  */
 export function lockWaitMarks(
   trace: readonly TraceRecord[],
@@ -49,7 +53,7 @@ export function lockWaitMarks(
     marks.set(waiter.at, `${nameOf(waiter)} waits${time} for the lock of ${nameOf(holder)}`);
   }
   if (failed !== undefined && !marks.has(failed.at) && names.has(firstOf(failed)))
-    // In MySQL, only a deadlock ends the transaction.
+    // In MySQL, a lock timeout or a cancelled statement leaves the transaction open. Only a deadlock frees its locks.
     marks.set(
       failed.at,
       `${nameOf(failed)} fails${/ERROR 1(?:205|317)/.test(failed.response!) ? "" : ", which frees its locks"}`,
@@ -69,12 +73,13 @@ function waitsIn(trace: readonly TraceRecord[], all: readonly Exchange[]): Wait[
     const { client, holders } = data as { message: string; client: string; holders: readonly string[] };
     const sentBy = (end: string | undefined): Exchange[] =>
       (byClient.get(end ?? "") ?? []).filter((each) => each.at < at);
-    // A client may have sent more statements behind the one that waits.
+    // The waiting statement is the client's oldest without a response, since more may be pipelined behind it.
     const waiter = sentBy(client).find(({ respondedUs }) => respondedUs >= timeUs);
     const earlier = sentBy(holders[0]);
     const last = earlier.at(-1);
     if (waiter === undefined || last === undefined) return [];
-    // A transaction of MongoDB may use several connections.
+    // Prefer the statements of the transaction to those of the connection, because a MongoDB transaction may use
+    // several connections.
     const own = last.transaction.length > 0 ? last.transaction.filter((each) => each.at < at) : earlier;
     const locking = own.filter((each) => LOCKING.test(each.request) || (isWrite(each) && TABLE.test(each.request)));
     const done = locking.filter(({ respondedUs }) => respondedUs <= timeUs);

@@ -1,4 +1,4 @@
-/** The steps of a lost update: the statements of its two transactions, in the order in which they were sent. */
+/** Explains a lost update by listing the statements of its two transactions, in the order in which they were sent. */
 import type { StoryLine } from "../../reruns/explain.ts";
 import { type LostUpdate, NO_LOST_UPDATE, type Place } from "../../../checkers/lost-updates/lost-updates.ts";
 import type { Evidence } from "../../../checkers/verdict.ts";
@@ -6,19 +6,22 @@ import { PREPARE } from "../../../servers/postgres/decoder.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { allExchangesOf, type Exchange, exchangeText, withCode } from "./exchanges.ts";
 
-/** A longer transaction is shown only by its ends and its statements on the row. */
+/**
+ * A transaction with more statements than this is shown only by its first and last statements, and those on the
+ * affected row.
+ */
 const STATEMENTS_MAX = 8;
 
-/** The mark of the write that loses the update. */
+/** The label of the write that overwrites the lost update. */
 export const OVERWRITES = "overwrites A's update, once that is committed";
-/** The text of a step begins with the name of its transaction. */
+/** Matches the transaction name, "A: " or "B: ", that begins each step of a lost update. */
 export const TRANSACTION_NAME: RegExp = /^[AB]: /;
 
 const REMEDY =
   "To fix it, lock the row when reading it (SELECT … FOR UPDATE, in the transaction that writes it), or compute the " +
   "value in the UPDATE (SET n = n + 1), or use REPEATABLE READ and retry after error 40001.";
 
-/** Null for another failure, or if the trace does not have the statements. */
+/** Returns the steps of a lost update. Returns null for any other failure, or if the trace lacks the statements. */
 export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidence): readonly StoryLine[] | null {
   if (evidence.property !== NO_LOST_UPDATE || evidence.details === undefined) return null;
   const all = allExchangesOf(trace).filter(isExecuted);
@@ -53,7 +56,7 @@ export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidenc
   return [...steps.sort(([x], [y]) => x - y).map(([, line]) => line), { part: "note", text: REMEDY, step: null }];
 }
 
-/** The last of the reads whose source line is closest above that of the write. */
+/** Returns the read whose source line is closest above the line of `write`. Ties go to the last read. */
 function nearestInSource(reads: readonly Exchange[], write: Exchange): Exchange | undefined {
   const placeOf = ({ record }: Exchange): string[] => /^(.+?):(\d+)/.exec(record.data.code ?? "")?.slice(1) ?? [];
   const [file, line] = placeOf(write);

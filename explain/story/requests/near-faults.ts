@@ -1,9 +1,9 @@
-/** The faults that may have interrupted a request. */
+/** Finds the faults that may have interrupted a request. */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type RecordOf, recordsOf } from "../../../sim/trace-records.ts";
 import type { Exchange } from "./exchanges.ts";
 
-/** A fault this soon after a request may have cut its work short. */
+/** A fault injected within this time after a request may have interrupted its processing. */
 const NEAR_US = 1_000_000;
 const CRASHES = ["kill", "stop", "power-loss", "upgrade"];
 
@@ -21,7 +21,10 @@ export function faultWindowsOf(trace: readonly TraceRecord[]): FaultWindow[] {
     }));
 }
 
-/** The first fault on either end just after a request, or else the last one that was in force when it was sent. */
+/**
+ * Returns the first fault on the request's client or server just after it was sent, or else the last such fault that
+ * was active then.
+ */
 export function nearestFault(windows: readonly FaultWindow[], { record, request }: Exchange): Strike | undefined {
   const { host, timeUs, data } = record;
   const isOutside = data.protocol === "http" && /^\S+ [^/]/.test(request);
@@ -34,7 +37,10 @@ export function nearestFault(windows: readonly FaultWindow[], { record, request 
   return (next ?? own.findLast(({ strike, endUs }) => strike.timeUs <= timeUs && timeUs <= endUs))?.strike;
 }
 
-/** The last crash of a request's server before it: a client may not know yet that its connection is gone. */
+/**
+ * Returns the last crash of the request's server before the request, if any. The client may not have noticed yet that
+ * its connection is gone.
+ */
 export function lastCrash(windows: readonly FaultWindow[], { record }: Exchange): Strike[] {
   const isOfServer = ({ data, timeUs }: Strike): boolean =>
     timeUs <= record.timeUs && CRASHES.includes(data.kind) && data.hosts?.includes(record.data.to) === true;

@@ -1,7 +1,7 @@
 /**
- * The requests that the failure of a service rests on, which are always among its steps. The values in the violation
- * are followed back to the requests and writes that carry them, and from each write to what its host had asked just before.
- * Where no write carries them, they are writes that a fault left unfinished.
+ * Finds the requests that explain the failure of a service; the explanation always shows them. The values in the
+ * violation are traced back to the requests and writes that contain them, and from each write to its host's preceding
+ * requests. If no write contains the values, it reports writes that a fault left unfinished.
  */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -28,7 +28,9 @@ import { cut } from "../lines/words.ts";
 export type ServiceFailure = {
   readonly trace: readonly TraceRecord[];
   readonly evidence: Evidence;
-  /** The record with which the run became wrong; null if something failed to happen. */
+  /**
+   * The index of the trace record at which the run became wrong. Null if the failure is that something never happened.
+   */
   readonly end: number | null;
   readonly clients: readonly string[];
   /** The `nemesis.strike` records of the faults that the failure needs. */
@@ -36,41 +38,45 @@ export type ServiceFailure = {
 };
 
 export type Findings = {
-  /** They are always shown. */
+  /** The steps that the explanation must show. */
   readonly steps: readonly Finding[];
-  /** By their index in the plan, the faults that may have interrupted those steps. */
+  /** The plan indexes of the faults that may have interrupted the shown requests. */
   readonly faults: readonly number[];
   readonly values: readonly string[];
-  /** The places of the requests that are never shown: the set-up, and the queries of invariants. */
+  /** The trace indexes of the requests that are never shown, such as the setup and the queries of invariants. */
   readonly bystanders: ReadonlySet<number>;
 };
 
-/** The mark of the last write that carries a value of the violation. */
+/** The label of the last write that contains a value of the violation. */
 export const LAST_WRITE = "last write of the value";
-/** The same, if its server never replied. */
+/** The label of the last write that contains a value of the violation, if its server never replied. */
 export const UNANSWERED = "last write of the value, possibly lost";
-/** Begins the mark of a write that lacks its usual second write. */
+/** The start of the label of a write that was not followed by the second write that usually follows it. */
 export const UNFINISHED = "not followed by the usual";
 
 const EXCHANGES_MAX = 10;
-/** How many earlier requests of its host may have led to a write. */
+/** Number of a host's preceding requests that are shown as possible causes of a write. */
 const LEAD_UP = 3;
 const UNFINISHED_MAX = 2;
 const LOG_LINES_MAX = 3;
 
-/** Null if the run has no decoded traffic. */
+/**
+ * Returns the requests, faults and values that explain a service's failure. Returns null if the run has no decoded
+ * traffic to show.
+ */
 export function serviceFindings(failure: ServiceFailure): Findings | null {
   const { trace, evidence, end, clients } = failure;
   const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host);
   const isInTime = ({ at }: Exchange): boolean => at <= (end ?? trace.length);
   const all = exchangesOf(trace);
   if (!all.some(isInTime)) return null;
-  // An invariant's own query repeats the wrong value, and the violation's line shows it.
+  // Omit the clients' direct queries: an invariant's query only repeats the wrong value, which the violation's line
+  // shows.
   const told = all.filter((each) => !isOfClient(each) || each.protocol === "http");
-  // What comes before the first request is setup, which every run has.
-  // Without a program between the clients and their servers, the clients' own traffic is the story.
+  // If no program sits between the clients and their servers, the caller shows the clients' own traffic instead.
   if (told.length === 0) return null;
-  // A client may also begin with a write to a server, such as a job for a queue.
+  // Traffic before the first client request is setup. That request may also be a direct write to a server, such as a
+  // job for a queue.
   const firstRequest = told.find(isOfClient);
   const opening = firstRequest && all.find((each) => each === firstRequest || (isOfClient(each) && isWrite(each)));
   const served = told.filter(({ at }) => at >= (opening?.at ?? 0));
@@ -81,7 +87,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   const isTraced = writes.some((each) => scoreOf(each, tellingOf(weights)) > 0);
   const windows = faultWindowsOf(trace);
   const faultNear = (each: Exchange): ReturnType<typeof nearestFault> => nearestFault(windows, each);
-  // The requests after the faults also show what is usual.
+  // Include the requests after the failure, because they also show which writes usually belong together.
   const unfinished = unfinishedIn(
     served.filter((each) => !isOfClient(each)),
     (each) => faultNear(each) !== undefined,
@@ -92,7 +98,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   const broken = unfinished.filter((each) => rankOf(each) === best).slice(0, UNFINISHED_MAX);
   const stale = staleIn(evidence);
   const carries = (text: string | null): boolean => stale.some((value) => wordsIn(text ?? "").has(value));
-  // The write that brought a stale value back, and the read from which its host had that value.
+  // Find the write that restored a stale value, and the earlier read from which its host got that value.
   const revival = exchanges.findLast((each) => isWrite(each) && !isOfClient(each) && carries(each.request));
   const source = exchanges.findLast(
     ({ at, record, response }) => record.host === revival?.record.host && at < revival.at && carries(response),
@@ -107,7 +113,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
     ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
     : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];
   const unanswered = chosen.filter((each) => each.response === null && !isOfClient(each));
-  // A fault just after the first of two equal writes is the usual reason for the second.
+  // Include duplicates of the wrong write, because a fault just after the first is the usual reason for the second.
   const repeated = chosen.filter((each) => each.request === wrong?.request && !isOfClient(each));
   const suspects = [...marks.keys(), ...unanswered, ...repeated];
   const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
@@ -139,14 +145,19 @@ function unfinishedMark({ usual }: Unfinished): string {
   return `${UNFINISHED} ${usual.request.split(" ")[0]!.toUpperCase()}${code === undefined ? "" : ` (${code})`}`;
 }
 
-/** The last request to the host of a write that did not succeed. */
+/**
+ * Returns the last unsuccessful client request that changes data and was sent to the host of `write` before it, if any.
+ */
 function requestOf(write: Exchange, requests: readonly Exchange[]): Exchange[] {
   const isOpen = (each: Exchange): boolean => isWrite(each) && !/^[23]/.test(each.response ?? "");
   const earlier = requests.filter(({ at, record }) => at < write.at && record.data.to === write.record.host);
   return earlier.filter((each) => isOpen(each) && !isOfOtherRequest(each, write)).slice(-1);
 }
 
-/** The carriers, the deletion that a SET undid, and what the host of each write had asked just before. */
+/**
+ * Returns the requests that contain the violation's values (`carriers`), any deletion that a Redis SET undid, and the
+ * requests that each write's host sent just before.
+ */
 function withLeadUp(
   exchanges: readonly Exchange[],
   carriers: readonly Exchange[],
@@ -155,7 +166,7 @@ function withLeadUp(
 ): Exchange[] {
   if (carriers.length === 0) return exchanges.slice(-LEAD_UP);
   const chosen = new Set(carriers);
-  // Nothing before the request that brought the value can belong to it.
+  // If a client request introduced the value, nothing before that request is related to it.
   const first = isOfClient(carriers[0]!) ? carriers[0]!.at : -1;
   for (const write of writes) {
     const key = /^SET\w* (\S+)/.exec(write.protocol === "redis" ? write.request : "")?.[1];
@@ -176,7 +187,10 @@ function withLeadUp(
   return [...chosen];
 }
 
-/** Schema changes belong to the startup, and an update of no rows is a poll. */
+/**
+ * True if `earlier` is unrelated to `write`: it has another request id, is a schema change at startup, or is a poll
+ * that updated no rows.
+ */
 function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
   const isOther = idOf(earlier) !== undefined && idOf(write) !== undefined && idOf(earlier) !== idOf(write);
   return (
@@ -186,7 +200,10 @@ function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
   );
 }
 
-/** What a power loss could take from the hosts of these faults. */
+/**
+ * Returns the steps that show which data a power loss may have destroyed on the hosts of the needed faults and of
+ * `losses`.
+ */
 function lossLines({ trace, strikes, end }: ServiceFailure, losses: ServiceFailure["strikes"]): Finding[] {
   const struck = new Set([...strikes, ...losses].flatMap(({ data }) => data.hosts ?? []));
   return recordsOf(trace.slice(0, end ?? trace.length), "disk.power-loss", "disk.interrupted").flatMap((record) => {
@@ -198,14 +215,17 @@ function lossLines({ trace, strikes, end }: ServiceFailure, losses: ServiceFailu
   });
 }
 
-/** Log lines with a value of the violation, those of Redis with a key of the chosen requests, and the last error messages. */
+/**
+ * Returns the last few relevant log lines: error messages, lines with a value of the violation, and Redis's lines with
+ * a key of the chosen requests.
+ */
 function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: readonly Exchange[]): Finding[] {
   if (chosen.length === 0) return [];
   const from = Math.min(...chosen.map(({ at }) => at));
   const last = chosen.reduce((x, y) => (y.at > x.at ? y : x), chosen[0]!);
   const until = weights.size === 0 ? (end ?? trace.length) : last.at;
   const prints = recordsOf(trace.slice(0, end ?? trace.length), "host.print").filter(({ at }) => at >= from);
-  // How the program took it that its last request failed.
+  // If the last request got no response, find the next log line of its sender, which shows how the program reacted.
   const complaint = last.response === null && prints.find(({ at, host }) => at > last.at && host === last.record.host);
   const keys = chosen.flatMap(({ protocol, record, request }) =>
     protocol === "redis" ? `${record.data.to} ${request.split(" ")[1]}` : [],

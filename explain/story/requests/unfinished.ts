@@ -1,18 +1,24 @@
 /**
- * Writes that lack their usual second write. A wrong sum or count appears in no request, so no value leads to its cause;
- * but the run itself shows which writes belong together.
+ * Finds writes that were not followed by their usual second write. A wrong sum or count appears in no request, so its
+ * cause cannot be found by value. Instead, the rest of the run shows which writes belong together.
  */
 import { type Exchange, hasEffect, idOf, shapeOf } from "./exchanges.ts";
 import { groupedBy } from "../state/habits.ts";
 
-/** `usual` is one of the writes that followed `first` at other times. */
+/**
+ * A write, `first`, that lacks its usual second write. `usual` is an example of that second write from elsewhere in the
+ * run.
+ */
 export type Unfinished = { readonly first: Exchange; readonly usual: Exchange };
 
-/** Two writes of one piece of work are usually closer than this. */
+/** Two writes that belong to one task are usually less than this time apart. */
 const CLOSE_US = 1_000_000;
 const SHAPES_MAX = 30;
 
-/** `isDisturbed` returns whether a fault was near a write. Without one, a missing second write is the program's choice. */
+/**
+ * Returns the writes that lack their usual second write. `isDisturbed` reports whether a fault was near a write.
+ * Without a fault, the omission is assumed to be intended.
+ */
 export function unfinishedIn(exchanges: readonly Exchange[], isDisturbed: (each: Exchange) => boolean): Unfinished[] {
   const shapes = [...groupedBy(exchanges.filter(hasEffect), shapeOf).values()].slice(0, SHAPES_MAX);
   const found = shapes.flatMap((firsts) =>
@@ -28,7 +34,10 @@ export function unfinishedIn(exchanges: readonly Exchange[], isDisturbed: (each:
   return found.filter(({ first }, i) => found.findIndex((other) => other.first === first) === i);
 }
 
-/** The first writes that no second one follows. Null unless every second write has its own first, mostly just before it. */
+/**
+ * Returns the first writes that no second write follows. Returns null unless every second write pairs with its own
+ * first write, in most cases shortly before it.
+ */
 function unpaired(firsts: readonly Exchange[], seconds: readonly Exchange[]): Exchange[] | null {
   const left = [...firsts];
   let close = 0;

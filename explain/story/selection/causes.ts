@@ -1,4 +1,4 @@
-/** Which lines caused a line. */
+/** Finds the lines of an explanation that caused a given line. */
 import { type CausalTrace, recordsBefore } from "../../trace/causes.ts";
 import { groupedBy } from "../state/habits.ts";
 import type { Line } from "../lines/line.ts";
@@ -6,7 +6,9 @@ import { membersOf } from "../lines/merge.ts";
 
 export type Causes = (line: Line) => readonly Line[];
 
-/** `changesOf` returns the changes of a host that may matter, in the order of the run. */
+/**
+ * Returns a function that gives the causes of a line. `changesOf` returns a host's relevant state changes, in order.
+ */
 export function causesAmong(
   lines: readonly Line[],
   causal: CausalTrace,
@@ -22,7 +24,7 @@ export function causesAmong(
     ({ line }) => line.sort === "sentence" || line.sort === "receipt" || line.changes === line.host,
   );
   const reported = groupedBy(reports, ({ member }) => `${member.event}`);
-  // The message whose arrival began the work of an event. Where messages have no lines, what its sender reported.
+  // Returns the message whose arrival started an event's work or, if messages have no lines, what its sender reported.
   const ofEvent = (own: number): readonly Line[] => {
     const reportsIn = (event: number): Line[] => (reported.get(`${event}`) ?? []).map(({ line }) => line);
     const records = heads.has(own) ? recordsBefore(causal, heads.get(own)!) : [];
@@ -42,7 +44,7 @@ export function causesAmong(
   const find = (line: Line): readonly Line[] => {
     const { host, at, event, sort, peers, message, loses } = line;
     if (sort === "fault") return [];
-    // What a host loses shows in its last change before that, and in its first one afterwards.
+    // To show what a host lost, use its last change before the loss and its first change after it.
     if (loses === "memory" || loses === "data")
       return [
         ...lastChange(host, at),
@@ -51,7 +53,7 @@ export function causesAmong(
           .slice(0, 1),
       ];
     if (message === undefined) return ofEvent(event);
-    // A message and its reply come from the state of their senders.
+    // A message and its reply reflect the state of their senders, so the last change of each sender is a cause.
     const ofReply = message.repliedAt === undefined ? [] : lastChange(peers[0]!, message.repliedAt);
     return [...ofReply, ...lastChange(host, at), ...ofEvent(event)];
   };

@@ -1,4 +1,6 @@
-/** Chooses the lines that are shown besides the required ones. explain/README.md states these rules. */
+/**
+ * Chooses the lines that an explanation shows in addition to the required lines. explain/README.md states the rules.
+ */
 import type { CausalTrace } from "../../trace/causes.ts";
 import { type Causes, causesAmong } from "./causes.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -9,19 +11,21 @@ import { type Relevance, relevanceOf } from "../focus/relevance.ts";
 export type Choice = {
   readonly focus: Focus;
   readonly causal: CausalTrace;
-  /** The hosts that gave the results of the proof, beginning with the one that gave the wrong result. */
+  /**
+   * The hosts that produced the results in the checker's proof, starting with the host that produced the wrong result.
+   */
   readonly answerers: ReadonlySet<string>;
   readonly required: readonly Line[];
   /** How many more lines may be chosen. */
   readonly room: number;
-  /** The required lines have the changes and their causes already, as the findings of a service do. */
+  /** True if the required lines already include the changes and their causes, as the findings of a service do. */
   readonly isAnalysed: boolean;
 };
 
-/** `lines` returns those that the rule wants, the best first. */
+/** A selection rule. `lines` returns its candidates, best first, and at most `max` of them are chosen. */
 type Rule = { readonly lines: () => readonly Line[]; readonly max: number };
 
-/** The lines of a run, with what the rules ask about them. */
+/** The lines of a run, with the indexes and predicates that the selection rules use. */
 type Run = Choice &
   Relevance & {
     readonly lines: readonly Line[];
@@ -29,21 +33,24 @@ type Run = Choice &
     readonly causes: Causes;
   };
 
-/** About four lines of one kind from one host are enough. */
+/**
+ * Limit on similar chosen lines, where lines from the same host count double. It allows four lines of one kind from one
+ * host.
+ */
 const LIKENESS_MAX = 8;
-/** Bounds the time: only so many lines are asked for their causes. */
+/** Maximum number of nearby lines whose causes are computed, to bound the running time. */
 const NEAREST_MAX = 100;
-/** A key's older changes have been overwritten. */
+/** Number of latest changes of a key that are considered per host. Older changes have been overwritten. */
 const RECENT_MAX = 6;
 
-/** The result includes the required lines. */
+/** Returns the required lines, and up to `choice.room` more that the rules select. */
 export function choose(lines: readonly Line[], choice: Choice): ReadonlySet<Line> {
   const run = runOf(lines, choice);
   const chosen = new Set(choice.required);
   const size = chosen.size + choice.room;
   for (const rules of stagesOf(run, chosen)) {
     const left = rules.map(({ max }) => max);
-    // The rules of a stage take turns, so that each has a share of little room.
+    // The rules of a stage take turns, so that each gets a share when there is little room.
     while (chosen.size < size && left.some((count) => count > 0))
       for (const [i, rule] of rules.entries()) {
         if (left[i] === 0 || chosen.size === size) continue;
@@ -58,7 +65,7 @@ export function choose(lines: readonly Line[], choice: Choice): ReadonlySet<Line
 function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const { lines, changes, answerers, causal, valuesIn, isNamed, isOfOtherKey } = run;
   const started = startOf(run);
-  // All lists have the latest line first. The messages of a client stand for its operations.
+  // Candidate lists have the latest line first. A client's operations are omitted if its messages have lines.
   const senders = new Set(lines.flatMap(({ host, message }) => (message ? host : [])));
   const relevant = lines
     .filter((line) => isNamed(line) || (!isOfOtherKey(line) && (line.at > started || line.isTrouble)))
@@ -80,14 +87,15 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
 
   const causesOf = (line: Line): Line[] => run.causes(line).filter((cause) => !isOfOtherKey(cause));
-  // Two steps lead from a change to the message that caused it, and on to the change that its sender had made.
+  // Follow two causal links: from a change to the message that caused it, and from there to the sender's own change.
   const causesAcross = (roots: readonly Line[]): Line[] =>
     [...chosen]
       .filter((line) => roots.includes(line))
       .flatMap((root) =>
         causesOf(root).flatMap((cause) => [cause, ...causesOf(cause).filter(({ host }) => host !== root.host)]),
       );
-  // A host that ignores a message changes nothing itself, so no other rule finds that step.
+  // Collect the events that changed no state. A host that ignores a message changes nothing, so no other rule finds
+  // that step.
   const acting = new Set([...changed].map(({ event }) => event));
   const idle = others.filter(({ host, event }) => answerers.has(host) && !acting.has(event));
   const isEffect = (line: Line): boolean =>
@@ -123,7 +131,10 @@ function latestFirst(lines: readonly Line[]): Line[] {
   return [...new Set(lines)].sort((x, y) => y.at - x.at);
 }
 
-/** The first of the lines that least repeat the chosen ones, since variety shows more of a mechanism. */
+/**
+ * Returns the first unchosen line that is least similar to the chosen lines, since varied steps show more of a
+ * mechanism.
+ */
 function leastLike(lines: readonly Line[], chosen: ReadonlySet<Line>, { valuesIn }: Run): Line | undefined {
   const kindOf = (line: Line): string => `${line.shape} ${valuesIn(line)}`;
   const kinds = groupedBy([...chosen], kindOf);
@@ -148,7 +159,10 @@ function nearestFirst(lines: readonly Line[], chosen: ReadonlySet<Line>): Line[]
     .map(({ line }) => line);
 }
 
-/** The programs only start until the first operation or fault. If the violation came first, that is the whole story. */
+/**
+ * Returns the trace index at which startup ends, just before the first operation or fault. Returns -1 if the violation
+ * came earlier.
+ */
 function startOf({ causal, focus }: Choice): number {
   const at = causal.trace.findIndex(({ action }) => action === "client.invoke" || action === "nemesis.strike");
   return at < focus.until ? at - 1 : -1;
@@ -157,7 +171,7 @@ function startOf({ causal, focus }: Choice): number {
 function runOf(lines: readonly Line[], choice: Choice): Run {
   const { focus, causal } = choice;
   const relevance = relevanceOf(lines, focus);
-  // Servers that neither store nor report anything change only by the messages that they get.
+  // If no server stores or reports anything, treat the messages that a server receives as its changes.
   const isSilent = lines.every(({ changes }) => changes === undefined || causal.clients.has(changes));
   const changedBy = (line: Line): readonly string[] =>
     line.changes !== undefined

@@ -1,4 +1,7 @@
-/** The steps that follow from a violation by rule. tests/explanations/rules.fixture.ts checks them against the trace. */
+/**
+ * Finds the steps that an explanation must show for a violation, by fixed rules. tests/explanations/rules.fixture.ts
+ * checks them against the trace.
+ */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
@@ -10,7 +13,10 @@ import { ms } from "../lines/words.ts";
 const CHAIN_MAX = 3;
 const NO_TIMER = /^(net\.(?!send|write)|host\.(boot|resume)|action\.|client\.invoke|nemesis\.)/;
 
-/** The delivery or timer that started the event of a record. Work that waits for the disk belongs to what began it. */
+/**
+ * Returns the line of the delivery or timer that started the event of record `at`. Work that resumes after a disk wait
+ * is attributed to its original trigger.
+ */
 export function startOf(at: number, lines: readonly Line[], causal: CausalTrace): Line[] {
   const { trace } = causal;
   const chain = recordsBefore(causal, at);
@@ -19,7 +25,7 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
     const cause = trace[chain[i + 1] ?? -1];
     return cause === undefined || NO_TIMER.test(action) || (cause.timeUs < timeUs && !action.startsWith("disk."));
   };
-  const start = chain.find(isStart)!; // the chain has an end
+  const start = chain.find(isStart)!; // The last record of the chain always matches.
   const { action, event, cause, host, data } = trace[start]!;
   const own = lines.filter((line) => line.event === event && line.host === host);
   if (action === "net.deliver" || action === "net.data") {
@@ -32,7 +38,10 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
   return [{ ...lineAt(trace, start, "finding", text), at: start - 0.75 }];
 }
 
-/** For a check of what clients report, such as that they hold a lock: the calls with which the named ones got there. */
+/**
+ * For a check of what clients report, such as holding a lock: returns, for each host of the violation, the span between
+ * its last two reports as a call.
+ */
 export function reportedCallsIn(lines: readonly Line[], { hosts }: Focus, { reports }: Recording): Call[] {
   return [...hosts].flatMap((host) => {
     const last = lines.findLast((line) => line.host === host && line.sentence);
@@ -41,12 +50,15 @@ export function reportedCallsIn(lines: readonly Line[], { hosts }: Focus, { repo
   });
 }
 
-/** The messages that the clients received during the wrong calls. */
+/** Returns the messages that clients received during their calls with wrong results. */
 export function repliesIn(lines: readonly Line[], { wrong }: Focus): Line[] {
   return delivering(lines, ({ to, at }) => wrong.some((call) => to === call.host && at > call.from && at < call.to));
 }
 
-/** The last messages that caused one another, up to this record. A reply may be meant for an earlier request. */
+/**
+ * Returns the last few messages in the causal chain that leads to record `end`. They can reveal that a reply was meant
+ * for an earlier request.
+ */
 export function chainTo(end: number, lines: readonly Line[], causal: CausalTrace): Line[] {
   const arrivals = recordsBefore(causal, end).filter((at) => isRecord(causal.trace[at], "net.deliver", "net.data"));
   const latest = arrivals.slice(0, CHAIN_MAX);
@@ -57,7 +69,10 @@ export function firstRequestOf({ host, from, to }: Call, lines: readonly Line[])
   return lines.find((line) => line.message && line.host === host && line.at >= from && line.at < to);
 }
 
-/** The mark of a message that missed the wrong call, or of a file call that outlasted an operation; otherwise "". */
+/**
+ * Returns a label for a message that arrived after the wrong call returned, or for a file call that outlasted an
+ * operation. Otherwise returns "".
+ */
 export function latenessOf(
   { at, host, message, doneAt = 0 }: Line,
   { calls, wrong, until }: Focus,
@@ -82,7 +97,7 @@ function delivering(lines: readonly Line[], isWanted: (delivery: Delivery) => bo
   return lines.filter(({ message }) => message?.deliveries.some(isWanted));
 }
 
-/** Each host that goes down, with the data that it loses and its restart. */
+/** Returns the lines that show each crash of a host, the data that it lost, and its restart. */
 export function outagesIn(lines: readonly Line[], { trace }: CausalTrace): Line[] {
   const stops = new Set(recordsOf(trace, "host.kill", "host.power-loss").map(({ host, event }) => `${host} ${event}`));
   return lines.filter(
@@ -93,29 +108,35 @@ export function outagesIn(lines: readonly Line[], { trace }: CausalTrace): Line[
   );
 }
 
-/** The file calls that the operations of the proof began: at their clients and the servers that those asked, or pending anywhere. */
+/**
+ * Returns the file calls caused by the operations of the proof: those at their clients and at the servers that they
+ * contacted, and pending calls on any host.
+ */
 export function fileWorkIn(lines: readonly Line[], focus: Focus, causal: CausalTrace): Line[] {
   return lines.filter((line) => {
     const { at, event, host, sort, doneAt, file } = line;
     if (sort !== "stored" && sort !== "file") return false;
     const record = [Math.floor(at), Math.ceil(at)].find((each) => causal.trace[each]?.event === event);
     const chain = record === undefined ? [] : recordsBefore(causal, record);
-    // The trace does not tell apart the file calls of operations that a client begins in one event.
+    // Match by event, because the trace does not distinguish the file calls of operations that a client starts in one
+    // event.
     const began = causal.trace[chain.at(-1) ?? -1]?.event;
     const isCause = ({ from, host: client }: Call): boolean =>
       from < at && (client === host ? causal.trace[from]!.event === began : from === chain.at(-1));
     const call = focus.calls.find(isCause);
     if (call === undefined) return false;
     if (latenessOf(line, focus, causal) !== "") return true;
-    // A call that was done in time has the line of its effect. Of a server's calls, those with data are enough.
+    // Skip the start of a call that completed in time, since its effect has a line. For a server, show only calls with
+    // data.
     if (sort === "file" && file?.verb !== "write") return host === call.host && doneAt === undefined;
     return chain.every((each) => [host, call.host].includes(causal.trace[each]!.host!));
   });
 }
 
 /**
- * For each client that no longer succeeds: its first such call with a message, and the last event of its connections
- * before that. For those and for the clients that the violation names: the last event of their connections to each peer.
+ * Returns the lines that show how clients got stuck. For each client that no longer succeeds, these are its first
+ * unsuccessful call, that call's first message, and the preceding connection event. These clients, and those that the
+ * violation names, also get their last connection event with each peer.
  */
 export function stuckClientsIn(all: readonly Line[], { hosts, until }: Focus, { trace, clients }: CausalTrace): Line[] {
   const lines = all.filter(({ at }) => at < until);

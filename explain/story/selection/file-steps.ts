@@ -1,4 +1,7 @@
-/** The file operations that show where data was lost: after a write, around a crash, and in a named folder. */
+/**
+ * Finds the file operations that show where data was lost: after a write, around a crash, and in a folder that the
+ * violation names.
+ */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfFile, isRecord, recordsOf, type Trace } from "../../../sim/trace-records.ts";
 import type { FileChange } from "../../reruns/file-changes.ts";
@@ -11,7 +14,7 @@ import type { Failure } from "./pipeline.ts";
 
 type FileLine = Line & { readonly file: FileChange };
 
-/** Enough for a write, its sync and a rename. */
+/** Number of last file changes shown before a crash: enough for a write, its sync and a rename. */
 const LATEST_MAX = 3;
 const RECOVERY_MAX = 2;
 const CRASHES_MAX = 2;
@@ -22,7 +25,10 @@ function changesAt(host: string | null, lines: readonly Line[]): FileLine[] {
   return lines.filter((line): line is FileLine => line.host === host && (line.file?.verb ?? "read") !== "read");
 }
 
-/** A write with its sync and the renames of its file, up to the step that discards its bytes, or else the `loss`. */
+/**
+ * Returns a write, its sync and the renames of its file, up to the step that discards its bytes or else up to `loss`.
+ * Empty if neither occurs.
+ */
 export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefined): Line[] {
   const steps = [write];
   if (write.file?.verb !== "write") return steps;
@@ -44,7 +50,10 @@ export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefin
   return loss ? steps.filter(({ at }) => at < loss.at) : [];
 }
 
-/** Around the last crashes that the failure needs, or else the last one that destroyed data. */
+/**
+ * Returns the file operations around the last crashes that the failure needs, or else around the last crash that
+ * destroyed data.
+ */
 export function crashLines(
   files: readonly Line[],
   { recording, suspects, findings }: Failure,
@@ -54,7 +63,8 @@ export function crashLines(
   const trace = recording.outcome.trace.slice(0, until);
   const strikes = suspects.flatMap((each) => strikesOf(each, trace));
   const losses = lastLossIn(trace);
-  // Sentences say what a host stored and loaded, but not what a power loss took from it.
+  // A scenario's sentences say what a host stored and loaded, so add file operations only if a needed power loss
+  // destroyed data.
   if (findings || (isNarrated && !losses.some((each) => strikes.includes(each)))) return [];
   const faults = recordsOf(strikes.length > 0 ? strikes : losses, "nemesis.strike").map(({ data }) => data.fault);
   const effects = recordsOf(trace, "nemesis.strike", "nemesis.effect").filter(({ data }) =>
@@ -68,18 +78,21 @@ export function crashLines(
     .flat();
 }
 
-/** What the crash at this index found unfinished, and what recovery then discarded. */
+/**
+ * Returns the file operations that were unfinished at the crash with trace index `crash`, and those with which recovery
+ * then discarded data.
+ */
 function aroundCrash(crash: number, lines: readonly Line[], trace: readonly TraceRecord[]): (Line | undefined)[] {
   const { host, event } = trace[crash]!;
   const boots = recordsOf(trace, "host.boot").flatMap((each) => (each.host === host ? each.at : []));
   const boot = boots.findLast((at) => at < crash) ?? 0;
   const [restart, next = trace.length] = boots.filter((at) => at > crash);
   const changes = changesAt(host, lines);
-  // The files of a host that stays down cannot matter.
+  // Skip a host that never restarts, since its files cannot affect the failure.
   if (restart === undefined || changes.length === 0) return [];
   const before = changes.filter(({ at }) => at > boot && at < restart);
   const discards = ({ file }: FileLine): boolean => ["rename", "unlink", "truncate"].includes(file.verb);
-  // An interrupted operation that took effect is among the changes.
+  // Find the operations that the crash interrupted. Skip those that took effect, which are already among the changes.
   const interrupted = recordsOf(trace, "disk.interrupted")
     .filter((each) => each.host === host && each.event === event && !/read|size|list|close/.test(each.data.operation))
     .filter(({ at }) => !before.some(({ file }) => file.at === at + 1));
@@ -93,7 +106,10 @@ function aroundCrash(crash: number, lines: readonly Line[], trace: readonly Trac
   ];
 }
 
-/** The last changes in these folders, and those before the host last stopped, which its recovery would push out. */
+/**
+ * Returns a host's last changes in `folders`, both before and after its last crash, so that recovery does not crowd out
+ * the earlier changes.
+ */
 export function folderLines(
   trace: Trace,
   host: string | null | undefined,

@@ -1,16 +1,20 @@
-/** Follows a value, a key or an operation through a run. Nothing is ranked. */
+/** Collects the steps that involve one value, key or operation throughout a run, without ranking them. */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { Links, NamedCall } from "../lines/calls.ts";
 import { hasName, type Line } from "../lines/line.ts";
 
-/** The steps of a lost element that an explanation has at most. The first third and the last two thirds are kept. */
+/**
+ * Maximum number of steps shown for a lost element. If there are more, a third are taken from the start and two thirds
+ * from the end.
+ */
 const LOSS_STEPS_MAX = 36;
-/** Besides the call that wrote a lost element, so many calls on its key are followed. */
+/** Number of calls on a lost element's key that are followed, in addition to the call that wrote it. */
 const OTHER_CALLS_MAX = 2;
 
 /**
- * Every step of the operation with this name, or else every step that has the word. For the value of an operation, those
- * are followed by what is stored under its key, and by what its hosts lose and load. `textOf` is the whole text of a line.
+ * Returns the steps of the operation named `word`, or else the steps that contain `word`. If `word` is a value that an
+ * operation wrote, it adds later changes of its key, and the losses and loads of its hosts. `textOf` returns a line's
+ * full text.
  */
 export function following(word: string, lines: readonly Line[], links: Links, textOf: (line: Line) => string): Line[] {
   const call = links.calls.find(({ name }) => name === word);
@@ -21,7 +25,10 @@ export function following(word: string, lines: readonly Line[], links: Links, te
   return lines.filter((line) => carriers.has(line) || replacing.has(line));
 }
 
-/** The steps of the calls that wrote and missed a lost element, and what happened to its key between them. */
+/**
+ * Returns the steps of the calls that wrote and then failed to read a lost element, and what happened to its key in
+ * between.
+ */
 export function lossLines({ named, proof }: Evidence, lines: readonly Line[], links: Links): Line[] {
   if (named?.isLost !== true) return [];
   const { values, keys } = named;
@@ -49,7 +56,7 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
     if (call !== undefined && followed.includes(call) && has(line.data, keys)) return line.at <= call.to;
     return firsts.has(line) || (replacing.has(line) && line.at <= until);
   });
-  // A change that another call has made comes with its request, which may have been sent long before.
+  // For changes made by other calls, also show their requests, which may have been sent long before.
   const foreign = steps.filter(
     (line) => line.changes && ![writer, ...followed].some((call) => call === links.callOf(line)),
   );
@@ -63,7 +70,10 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
   return found.length <= LOSS_STEPS_MAX ? found : [...found.slice(0, head), ...found.slice(head - LOSS_STEPS_MAX)];
 }
 
-/** After the first of the `carriers`: each change under one of the keys, and what a host with the value loses or loads. */
+/**
+ * Returns the steps that could have replaced a value after the first line that contains it (`carriers`): changes of its
+ * `keys`, and losses and loads at hosts that stored it.
+ */
 function replacingLines(carriers: readonly Line[], keys: readonly string[], lines: readonly Line[]): Set<Line> {
   const holders = new Set(carriers.flatMap(({ sort, host, changes }) => changes ?? (sort === "stored" ? host : [])));
   const restarted = new Set<string>();
@@ -76,7 +86,10 @@ function replacingLines(carriers: readonly Line[], keys: readonly string[], line
   return new Set(lines.filter((line) => line.at >= (carriers[0]?.at ?? Infinity) && isWanted(line)));
 }
 
-/** The key under which a call writes the value: its own, or else the last text before the value in the same list or object. */
+/**
+ * Returns the key under which a call writes `value`: the call's own key, or else the last string before the value in
+ * the same list or object.
+ */
 function keysOf(value: string, [key, argument]: NamedCall["input"]): string[] {
   if (!hasName(JSON.stringify(argument ?? null), value)) return [];
   const within = (part: unknown): string[] => {

@@ -1,16 +1,19 @@
-/** The steps that show which data a power loss could take from a host. */
+/** Builds the steps that show which data a host may have lost in a power loss. */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isRecord, type RecordOf, typed } from "../../../sim/trace-records.ts";
 import { destroysData, unsyncedAt, unsyncedBefore } from "../../trace/unsynced.ts";
 import type { Origin } from "../lines/sources.ts";
 
-/** The mark of a change to a file that no sync followed. */
+/** The label of a file change that no sync followed. */
 export const NOT_SYNCED = "not synced";
 
-/** A step that is always shown, at this index in the trace. */
+/** A step that the explanation always shows. `at` is its index in the trace. */
 export type Finding = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
 
-/** `at`: a `disk.power-loss`. A database server leaves files unsynced by design, so its changes are only listed. */
+/**
+ * Returns the steps for the `disk.power-loss` record at index `at`. A database server leaves files unsynced by design,
+ * so its changes are only summarized in one step.
+ */
 export function lostDataLines(trace: readonly TraceRecord[], at: number): Finding[] {
   const { action, host, data } = typed(trace)[at]!;
   if (action !== "disk.power-loss" || !destroysData(data)) return [];
@@ -34,15 +37,18 @@ export function isDatabaseServer(trace: readonly TraceRecord[], host: string | n
   );
 }
 
-/** Postgres restores its tables from the log, and Seedbed's SQL engine acknowledges only what it has synced. */
+/**
+ * True if losing these unsynced changes can lose acknowledged data. Postgres restores its tables from its WAL, and
+ * Seedbed's SQL engine acknowledges only what it has synced.
+ */
 export function mayLoseData(changes: readonly { readonly path: string }[]): boolean {
   const paths = changes.map(({ path }) => path).join();
   return !/\/(?:pgdata|sqldata)\//.test(paths) || paths.includes("/pg_wal/");
 }
 
 /**
- * In a run whose data is only in the programs' own files: the strike of the last power loss that destroyed any. It is
- * told even if the reruns were too few to show that the failure needs it.
+ * Returns the injection record of the last power loss that destroyed data, unless the run uses a database or similar
+ * server. That fault is shown even if the reruns were too few to prove that the failure needs it.
  */
 export function lastLossIn(records: readonly TraceRecord[]): RecordOf<"nemesis.strike">[] {
   const trace = typed(records);

@@ -1,6 +1,7 @@
 /**
- * The steps of a failure. All that the hosts did becomes lines (lines.ts), of which some are required (required.ts).
- * Alike lines are merged (merge.ts), and choose.ts fills the remaining room.
+ * Selects the steps that explain a failure. Everything that the hosts did becomes lines (../lines/lines.ts), of which
+ * some are required (required.ts). Similar lines are merged (../lines/merge.ts), and choose.ts fills the remaining
+ * room.
  */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import { counted } from "../../../runtime/text/numbers.ts";
@@ -29,30 +30,37 @@ import { listed, ms, STEPS_MAX } from "../lines/words.ts";
 export type Failure = {
   readonly recording: Recording;
   readonly evidence: Evidence;
-  /** The record with which the run became wrong; null if something failed to happen. */
+  /**
+   * The index of the trace record at which the run became wrong. Null if the failure is that something never happened.
+   */
   readonly end: number | null;
   /** The faults that the failure needs. */
   readonly suspects: readonly Suspect[];
-  /** The hosts of the workload. Their reports may say only what they achieved, and not how. */
+  /**
+   * The client hosts. Their observations may report only outcomes, so they do not count as reports of the system's
+   * state.
+   */
   readonly clients?: readonly string[];
-  /** The events that reruns or a stall single out. */
+  /** Events to label and show, as identified by the reruns or by the analysis of a stall. */
   readonly marks?: readonly Mark[];
-  /** The evidence of the whole history, if `evidence` ends with an earlier result. */
+  /**
+   * The evidence for the whole history, which the heading prints. Set if `evidence` ends at an earlier wrong result.
+   */
   readonly heading?: Evidence;
-  /** For a service. */
+  /** The requests that explain the failure, if the scenario tests a service. */
   readonly findings?: Findings | undefined;
   readonly hasAllSteps?: boolean;
 };
 
 export type Mark = { readonly event: number; readonly host?: string; readonly text: string };
 
-/** So many lines are chosen besides the required ones, as long as the total allows it. */
+/** Minimum number of optional lines to add to the required lines, as long as the total stays within TOTAL_MAX. */
 const ROOM_MIN = 14;
 const TOTAL_MAX = 35;
 const ANSWERERS_MAX = 4;
 const SCRIPTS_MAX = 3;
 
-/** The steps, the lines about the end of the run, and the notes on them. */
+/** Returns the chosen steps of a failure, followed by lines about the final state and by notes. */
 export function stepsTo(given: Failure): readonly TracedLine[] {
   const failure = withFittingSentences(given);
   const { recording, evidence, end, suspects, findings, hasAllSteps = false } = failure;
@@ -103,7 +111,10 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   ];
 }
 
-/** If a monitor rejects a record of a layer without sentences, all layers are shown alike, by their fields. */
+/**
+ * Removes all sentences if a monitor rejected a record of a layer that has none, so that all layers are shown alike, by
+ * their fields.
+ */
 function withFittingSentences(failure: Failure): Failure {
   const { recording, hasAllSteps } = failure;
   if (hasAllSteps || rejectedIn(failure)?.sentences.length !== 0 || isNarratedIn(failure)) return failure;
@@ -111,7 +122,10 @@ function withFittingSentences(failure: Failure): Failure {
   return { ...failure, recording: { ...recording, reports } };
 }
 
-/** The nodes observe their own state. A few observations say less than decoded traffic does. */
+/**
+ * True if the nodes' own observations should be used to explain the run. If traffic is decoded, that takes more than
+ * KINDS_MAX kinds of observation.
+ */
 export function reportsState({ recording, clients = [] }: Pick<Failure, "recording" | "clients">): boolean {
   const observed = recording.reports.filter(({ fields, sentences }) => fields !== null || sentences.length > 0);
   if (observed.every(({ host }) => clients.includes(host))) return false;
@@ -121,7 +135,10 @@ export function reportsState({ recording, clients = [] }: Pick<Failure, "recordi
   return !isDecoded || new Set(observed.map(({ kind }) => kind)).size > KINDS_MAX;
 }
 
-/** The nodes have sentences, also for the layer whose record a monitor has rejected. */
+/**
+ * True if the scenario's sentences can explain the failure: the nodes have sentences, including the layer whose record
+ * a monitor rejected.
+ */
 export function isNarratedIn(failure: Pick<Failure, "recording" | "clients" | "evidence" | "end">): boolean {
   const { recording, clients = [] } = failure;
   const rejected = rejectedIn(failure);
@@ -130,8 +147,8 @@ export function isNarratedIn(failure: Pick<Failure, "recording" | "clients" | "e
 }
 
 /**
- * The nodes that the results of the proof came from, the wrong one first, or else the host of the violation. Those that
- * it names follow. Without any, all hosts count.
+ * Returns the hosts to concentrate on: the nodes that produced the proof's results (the wrong result first) or the host
+ * of the violation, then the hosts that the violation names. If there are none, returns all hosts that changed state.
  */
 function answerersOf(
   causal: CausalTrace,
@@ -158,7 +175,10 @@ export function stepOf(line: Line, mark: string, length?: number): TracedLine {
   return { part: "step", text: line.words(length) + likewise + again, step, origin, at, ...(stack && { stack }) };
 }
 
-/** The legends of the sentences, the code of the short scripts that the steps call, and what is left out. */
+/**
+ * Returns the notes below the steps: the legends of their sentences, the code of short scripts that they call, and what
+ * was omitted.
+ */
 function notesOn({ outcome }: Recording, shown: readonly Line[], left: number, isNarrated: boolean): string[] {
   const scripts = recordsOf(outcome.trace, "net.write")
     .flatMap(({ data }) => Object.entries(data.scripts ?? {}))

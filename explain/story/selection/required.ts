@@ -1,7 +1,7 @@
 /**
- * The lines that are always shown: the violation with its event, the needed faults with the file operations around
- * them, the steps that sentences call wrong with their causes, the findings of a service, the marked events,
- * and the steps that decide (deciding.ts, trails.ts).
+ * Finds the lines that an explanation always shows: the violation and its event, the needed faults and the file
+ * operations around them, steps that the scenario's sentences flag as wrong and their causes, the findings of a
+ * service, labelled events, and the steps found by deciding.ts and trails.ts.
  */
 import { isRecord, typed } from "../../../sim/trace-records.ts";
 import type { Report } from "../../reruns/recording.ts";
@@ -36,23 +36,28 @@ import { trailsOf } from "./trails.ts";
 import { STEPS_MAX, TEXT_MAX } from "../lines/words.ts";
 
 export type Basis = {
-  /** All that may be shown, in the order of the run. */
+  /** All lines that may be shown, in the order of the run. */
   readonly lines: readonly Line[];
-  /** Those that must be, each with its mark or with "". */
+  /** The lines that are always shown, each with its label. An empty string means no label. */
   readonly required: ReadonlyMap<Line, string>;
-  /** Where the trace stops showing a value. */
+  /** Notes that say where the trace of a followed value begins or ends. */
   readonly endings: readonly string[];
-  /** With the objects of the sentence that a monitor rejected. */
+  /** What the failure is about, extended by the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
-  /** Sentences have named the wrong steps and their causes, so other lines would only distract. */
+  /**
+   * True if the scenario's sentences identified the wrong steps and their causes, so that further lines would only
+   * distract.
+   */
   readonly isEnough: boolean;
 };
 
 export const FIRST_WRONG = "first wrong step";
 
-/** A first wrong step may have no effect before a second one. */
+/** Maximum number of steps flagged as wrong that are shown. The first may have no effect until a second occurs. */
 const FLAWS_MAX = 2;
-/** The causes that are shown: of a rejected step, and of the wrong steps together. */
+/**
+ * Maximum number of causes shown: for the step that a monitor rejected, and for all steps flagged as wrong together.
+ */
 const CAUSES_MAX = { rejected: 12, flaws: 18 } as const;
 const OBJECTS_MAX = 4;
 const OF_EVENT_MAX = 4;
@@ -90,7 +95,7 @@ export function requiredIn(
   for (const { event, host, text } of flaws.length === 0 ? marks : [])
     add([before.find((line) => line.event === event && (host ?? line.host) === line.host)], text);
 
-  // Sentences take the place of all messages and files but those that are required.
+  // With sentences, messages and file operations have no lines yet. Build them here, because some may be required.
   const traffic = isNarrated ? [...before, ...messageLines(recording, focus)] : before;
   const files = isNarrated ? fileLines(recording, focus.values) : before;
   const folders = (flaws[0]?.sentence ?? evidence).about?.filter((name) => name.endsWith("/")) ?? [];
@@ -102,7 +107,8 @@ export function requiredIn(
     add([line.at === end && violation ? violation : line], mark);
 
   if (violation) add(startOf(end ?? trace.findIndex(({ event }) => event === violation.event), traffic, causal));
-  // Wrong sentences and the findings of a service have their own account of the values and the files.
+  // Do not follow values and files if steps were flagged as wrong or a service has findings, since those already cover
+  // them.
   const followed = flaws.length > 0 || findings !== undefined ? [] : before;
   const trails = trailsOf(followed, focus, causal);
   add([...disputedLines(failure, traffic, causal), ...trails.flatMap(({ steps }) => steps)]);
@@ -118,7 +124,7 @@ export function requiredIn(
   const markOf = (line: Line): string => latenessOf(line, focus, causal);
   add(failure.hasAllSteps ? fresh : folded(fresh, STEPS_MAX - required.size, markOf));
 
-  // The beginning of a file call says nothing unless it is required.
+  // The start of a file call is uninformative, so it is shown only if required.
   const isOptional = (line: Line): boolean => !numerous.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
   const isLater = (line: Line): boolean => line.event > (last?.event ?? Infinity);
@@ -128,7 +134,10 @@ export function requiredIn(
   return { lines, required, endings: trails.flatMap(({ ending }) => ending ?? []), focus, isEnough: flaws.length > 0 };
 }
 
-/** For a disagreement: the first call of `agree` with its key, and what started that event. */
+/**
+ * For a violation of `host.agree`, returns the first call with the disputed key, and the line that started that call's
+ * event.
+ */
 function disputedLines(
   { recording, end }: Failure,
   traffic: readonly Line[],
@@ -143,7 +152,10 @@ function disputedLines(
   });
 }
 
-/** The operations that the heading names or lists, marked with the numbers that it gives them, and the way of a lost value. */
+/**
+ * Returns the operations that the violation's heading names or lists, labelled with their numbers in the heading. With
+ * `followsLoss`, it adds the steps of a lost value.
+ */
 function namedLines(all: readonly Line[], failure: Failure, followsLoss: boolean): [Line, string][] {
   const { outcome } = failure.recording;
   const evidence = failure.heading ?? failure.evidence;
@@ -159,12 +171,12 @@ function namedLines(all: readonly Line[], failure: Failure, followsLoss: boolean
     const line = isNamed && all.find(({ at, sort }) => at === call.to && sort === "operation");
     return line ? [[line, mark ?? ""]] : [];
   });
-  // The evidence of the failure ends with the first wrong result, which may come before the one in the heading.
+  // Use the failure's own evidence, which ends at the first wrong result. The result in the heading may be a later one.
   const ofLoss = followsLoss ? lossLines(failure.evidence, all, links) : [];
   return [...named, ...ofLoss.map((line): [Line, string] => [line, ""])];
 }
 
-/** The step of the violation, and the focus with the objects and the calls that this step adds. */
+/** Returns the line of the violation, and the focus extended by the objects and calls that this line adds. */
 function violationAmong(
   all: readonly Line[],
   before: readonly Line[],
@@ -183,7 +195,10 @@ function violationAmong(
   return { violation, focus: { ...focus, wrong: reportedCallsIn(reported, focus, failure.recording) } };
 }
 
-/** An overlap becomes a violation only after its tolerance, so the step is the one with which it began. */
+/**
+ * Returns the step at the time that the evidence names. An overlap counts as a violation only after a tolerance, so
+ * this is the step at which it began.
+ */
 function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients }: Failure): Line | undefined {
   if (evidence.timeUs === undefined || (evidence.about === undefined && evidence.sort !== "safety")) return;
   const named = lines.filter(({ host }) => hosts.has(host));
@@ -191,18 +206,21 @@ function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients
   return timed ?? named.findLast(({ sentence, host }) => sentence && clients?.includes(host));
 }
 
-/** The lines up to the violation, without those that a fault or a finding says already. */
+/**
+ * Returns the lines up to the violation, omitting those that the line of a fault or a service's finding already covers.
+ */
 function linesBefore(all: readonly Line[], faults: readonly FaultLine[], { until }: Focus, failure: Failure): Line[] {
   const { recording, end, findings } = failure;
   const last = end === null ? undefined : recording.outcome.trace[end]!;
   const isOwn = (line: Line): boolean => line.sort === "sentence" && isInEventOf(last, line);
-  // A system may sum up an event in a record that follows the violation.
+  // If no sentence of the violation's event precedes the violation, accept a later one: a system may summarize an event
+  // at its end.
   const isSummedUp = !all.some((line) => line.at < until && isOwn(line));
   const told = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
   const isTold = ({ sort, event, loses }: Line): boolean =>
     sort === "machine" && told.has(event) && loses !== "memory" && (findings !== undefined || loses !== "data");
   const taken = new Set([...(findings?.steps ?? []).map(({ at }) => at), ...(findings?.bystanders ?? [])]);
-  // The requests of a service stand for its operations and its connections.
+  // For a service, the requests make the lines of operations and of successful connections redundant.
   const isImplied = ({ at, sort, isTrouble }: Line): boolean =>
     findings !== undefined && (taken.has(at) || sort === "operation" || (sort === "connection" && !isTrouble));
   return all.filter((line) => (line.at < until || (isSummedUp && isOwn(line))) && !isTold(line) && !isImplied(line));
@@ -212,7 +230,7 @@ function isInEventOf(step: { readonly event: number; readonly host: string | nul
   return line.event === step?.event && line.host === step.host;
 }
 
-/** The observation at which a monitor found the violation. Only a monitor's evidence has a `sentence`. */
+/** Returns the observation that a monitor rejected, or null. Only a monitor's evidence has a `sentence`. */
 export function rejectedIn({
   recording,
   evidence,
@@ -220,31 +238,38 @@ export function rejectedIn({
 }: Pick<Failure, "recording" | "evidence" | "end">): Report | null {
   const record = recording.outcome.trace[end ?? -1];
   if (record?.action !== "property.violated" || evidence.sentence === undefined) return null;
-  // The simulator's own marks describe the effects of faults.
+  // Skip the simulator's own `net.` and `disk.` marks, which describe the effects of faults.
   const last = recording.reports.findLast(({ at, kind }) => at <= end! && !/^(net|disk)\./.test(kind));
   return last?.at === end && last.event === record.event ? last : null;
 }
 
-/** The first word of a kind names its layer: "raft" in "nested/raft.state". */
+/**
+ * Returns the layer of the system that made a report, which is the first word of its kind: "raft" for
+ * "nested/raft.state".
+ */
 export function layerOf({ kind }: Report): string {
   return kind.replace(/^nested\//, "").split(/[.-]/)[0]!;
 }
 
-/** The sentence of the record that a monitor rejected. Without one, the monitor's own words are the step. */
+/**
+ * Returns the sentence line of the record that a monitor rejected. If it returns undefined, the monitor's own message
+ * is shown instead.
+ */
 function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failure: Failure): Line | undefined {
   const { recording, evidence, end } = failure;
   if (recording.outcome.trace[end ?? -1]?.action !== "property.violated" || evidence.sentence === undefined) return;
   const rejected = rejectedIn(failure);
   const sentences = ofEvent.filter(({ sort }) => sort === "sentence");
   const ofRejected = sentences.filter(({ origin }) => origin?.worded === rejected);
-  // The only record of an event that has sentences stands for the event. The last of several does not.
+  // If only one record of the event has sentences, use them. Otherwise use only those of the rejected record.
   const lines = new Set(sentences.map(({ origin }) => origin?.worded)).size === 1 ? sentences : ofRejected;
   const named = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hosts.has(name) || values.some((value) => hasName(name, value))).length;
   const quoted = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hasName(evidence.sentence!.toLowerCase(), name.toLowerCase())).length;
   const best = lines.filter(named).sort((x, y) => named(x) - named(y) || quoted(x) - quoted(y));
-  // A missed deadline is noticed at any record, which then has nothing to do with it.
+  // If the evidence names objects that no sentence has, choose no line: a missed deadline is noticed at an arbitrary,
+  // unrelated record.
   const unnamed = evidence.about === undefined ? (ofRejected[0] ?? lines.at(-1)) : undefined;
   return ofRejected.findLast(({ sentence }) => sentence!.causes !== undefined) ?? best.at(-1) ?? unnamed;
 }
@@ -256,7 +281,7 @@ function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): 
   const record = trace[end]!;
   const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";
   const more = details === "" ? "" : `: ${typeof details === "string" ? details : JSON.stringify(details)}`;
-  // The completion of a read may have its result in the place of its argument.
+  // The completion of a read may hold its result in place of its argument, so take the argument from the invocation.
   const call = record.data?.["result"] === undefined ? undefined : trace[focus.wrong[0]?.from ?? -1];
   const shown = call ? { ...record, data: { ...record.data, value: call.data!["value"] } } : record;
   const text = brief(`${record.host} ${describeRecord(shown, Infinity)}${more}`, TEXT_MAX, focus.values);
@@ -269,7 +294,7 @@ function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): 
   );
 }
 
-/** The causes that the flaws name, or else those of the rejected line. */
+/** Returns the causes that the sentences flagged as wrong (`flaws`) list, or else the causes of the rejected line. */
 function statedCauses(all: readonly Line[], flaws: readonly Line[], rejected: Line | undefined): readonly Line[] {
   const lineOf = new Map(all.map((line) => [line.sentence, line]));
   const of = (line: Line | undefined): Line[] =>

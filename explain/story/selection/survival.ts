@@ -1,4 +1,4 @@
-/** The last writes of a host before each crash, and whether it found them again. */
+/** Finds a host's last writes before each crash, and whether they survived it. */
 import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import type { Line } from "../lines/line.ts";
@@ -9,7 +9,10 @@ export const LOST = "lost in the crash";
 const CRASHES_MAX = 4;
 const WRITES_MAX = 2;
 
-/** For the last crashes before `until` that a restart follows: those writes with their marks, and what was loaded. */
+/**
+ * For the last crashes that were followed by a restart before `until`, returns the last writes, labelled as surviving
+ * or lost, and the first journal load.
+ */
 export function survivalIn(lines: readonly Line[], { outcome: { trace } }: Recording, until: number): [Line, string][] {
   const boots = recordsOf(trace, "host.boot");
   const crashes = recordsOf(trace, "host.kill", "host.power-loss").flatMap(({ at, host }) => {
@@ -39,12 +42,12 @@ function verbOf({ sort, origin }: Line): string | undefined {
   return sort === "stored" ? origin?.worded?.fields?.["verb"] : undefined;
 }
 
-/** Damage to the disk can also take what was synced. */
+/** True if the host's disk was damaged or wiped before `restart`, which can destroy even synced data. */
 function isHarmed(lines: readonly Line[], restart: number): boolean {
   return lines.some(({ at, loses, data }) => at < restart && loses === "data" && !data.includes("unsynced"));
 }
 
-/** The records that the journal had not confirmed, as far as it ends with them when it is loaded. */
+/** Returns the unconfirmed journal appends that survived a crash, which are those found at the end of the next load. */
 function keptAppends(writes: readonly Line[], load: Line | undefined): readonly Line[] {
   const jsonOf = (line: Line | undefined): string => line?.origin?.worded?.fields?.["json"] ?? "";
   const open = writes.filter(({ doneAt }) => doneAt === Infinity);

@@ -1,4 +1,4 @@
-/** Follows the values of a violation, as far as messages and stored records show them. */
+/** Traces the values of a violation through messages and stored records. */
 import { answersBefore, type CausalTrace, recordsBefore } from "../../trace/causes.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -6,28 +6,34 @@ import { isNumber } from "../state/habits.ts";
 import { type Delivery, hasName, type Line } from "../lines/line.ts";
 import { relevanceOf } from "../focus/relevance.ts";
 
-/** `ending` says where the trace stops showing the value. */
+/** The steps that one value passed through. `ending` is a note on where the trace first or last shows the value. */
 export type Trail = { readonly steps: readonly (Line | undefined)[]; readonly ending?: string | undefined };
 
 type Hop = Delivery & { readonly line: Line };
 
-/** Of the wrong values, and of the lost ones. */
+/** Maximum number of wrong values that are traced. The same limit applies separately to lost values. */
 const VALUES_MAX = 2;
-/** A crash often loses a value on its way from one file to another. */
+/**
+ * Number of files in which a lost value is followed after a crash. A crash often loses a value while it moves between
+ * two files.
+ */
 const FILES_MAX = 2;
 
-/** A value in the violating record is wrong, unless it is only a call's argument. Any other is lost. */
+/**
+ * Returns the trails of the violation's values. A value in the violating record counts as wrong, unless it is only a
+ * call's argument. A value absent from that record counts as lost.
+ */
 export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
   const { isNamed, isOfOtherKey } = relevanceOf(all, focus);
   const lines = all.filter((line) => line.file || line.loses || !isOfOtherKey(line));
   const record = causal.trace[focus.until]?.data;
-  // A call that found nothing has lost what it asked for.
+  // If the call's result is null, ignore its record, so that the values it asked for count as lost.
   const data = record?.["result"] === null ? undefined : record;
   const isIn = (part: unknown, value: string): boolean =>
     hasName(JSON.stringify(part ?? "").replaceAll("\\", ""), value);
   const values = focus.values.filter((value) => /\d/.test(value) && !focus.keys.includes(value));
   const wrong = values.filter((value) => isIn(data?.["result"] ?? data, value));
-  // Other numbers only went into the calculation of the result.
+  // If the expected values are known, any other number is only an operand of the result, and was not lost.
   const isOperand = (value: string): boolean =>
     isNumber(value) && focus.expected.length > 0 && !focus.expected.includes(value);
   const lost = values.filter((value) => !isIn(data, value) && !isOperand(value));
@@ -41,7 +47,7 @@ function storeOf({ changes, file, host }: Line): string | undefined {
   return file?.verb === "write" ? host : changes;
 }
 
-/** In the order of their arrivals. */
+/** Returns the deliveries of messages that contain `value` before trace index `until`, in order of arrival. */
 function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
   return lines
     .flatMap((line) => line.message?.deliveries.map((each) => ({ ...each, line })) ?? [])
@@ -49,7 +55,10 @@ function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
     .sort((x, y) => x.at - y.at);
 }
 
-/** From the violation backwards: how the value first and last reached each host before that host passed it on. */
+/**
+ * Traces a wrong value backwards from the violation: how it first and last reached each host before that host passed it
+ * on.
+ */
 function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Trail {
   const hops = hopsOf(value, lines, until);
   const answer = new Set(recordsBefore(causal, until));
@@ -61,9 +70,10 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: 
     const own = lines.filter((line) => line.host === host && line.at <= sentAt && hasName(line.data, value));
     const stores = own.filter((line) => storeOf(line) === host);
     const first = sentAt === until ? entries.at(-1) : entries[0];
-    // A value that is stored again may replace a newer one. A later copy of its message had no effect.
+    // Find the last delivery before the host last stored the value, which may have replaced a newer value. Later
+    // deliveries had no effect.
     const last = entries.findLast(({ at }) => at < (stores.at(-1)?.at ?? sentAt));
-    // A host that once forwarded the value may have fetched it for this answer.
+    // A host that forwarded the value earlier may have fetched it again for the wrong reply.
     const fetched = entries.findLast(({ at }) => answer.has(at));
     steps.push(first?.line, stores[0], last?.line, stores.at(-1), fetched?.line);
     for (const hop of [first, fetched]) if (hop) senders.add(hop);
@@ -83,8 +93,8 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: 
 }
 
 /**
- * The last step that stored the value, or else delivered it, and the next ones in which that host lost, loaded or
- * replaced data. The hosts that the wrong result came from count before the others.
+ * Traces a lost value: the last step that stored it, or else delivered it, and the next steps in which that host lost,
+ * loaded or replaced data. Hosts that produced the wrong result are preferred.
  */
 function lossOf(
   value: string,
@@ -124,7 +134,7 @@ function lossOf(
   const steps = [place.line, loss, load, change, ...fates];
   const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
   const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
-  // The value may have passed a host that the call only asked for the way, as a controller or a proxy.
+  // The value may have passed through a host that only routed the call, such as a controller or a proxy.
   if (answerer && !answerers.includes(place.to) && places.every(({ to }) => to !== answerer))
     return { steps, ending: `${seen}, and never at ${answerer}, which answered.` };
   return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };

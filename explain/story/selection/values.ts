@@ -1,4 +1,4 @@
-/** The values that sentences have given to the objects of a violation by the end of the run. */
+/** Lists the final values of a violation's objects, as reported by the scenario's sentences. */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
@@ -7,7 +7,7 @@ import { groupedBy } from "../state/habits.ts";
 import type { Line } from "../lines/line.ts";
 import { cut, listed, ms } from "../lines/words.ts";
 
-/** `isStale`: the host has stopped since it got this value. */
+/** The latest value of an object at one host. `isStale` is true if the host has crashed since it reported the value. */
 type Held = {
   readonly object: string;
   readonly host: string;
@@ -21,7 +21,7 @@ const GROUPS_MAX = 5;
 const LINES_MAX = 12;
 const VALUE_MAX = 260;
 
-/** "log at n1, n2: entries 1-5 (since 12.000 ms)". Hosts with the same value share a line. */
+/** Returns lines such as "log at n1, n2: entries 1-5 (since 12.000 ms)". Hosts with the same value share a line. */
 export function finalLines(
   trace: readonly TraceRecord[],
   lines: readonly Line[],
@@ -34,11 +34,12 @@ export function finalLines(
     ({ host }) => isStalled || answerers.has(host) || hosts.has(host),
   );
   const objects = [...new Set(all.map(({ object }) => object))];
-  // "breaker of b1" belongs to "b1".
+  // A name also selects the objects that belong to it: "b1" selects "breaker of b1".
   const named = [...(about ?? []), ...values].flatMap((name) =>
     objects.filter((object) => object === name || object.endsWith(` of ${name}`)),
   );
-  // A host has only one of each object without a number or a quoted name, so that may be meant too.
+  // Unless the evidence names all relevant objects, also show each host's singleton objects: those without a number or
+  // a quoted name.
   const isComplete = about !== undefined && proof.length === 0 && named.length > 0;
   const chosen = new Set([...named, ...(isComplete ? [] : objects.filter((object) => !/[\d"]/.test(object)))]);
   return [...chosen]

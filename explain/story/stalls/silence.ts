@@ -1,4 +1,7 @@
-/** Where programs that report no state stand at the end of a run in which something failed to happen. */
+/**
+ * Describes the final situation of programs that report no state, in a run that failed because something never
+ * happened.
+ */
 import type { Recording } from "../../reruns/recording.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -11,7 +14,10 @@ import { ms } from "../lines/words.ts";
 const END_LINES_MAX = 6;
 const HEADS_MAX = 3;
 
-/** What each host waits for, what it goes on sending, and what it has not sent since the fault. */
+/**
+ * Returns lines that say what each host is waiting for, what it keeps sending, and what it has not sent since the
+ * fault.
+ */
 export function silenceLines(
   recording: Recording,
   lines: readonly Line[],
@@ -30,11 +36,12 @@ export function silenceLines(
   );
   const messages = routines.filter(({ sort }) => sort === "message");
   const isReset = ({ loses }: Line): boolean => loses !== undefined;
-  // If no single fault is needed, the first loss of state stands for one.
+  // The reference point is the last needed fault or, if there is none, the first loss of state.
   const turn = faults.findLast(({ isNeeded }) => isNeeded)?.line ?? shown.find(isReset);
   const name = turn === undefined || turn.sort === "fault" ? "the fault" : `#${turn.event}`;
   const resets = lines.filter((line) => isReset(line) && line.at >= (turn?.at ?? 0));
-  // Only a message that was lost, or whose receiver may have forgotten it, needs repeating. Bytes cannot be compared.
+  // True if a message should have been resent: it was lost, or its receiver may have forgotten it. Binary messages are
+  // skipped, because they cannot be compared.
   const isDue = ({ host, peers, message, data }: Line): boolean =>
     !data.startsWith("<") &&
     (message!.fates.includes("lost") ||
@@ -64,7 +71,10 @@ export function silenceLines(
   return [...stuckLines(recording, hosts), ...unnamed, ...texts.slice(0, END_LINES_MAX)];
 }
 
-/** What a host repeats until the end, or else that it has fallen silent. */
+/**
+ * Returns texts about the messages that one host repeats until the end of the run, or else about when it stopped
+ * sending.
+ */
 function routineTexts(own: readonly Line[], shown: readonly Line[], endUs: number): string[] {
   const endless = own.filter(
     (each) => each.repeats!.length > 1 && endUs - lastOf(each).timeUs < (lastOf(each).timeUs - each.timeUs) / 2,
@@ -82,7 +92,7 @@ function lastOf(line: Line): Line {
   return line.repeats?.at(-1) ?? line;
 }
 
-/** One shape has all the words of the other, as when a message is sent again with a further field. */
+/** True if one message shape contains all the words of the other, as when a message is resent with an extra field. */
 function isLike(later: string, earlier: string): boolean {
   const now = later.split(" ");
   const before = earlier.split(" ");

@@ -1,4 +1,7 @@
-/** A run that fails because something never happens: its last change of state, and what each host does from then on. */
+/**
+ * Analyses a run that failed because something never happened: its last state change, and what each host does
+ * afterwards.
+ */
 import type { RunOutcome } from "../../../run/result.ts";
 import { grouped } from "../../../runtime/text/numbers.ts";
 import { type Detail, detailText } from "../state/facts.ts";
@@ -7,11 +10,11 @@ import type { Step } from "../state/steps.ts";
 import { cut, listed, ms } from "../lines/words.ts";
 
 export type Stall = {
-  /** The last step that changed something and is no part of what the hosts go on repeating. */
+  /** The last step that changed state and is not part of what the hosts keep repeating. Null if there is none. */
   readonly last: Step | null;
-  /** The first time of each mark or log line that is then repeated until the end. */
+  /** The first occurrence of each mark or log line that then repeats until the end of the run. */
   readonly onsets: readonly Step[];
-  /** The second half of the time without progress, in which only the repetition is left. */
+  /** The steps in the second half of the period without progress, where only repetition remains. */
   readonly tail: readonly Step[];
 };
 
@@ -29,7 +32,7 @@ export function stallOf(steps: readonly Step[], { result, history }: RunOutcome,
     ({ label }) => label,
   );
   const isRepeated = (label: string): boolean => (labels.get(label)?.length ?? 0) >= REPEATS_MIN;
-  // While clients wait, what changes long after their last success is housekeeping.
+  // While clients have open operations, ignore changes long after their last success: those are background work.
   const isWaiting =
     history.filter(({ type }) => type === "invoke").length > history.filter(({ type }) => type !== "invoke").length;
   const untilUs = isWaiting ? progressUs + (result.virtualUs - progressUs) / 20 : result.virtualUs;
@@ -47,7 +50,10 @@ export function stallOf(steps: readonly Step[], { result, history }: RunOutcome,
   };
 }
 
-/** A sentence for each node, those in `named` first, and one for the clients. Nodes that do the same share one. */
+/**
+ * Returns a sentence on the final activity of each node, starting with the `named` nodes, and sentences on waiting
+ * clients. Nodes that behave alike share a sentence.
+ */
 export function waitingLines(
   steps: readonly Step[],
   { tail }: Stall,
@@ -76,7 +82,7 @@ export function waitingLines(
   ];
 }
 
-/** Null for a node that runs and is heard. */
+/** Returns a text if the node is down, paused or quarantined at the end of the run. Otherwise returns null. */
 function absenceOf(node: string, steps: readonly Step[]): string | null {
   const changes = steps.flatMap(({ host, facts, timeUs }) =>
     host === node ? facts.map((fact) => ({ ...fact, timeUs })) : [],

@@ -1,4 +1,4 @@
-/** What the hosts of a failure wait for at the end of the run, and what they have not tried again. */
+/** Describes what the hosts of a failure are waiting for at the end of the run, and what they have not retried. */
 import type { Waiting } from "../../../runtime/guest-bridge/library-calls.ts";
 import { counted } from "../../../runtime/text/numbers.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
@@ -11,9 +11,12 @@ import { cut, listed, ms } from "../lines/words.ts";
 const HOSTS_MAX = 2;
 const STACKS_MAX = 8;
 const REQUEST_MAX = 60;
-/** What began this shortly before the end may still be under way, or be waiting for its back-off. */
+/**
+ * Requests and disconnects in this last share of the run's time are ignored, because they may still be in progress or
+ * in back-off.
+ */
 const RECENT_SHARE = 1 / 3;
-/** The states in which a goroutine usually waits for work. The others come first. */
+/** Matches the states in which a goroutine usually waits for work. Goroutines in other states are listed first. */
 const IDLE = /^(?:select|IO wait|sleep|chan receive)$/;
 
 export function stuckLines(
@@ -42,7 +45,7 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
   const dialed = records
     .filter((each) => each.action === "net.refused" || each.action === "net.open")
     .filter((each) => each.host === host && !(each.action === "net.open" && each.data.isAccepted));
-  // The trace has a host's own close only as the segment that it sends.
+  // When a host closes a connection itself, the trace shows only the FIN or RST segment that it sends.
   const closings = records.flatMap((record) => {
     const { action, data } = record;
     if (action === "net.end" || action === "net.close") return record.host === host ? { record, port: data.port } : [];
@@ -72,7 +75,10 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
   return [...lost, `${host} has waited since ${since} for the reply of ${to} to ${cut(text!, REQUEST_MAX)}`];
 }
 
-/** A place at which few hosts wait says more than one at which the healthy ones wait too. */
+/**
+ * Lists where goroutines are waiting. Places at which few hosts wait come first, because healthy hosts wait at the
+ * common places too.
+ */
 function goroutineTexts(waiting: ReadonlyMap<string, readonly Waiting[]>, named: ReadonlySet<string>): string[] {
   const all = [...waiting].flatMap(([host, own]) => own.map((each) => ({ ...each, host })));
   const rankOf = (same: readonly (typeof all)[number][]): number =>

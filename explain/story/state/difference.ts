@@ -1,16 +1,19 @@
-/** Where a run first differs in state from the same run without a fault. */
+/** Finds the first difference in state between a failing run and the same run without a fault. */
 import type { Fact } from "./facts.ts";
 import type { Step } from "./steps.ts";
 
-/** The first step of each run that the other never takes; null where there is none. */
+/**
+ * The first step that only the failing run takes (`here`), and the first that only the run without the fault takes
+ * (`there`). Null if there is none.
+ */
 export type Difference = { readonly here: Step | null; readonly there: Step | null };
 
-/** What a host reports more often than this is its routine, and a fault shifts that in any run. */
+/** An event that a host reports at least this often is routine. It is not compared, because any fault shifts it. */
 const ROUTINE_MIN = 20;
 
 /**
- * Steps are compared by what they change, not by when: a fault delays much that then happens all the same. The other
- * run is compared only until the time of the failure.
+ * Returns the first steps in which two runs differ. Steps are compared by what they change, not by time, because a
+ * fault delays many steps that still happen. The run `there` is compared only up to the time of the failure.
  */
 export function firstDifference(
   here: readonly Step[],
@@ -20,7 +23,7 @@ export function firstDifference(
   isSmall: boolean,
 ): Difference {
   const untilUs = here.at(-1)?.timeUs ?? 0;
-  // That a host which the fault has stopped does nothing is no news.
+  // Ignore the missing steps of hosts that the fault stopped, since those are expected.
   const isStop = ({ timeUs, facts }: Step): boolean =>
     timeUs === fromUs && facts.some(({ label }) => label.startsWith("host."));
   const stopped = new Set(here.filter(isStop).map(({ host }) => host));
@@ -37,21 +40,25 @@ export function firstDifference(
     for (const { label } of facts) times.set(`${host} ${label}`, (times.get(`${host} ${label}`) ?? 0) + 1);
   const isNews = (host: string, { sort, label, details, isInput }: Fact): boolean =>
     !isInput &&
-    // A table about peers changes in another order whenever one of them is late.
+    // Ignore changes to lists of objects, such as a table of peers, whose order of updates differs whenever a peer is
+    // late.
     (sort !== "change" || details.some(({ value, isMinor }) => isMinor !== true && !value.startsWith("[{"))) &&
-    // That the fault stops a host is said with the fault.
+    // Ignore machine and disk events, which the description of the fault already covers.
     !/^(host|disk|nemesis)\./.test(label) &&
     sort !== "step" &&
     (sort !== "event" || (times.get(`${host} ${label}`) ?? 0) < ROUTINE_MIN);
   const inState = first(({ host, facts }) => facts.filter((fact) => isNews(host, fact)).map(keyOf));
   if (inState.here !== null || inState.there !== null || !isSmall) return inState;
-  // A system that reports nothing shows its state only in its messages. In a long run, most of them are routine.
+  // If the state shows no difference, compare received messages. Only small runs do, because in a long run most
+  // messages are routine.
   return first(({ received }) =>
     received === null || ["data", "udp"].includes(received.type) ? [] : [`${received.type} ${received.from}`],
   );
 }
 
-/** Times and hashes differ whenever anything is delayed. */
+/**
+ * Returns a key for comparing facts across runs. It omits times and hashes, which differ whenever anything is delayed.
+ */
 function keyOf({ label, head, details, sort }: Fact): string {
   const telling = details.filter(
     ({ name, before }) => !/Us$|hash|checksum/i.test(name) && (before !== null || sort === "event"),

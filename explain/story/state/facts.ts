@@ -1,4 +1,7 @@
-/** What one report says that is news: the step that it names, and the fields that changed or that belong to it. */
+/**
+ * Extracts the new information from each observation: the step that it names, its arguments, and the fields that
+ * changed.
+ */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import type { Fields } from "../../reruns/fields.ts";
 import type { Report } from "../../reruns/recording.ts";
@@ -7,34 +10,42 @@ import { type Habit, isNumber, isWord } from "./habits.ts";
 export type Detail = {
   readonly name: string;
   readonly value: string;
-  /** The value that the state had before; null if this is no change of state. */
+  /** The field's previous value. Null if this detail is not a state change. */
   readonly before: string | null;
-  /** It accompanies a state, and is no part of it. */
+  /** True if the field appears in a report of state, but is transient rather than part of that state. */
   readonly isMinor?: boolean;
-  /** It is zero, or as in the host's last report of the kind. */
+  /** True if the value is zero, or the same as in the host's previous report of this kind. */
   readonly isUsual?: boolean;
 };
 
 /**
- * "notice": a mark, a log line, a crash or a restart. "fall": a number that grows has fallen. "switch": a role or
- * the like has changed. "change": other state has. "event": an observation that is no state. "step": only a name.
+ * The category of a fact:
+ * - "notice": a mark, a log line, a crash or a restart.
+ * - "fall": a number that normally grows has decreased.
+ * - "switch": a role or a similar enumerated value has changed.
+ * - "change": other state has changed.
+ * - "event": an observation that is not state.
+ * - "step": a named step that changed nothing.
  */
 export type Sort = "notice" | "fall" | "switch" | "change" | "event" | "step";
 
 export type Fact = {
-  /** Facts with one label are the same thing happening again. */
+  /** A key that identifies recurrences: facts with the same label are the same kind of occurrence. */
   readonly label: string;
-  /** The words before the details; may be empty. */
+  /** The heading that is printed before the details. It may be empty. */
   readonly head: string;
   readonly details: readonly Detail[];
   readonly sort: Sort;
-  /** The head alone says something: it is more than the name of a state. */
+  /** True if the heading is informative without details, rather than only the name of a state. */
   readonly isNamed: boolean;
-  /** The head is the name of a step of the protocol. */
+  /** True if the heading is the name of a protocol step. */
   readonly isStep: boolean;
-  /** It is from a log of inputs, and is told only where the step has nothing else to say. */
+  /**
+   * True if the fact comes from an observation that logs a host's inputs. It is shown only if the step has no other
+   * facts.
+   */
   readonly isInput: boolean;
-  /** Where it was read from. A report comes before the record at its `at`. */
+  /** The trace position that the fact came from. For an observation or mark, it lies between two records. */
   readonly at?: number;
   readonly report?: Report;
   readonly record?: TraceRecord;
@@ -46,7 +57,10 @@ export function notice(label: string, head: string): Fact {
   return { label, head, details: [], sort: "notice", isNamed: true, isStep: false, isInput: false };
 }
 
-/** Reads the reports of a run in their order. What a host last reported is remembered across its restarts. */
+/**
+ * Converts a run's observations and marks into facts, by comparing each with the host's previous one. They must be read
+ * in order. Previous values are remembered across restarts.
+ */
 export class FactReader {
   readonly #habits: ReadonlyMap<string, Habit>;
   readonly #last: Map<string, Fields> = new Map();
@@ -55,11 +69,13 @@ export class FactReader {
     this.#habits = habits;
   }
 
-  /** Null: it reports the same state again. */
+  /**
+   * Returns the fact in a report. Returns null if the report repeats an unchanged state, or is a mark of the simulator.
+   */
   read({ host, kind, fields }: Report): Fact | null {
-    // The simulator's own marks say what a fault hit, which is told with the fault.
+    // Skip the simulator's own `net.` and `disk.` marks, which the description of the fault already covers.
     if (fields === null) return /^(net|disk)\./.test(kind) ? null : notice(kind, kind);
-    const habit = this.#habits.get(kind)!; // the habits are of these reports
+    const habit = this.#habits.get(kind)!; // The habits were learned from these reports, so each kind has one.
     const verb = habit.verb === null ? undefined : fields[habit.verb];
     const subject = habit.subject === null ? undefined : fields[habit.subject];
     const key = JSON.stringify([host, kind, subject]);
@@ -86,7 +102,7 @@ export class FactReader {
     };
   }
 
-  /** The steady fields of what the host last reported of its own state. */
+  /** Returns the rarely changing fields of the state that `host` last reported. */
   stateOf(host: string): readonly Detail[] {
     const state = new Map<string, Detail>();
     for (const [kind, habit] of this.#habits) {
@@ -108,7 +124,9 @@ export function isHash(name: string): boolean {
   return /hash|checksum|digest/i.test(name);
 }
 
-/** Binary text and a time since 1970 fill a line and tell a reader nothing. */
+/**
+ * True if a field is worth printing. Binary text and epoch timestamps are not, since they are long and uninformative.
+ */
 function isShown(name: string, value: string, { verb, subject, silent }: Habit): boolean {
   if (/\p{Cc}/u.test(value.replaceAll("\n", ""))) return false;
   return name !== verb && name !== subject && !silent.has(name) && !(name.endsWith("Us") && value.length > 12);
@@ -139,7 +157,7 @@ function detailsOf(fields: Fields, last: Fields | undefined, habit: Habit): read
   return [...details.filter(({ name }) => !isHash(name)), ...details.filter(({ name }) => isHash(name))];
 }
 
-/** "term 1→2", "active +n3 -n1", "index 9" */
+/** Formats a field or its change, such as "term 1→2", "active +n3 -n1" or "index 9". */
 export function detailText({ name: path, value, before }: Detail): string {
   const name = path.split(".").slice(-2).join(".");
   const brief = (text: string): string => (isHash(name) ? text.slice(0, 6) : text.replace(/ \w*hash:\w+/gi, ""));
@@ -150,7 +168,7 @@ export function detailText({ name: path, value, before }: Detail): string {
     return `${name} ${brief(before) || '""'}→${brief(value) || '""'}`;
   const added = now.filter((item) => !old.includes(item)).map((item) => `+${item}`);
   const removed = old.filter((item) => !now.includes(item)).map((item) => `-${item}`);
-  // Objects in a list of the same length were replaced by their new versions.
+  // If a list of objects kept its length, the objects were updated, so show only their new versions.
   if (value.startsWith("[{") && added.length === removed.length)
     return `${name} ${brief(added.join(" ").replaceAll("+{", "{"))}`;
   return `${name} ${brief([...added, ...removed].join(" ")) || "reordered"}`;

@@ -1,35 +1,44 @@
 /**
- * How each kind of observation behaves in a run: which fields name the step and its subject, which are state, and which
- * only grow. Everything is learned from the reports, so a system declares nothing.
+ * Learns how each kind of observation behaves in a run: which fields name the step and its subject, which hold state,
+ * and which only grow. Everything is inferred from the reports, so a system declares nothing.
  */
 import type { Fields } from "../../reruns/fields.ts";
 import type { Report } from "../../reruns/recording.ts";
 
 export type Habit = {
-  /** The field that says which step or cause a report is of. */
+  /** The name of the field that holds a report's step or cause, such as "name" or "kind". Null if there is none. */
   readonly verb: string | null;
-  /** The field that says what a report is about. A report is compared with the last one about the same thing. */
+  /**
+   * The name of the field that holds a report's subject, such as "key" or "peer", or null. A report is compared with
+   * the previous report on the same subject.
+   */
   readonly subject: string | null;
-  /** Most fields change from one report to the next: each report is an event of its own, not a state. */
+  /**
+   * True if each report of this kind is a separate event rather than a snapshot of state, as when most fields change
+   * every time.
+   */
   readonly isEvent: boolean;
-  /** It logs each input of a host, so it accompanies most steps and repeats what their other reports say. */
+  /**
+   * True if this kind of observation logs each input of a host. It then accompanies most steps, and repeats what their
+   * other reports say.
+   */
   readonly isInputLog: boolean;
-  /** Fields that belong to a single report: they come and go, or are the arguments of a named step. */
+  /** Transient fields: those that appear in only some reports, or are the arguments of a named step. */
   readonly passing: ReadonlySet<string>;
   /** Fields that keep their value in most reports. */
   readonly steady: ReadonlySet<string>;
-  /** Numbers that almost never fall while the host runs. */
+  /** Numeric fields that almost never decrease. */
   readonly growing: ReadonlySet<string>;
-  /** Fields that say nothing: the host's own name or boot, the time, or one value throughout. */
+  /** Uninformative fields, which are not printed: the host's own name or boot number, the time, or a constant. */
   readonly silent: ReadonlySet<string>;
 };
 
-/** These say why a state changed, and the others what kind of event a report is. */
+/** Names of fields that give the reason for a state change. The other names in VERBS give the type of an event. */
 const VERBS_OF_STATE: readonly string[] = ["name", "step", "cause"];
 const VERBS: readonly string[] = [...VERBS_OF_STATE, "kind", "type", "event", "action", "stage"];
 const SUBJECTS: readonly string[] = ["key", "peer", "about"];
 const OF_HOST: readonly string[] = ["host", "incarnation", "atUs", "timeUs", "nowUs"];
-/** With fewer reports, a field that never changes may still be news. */
+/** Minimum number of reports before an unchanging field is treated as a constant and hidden. */
 const CONSTANT_MIN = 10;
 
 type Observation = Report & { readonly fields: Fields };
@@ -56,18 +65,21 @@ export function isNumber(text: string | undefined): boolean {
   return text !== undefined && /^-?\d+(\.\d+)?$/.test(text);
 }
 
-/** A value from a small vocabulary, such as a role, as opposed to a name or a number. */
+/** True if `text` looks like an enumerated value, such as a role, as opposed to an id or a number. */
 export function isWord(text: string | undefined): boolean {
   return text !== undefined && text !== "null" && /^[a-zA-Z][a-zA-Z_ -]*$/.test(text);
 }
 
-/** `isCommon`: the kind is one of several, and is reported in a large share of all steps. */
+/**
+ * Infers the behaviour of one kind of observation. `isCommon` is true if there are several kinds, and this kind occurs
+ * in a large share of all steps.
+ */
 function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
   const names = [...new Set(reports.flatMap(({ fields }) => Object.keys(fields)))];
   const ofHosts = [...groupedBy(reports, ({ host }) => host).values()];
   const isVerb = (name: string): boolean =>
     reports.filter(({ fields }) => isWord(fields[name])).length >= reports.length * 0.85;
-  // In a log of inputs the verb is a part of the input: `input.kind`.
+  // In an observation that logs inputs, the field that names the step is nested in the input, as in `input.kind`.
   const inner = isCommon ? names.filter((name) => /^\w+\.(kind|type|name)$/.test(name)) : [];
   const verb = [...VERBS, ...inner].find(isVerb) ?? null;
   const input = verb !== null && inner.includes(verb) ? verb.slice(0, verb.indexOf(".") + 1) : null;
@@ -88,7 +100,8 @@ function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
     SUBJECTS.find((name) => others.includes(name)) ?? others.find((name) => isRecurring(ofHosts, name)) ?? null;
   const series = [...groupedBy(reports, ({ host, fields }) => `${host} ${fields[subject ?? ""]}`).values()];
   const counts = others.filter((name) => name !== subject).map((name) => ({ name, ...changesOf(series, name) }));
-  // An object that is null in some reports has a field of its own name there.
+  // True for a field of a nullable object. Where that object is null, the report has a field with the object's own
+  // name.
   const isOptional = (name: string): boolean => names.some((other) => name.startsWith(`${other}.`));
   const isList = (name: string): boolean => reports.every(({ fields }) => fields[name]?.startsWith("[") === true);
   const isAlways = (name: string): boolean =>
@@ -122,10 +135,16 @@ function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
   };
 }
 
-/** Over the `pairs` of consecutive reports that end with the field; `ends`: how often the next report lacks it. */
+/**
+ * Statistics of one field over consecutive reports. `pairs` counts the pairs whose second report has the field, and
+ * `ends` those in which the field disappears.
+ */
 type Changes = { pairs: number; changes: number; rises: number; falls: number; ends: number };
 
-/** A state changes in few fields at a time, and its numbers do not go up and down. Lists and counters are states. */
+/**
+ * True if the varying fields suggest separate events rather than a state. A state changes in few fields at a time, and
+ * its numbers do not oscillate. Lists and counters count as state.
+ */
 function areEvents(varying: readonly (Changes & { name: string })[], isList: (name: string) => boolean): boolean {
   if (varying.length === 0) return true;
   if (varying.every(({ name, rises, changes }) => isList(name) || rises >= changes * 0.75)) return false;
@@ -154,7 +173,9 @@ function changesOf(series: readonly (readonly Observation[])[], name: string): C
   return count;
 }
 
-/** The field holds names, and a host often comes back to one that it has had before. */
+/**
+ * True if field `name` holds ids, and hosts often return to an earlier id. Such a field is the subject of its reports.
+ */
 function isRecurring(ofHosts: readonly (readonly Observation[])[], name: string): boolean {
   let returns = 0;
   let total = 0;

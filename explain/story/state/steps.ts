@@ -1,4 +1,7 @@
-/** A run as steps: all that one host did in one event, with what made it act, what it reported and what it sent. */
+/**
+ * Groups a run into steps. A step is everything that one host did in one event: what triggered it, what it reported and
+ * what it sent.
+ */
 import { counted } from "../../../runtime/text/numbers.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, isOfFile, isRecord, type RecordOf, typed } from "../../../sim/trace-records.ts";
@@ -14,11 +17,14 @@ export type Step = {
   readonly event: number;
   readonly timeUs: number;
   readonly host: string;
-  /** What arrived: a message's type, or "data" on a connection. Null for a timer, a boot or the disk. */
+  /**
+   * The input that triggered the step. `type` is a message's type, or "data" on a connection. Null for a timer, a boot
+   * or a disk completion.
+   */
   received: { readonly type: string; readonly from: string; readonly isCopy: boolean } | null;
-  /** The last record in which a client invokes or completes an operation. */
+  /** The step's last record in which a client invokes or completes an operation. Null if there is none. */
   operation: RecordOf<`client.${"invoke" | "ok" | "fail" | "info"}`> | null;
-  /** These are the first reports since the host restarted. */
+  /** True if this step has the host's first reports since it restarted. */
   isAfterRestart: boolean;
   readonly facts: Fact[];
   readonly sent: { readonly type: string; readonly to: string }[];
@@ -26,7 +32,10 @@ export type Step = {
 
 const OF_MACHINE = /^(host\.(kill|power-loss|pause|resume|wipe|stop|upgrade)|disk\.harm|nemesis\.quarantine)$/;
 
-/** The steps up to and with the record `end`, and the reader, which knows the state of each host at that point. */
+/**
+ * Returns the steps up to and including trace record `end`, and a reader that holds the state of each host at that
+ * point.
+ */
 export function stepsOf(
   recording: Recording,
   habits: ReadonlyMap<string, Habit>,
@@ -75,11 +84,13 @@ export function stepsOf(
   return { steps, reader };
 }
 
-/** What the record says of a machine, its disk or its log; null for any other record. */
+/**
+ * Returns the fact in trace record `at` if it is a machine event, a disk failure or a log line. Otherwise returns null.
+ */
 export function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (path: string) => boolean): Fact | null {
   const record = typed(trace)[at]!;
   const { action, data } = record;
-  // A fault has a line of its own, so it is not given as the reason.
+  // Omit the reason of a crash that a fault caused, because the fault has its own line.
   const isOfFault = (action === "host.kill" || action === "host.power-loss") && data.reason === "fault";
   if (OF_MACHINE.test(action) || (action === "host.boot" && data.incarnation !== 1))
     return notice(action, describeRecord(isOfFault ? { ...record, data: {} } : record));
@@ -104,14 +115,17 @@ export function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (
   return hasFailed ? notice(`${action} fails`, describeRecord(record)) : null;
 }
 
-/** Whether two writes of one event belong to one line, or to one object or stack that is printed over several. */
+/** True if the printed text `next` continues `write`: they form one line, or one multi-line object or stack trace. */
 function isContinued(write: TraceRecord | undefined, next: TraceRecord | undefined): write is RecordOf<"host.print"> {
   if (!isRecord(write, "host.print") || !isRecord(next, "host.print")) return false;
   if (write.data.isPartial !== true && !/^[\s}\]]/.test(next.data.text)) return false;
   return write.event === next.event && write.host === next.host && write.data.stream === next.data.stream;
 }
 
-/** Whether the host's state changed or it reported something, as opposed to passing messages and naming steps. */
+/**
+ * True if the step changed the host's state or reported an event, as opposed to only passing messages and naming
+ * protocol steps.
+ */
 export function isChange({ facts }: Pick<Step, "facts">): boolean {
   return facts.some(({ sort }) => sort !== "step");
 }
