@@ -18,7 +18,7 @@ import { counted } from "../runtime/text/numbers.ts";
 import { storingHosts } from "./story/lines/file-lines.ts";
 import { withLibraryCalls } from "./story/lines/library-calls.ts";
 import { withSources } from "./story/lines/sources.ts";
-import { type Contrast, FAULTS_TOLD_MAX, storyOf } from "./story/story.ts";
+import { type Contrast, FAULTS_DESCRIBED_MAX, storyOf } from "./story/story.ts";
 import { failedIn } from "./story/focus/violation.ts";
 import { withoutFaults } from "../run/without-faults.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
@@ -40,7 +40,7 @@ export type ExplainableRun = {
   readonly controls?: readonly ControlFinding[];
 };
 
-export type AskOptions = {
+export type ExplainOptions = {
   readonly workers: number;
   readonly signal: AbortSignal;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -65,7 +65,7 @@ export function failingIn({ result, history, verdicts, faultWindows }: RunOutcom
 }
 
 /** Explains a run for which `failingIn` is not null. Returns null if `options.signal` aborts the work. */
-export async function explainRun(run: ExplainableRun, options: AskOptions): Promise<Explanation | null> {
+export async function explainRun(run: ExplainableRun, options: ExplainOptions): Promise<Explanation | null> {
   const { workers, signal } = options;
   const batchRunner = new Executor({ entry: run.runnerEntry, signal }).batchRunner({ workers });
   try {
@@ -96,7 +96,7 @@ export function recordWhole({
 export async function explainIn(
   batchRunner: BatchRunner,
   { outcome, scenario, execute, as: recordedAs, controls = [] }: ExplainableRun,
-  { signal, onProgress, hasAllSteps, onRecorded, onTraced }: Omit<AskOptions, "workers">,
+  { signal, onProgress, hasAllSteps, onRecorded, onTraced }: Omit<ExplainOptions, "workers">,
 ): Promise<Explanation | null> {
   // Only the first violation is explained, so stop there even if the original run continued past it.
   const { goesOnAfterMonitors: _, ...as } = { ...recordedAs, ...knownLoopOf(outcome.result) };
@@ -118,7 +118,8 @@ export async function explainIn(
     { onRerun },
   );
   if (explanation === null) return null;
-  const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // A failed run has an invalid property.
+  // A failed run has an invalid property.
+  const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!;
   const contrasts: Contrast[] = [];
   const faults = [...explanation.faults];
   let spent = 0;
@@ -126,7 +127,7 @@ export async function explainIn(
   const needsNoFault = await failsWithoutFaults(batchRunner, as, failing, explanation);
   for (const suspect of needsNoFault ? [] : suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
     if (signal.aborted) return null;
-    if (spent > CONTRAST_EVENTS_MAX || passing === FAULTS_TOLD_MAX) break;
+    if (spent > CONTRAST_EVENTS_MAX || passing === FAULTS_DESCRIBED_MAX) break;
     onProgress?.(`explaining: comparing with the run without fault ${contrasts.length + 1}`);
     const without = await recorded(inputWithout(failing, suspect), { eventsMax: events + CONTRAST_EVENTS_MAX });
     contrasts.push({ suspect, recording: without });
@@ -151,10 +152,10 @@ export async function explainIn(
     heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
   const sourced = withSources(withLibraryCalls(story, recording, scenario.service !== undefined), recording);
   const afterFaults = sourced.findLastIndex(({ part }) => part === "fault") + 1;
-  const told = sourced.toSpliced(afterFaults, 0, ...scriptCaveats(recording.outcome, contrasts));
+  const described = sourced.toSpliced(afterFaults, 0, ...scriptCaveats(recording.outcome, contrasts));
   return {
     ...measured,
-    story: [...origin, ...withScriptSteps(told, recording.outcome.trace, hasAllSteps)],
+    story: [...origin, ...withScriptSteps(described, recording.outcome.trace, hasAllSteps)],
   };
 }
 

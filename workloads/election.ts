@@ -60,7 +60,7 @@ export function election(definition: ElectionDefinition): Scenario {
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {
         const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
-        const ask = opinionOf.bind(null, editionOf(definition, behavioursOn(control.world)).checksLeaderToken);
+        const ask = leaderViewOf.bind(null, editionOf(definition, behavioursOn(control.world)).checksLeaderToken);
         const poll = { name: "leader-elected", ask, problemWith };
         return { ...watch, silently: [polled({ control, context, definition }, poll)] };
       },
@@ -72,9 +72,9 @@ export function election(definition: ElectionDefinition): Scenario {
 const isLeader: Poll<ElectionFunctions>["ask"] = (participant) => participant.read((each) => each.isLeader(), Boolean);
 
 /** One participant's view of who leads. `leader` is absent if the participant has no `leader()` function. */
-type Opinion = { readonly leads: boolean; readonly leader?: PlainJson };
+type LeaderView = { readonly leads: boolean; readonly leader?: PlainJson };
 
-const opinionOf = (needsToken: boolean, participant: Participant<ElectionFunctions>): ReturnType<typeof isLeader> =>
+const leaderViewOf = (needsToken: boolean, participant: Participant<ElectionFunctions>): ReturnType<typeof isLeader> =>
   participant.read(async (functions) => {
     const leads: unknown = await functions.isLeader();
     if (leads === "refused") return leads;
@@ -87,13 +87,13 @@ const opinionOf = (needsToken: boolean, participant: Participant<ElectionFunctio
   });
 
 function problemWith(answers: ReadonlyMap<string, PlainJson>): Problem | null {
-  const opinions = [...answers].map(([host, opinion]) => ({ host, ...(opinion as Opinion) }));
-  const leaders = opinions.filter(({ leads }) => leads).map(({ host }) => host);
+  const views = [...answers].map(([host, view]) => ({ host, ...(view as LeaderView) }));
+  const leaders = views.filter(({ leads }) => leads).map(({ host }) => host);
   if (leaders.length !== 1) {
     const text = leaders.length === 0 ? "no participant leads." : `${leaders.join(" and ")} lead at the same time.`;
     return { text, about: leaders, kinds: [leaders.length === 0 ? "no leader" : "several leaders"] };
   }
-  const wrong = opinions.filter(({ leader }) => leader !== undefined && leader !== leaders[0]);
+  const wrong = views.filter(({ leader }) => leader !== undefined && leader !== leaders[0]);
   if (wrong[0] === undefined) return null;
   const { host, leader } = wrong[0];
   const belief = leader === null ? "knows no leader" : `takes ${JSON.stringify(leader).slice(0, 80)} for the leader`;

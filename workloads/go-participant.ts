@@ -65,7 +65,7 @@ function load(
   };
   let write: (message: object) => void;
   return new Promise((resolve) => {
-    const hear = (message: Greeting | Reply | Callback): void => {
+    const onMessage = (message: Greeting | Reply | Callback): void => {
       if ("version" in message) resolve({ ...loadedOf(message, workload, send, offers), refusal: () => reason });
       else if ("callback" in message) {
         const { callback, text, waiter } = message;
@@ -78,7 +78,7 @@ function load(
       }
     };
     // Each write of the Go program is exactly one JSON message.
-    const device = start(host, neighbors, (bytes) => hear(JSON.parse(Buffer.from(bytes).toString())), offers);
+    const device = start(host, neighbors, (bytes) => onMessage(JSON.parse(Buffer.from(bytes).toString())), offers);
     write = (message) => device(`${JSON.stringify(message)}\n`);
   });
 }

@@ -82,9 +82,9 @@ export function watchHolders(
   context: ScenarioContext,
   rules: HolderGuarantee & WatchOptions & { readonly name: string; readonly permits: number },
 ): Watch {
-  const tenures: (HoldPeriod & OfLock)[] = [];
+  const periods: (HoldPeriod & OfLock)[] = [];
   /** All grants whose fencing tokens are checked, including grants that were lost before `acquire` returned. */
-  const grants: typeof tenures = [];
+  const grants: typeof periods = [];
   const open = new Map<string, { endUs: number }>();
   const asked = new Map<string, OfLock & { readonly askedUs: number }>();
   const end = (host: string, { timeUs }: Moment): void => {
@@ -98,10 +98,10 @@ export function watchHolders(
     if (state === "asks") asked.set(host, { askedUs: timeUs, lock });
     if (state !== "holds") return;
     const fence = token === undefined ? undefined : BigInt(token);
-    const tenure = { holder: host, startUs: timeUs, endUs: timeUs, ...asked.get(host), token: fence };
-    tenures.push(tenure);
-    grants.push(tenure);
-    open.set(host, tenure);
+    const period = { holder: host, startUs: timeUs, endUs: timeUs, ...asked.get(host), token: fence };
+    periods.push(period);
+    grants.push(period);
+    open.set(host, period);
   };
   const endAll = (host: string, moment: Moment): void => {
     for (const each of open.keys()) if (hostOf(each) === host) end(each, moment);
@@ -115,21 +115,22 @@ export function watchHolders(
   const monitor = (name: string, find: () => HolderViolation | null): NonNullable<Watch["monitors"]>[number] => ({
     name,
     verdict: () => {
-      for (const tenure of open.values()) tenure.endUs = control.nowUs;
-      if (tenures.length === 0) return thin(unknownVerdict(name, 0, "no participant ever held"));
+      for (const period of open.values()) period.endUs = control.nowUs;
+      if (periods.length === 0) return thin(unknownVerdict(name, 0, "no participant ever held"));
       const found = find();
-      const judged = tenures.filter(({ token }) => name === rules.name || token !== undefined).length;
+      const judged = periods.filter(({ token }) => name === rules.name || token !== undefined).length;
       return found === null ? validVerdict(name, judged) : violated(name, judged, found);
     },
   });
-  const unresponsiveTimesOf = (holder: string): Interval[] => blindTimes(control, context, hostOf(holder), rules);
+  const unresponsiveTimesOf = (holder: string): Interval[] =>
+    unresponsiveTimes(control, context, hostOf(holder), rules);
   const all = [
-    monitor(rules.name, () => inEachLock(tenures, (own) => firstOverlap(own, { ...rules, unresponsiveTimesOf }))),
+    monitor(rules.name, () => inEachLock(periods, (own) => firstOverlap(own, { ...rules, unresponsiveTimesOf }))),
     monitor("fencing-tokens", () => inEachLock(grants, (own) => firstBadToken(own, rules.name === "one-leader"))),
   ];
   const holders = (): string[] => [...new Set([...open.keys()].map(hostOf))].sort();
   const monitors = rules.hasMonitors ? all : [];
-  return { monitors, targets: { holder: holders }, counts: () => ({ grants: tenures.length }) };
+  return { monitors, targets: { holder: holders }, counts: () => ({ grants: periods.length }) };
 }
 
 /** Checks each named lock separately with `find`, and returns the earliest violation, or null. */
@@ -158,7 +159,12 @@ export function violated(
  * Returns the intervals in which `host` could not have noticed losing the lock: while its process was blocked and,
  * without a lease, while a fault may have cut it off.
  */
-function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, rules: HolderGuarantee): Interval[] {
+function unresponsiveTimes(
+  control: Control,
+  { nodes }: ScenarioContext,
+  host: string,
+  rules: HolderGuarantee,
+): Interval[] {
   return injectedFaults(control).flatMap((fault) => {
     const { kind, planned, hosts, startUs, endUs } = fault;
     const isOwn = hosts.includes(host);
@@ -178,13 +184,13 @@ function blindTimes(control: Control, { nodes }: ScenarioContext, host: string, 
  * any host).
  */
 export function faultTimes(control: Control, affected?: readonly string[]): Interval[] {
-  return injectedFaults(control).flatMap((fault) => (isInTheWay(fault, affected) ? withAftermath(fault) : []));
+  return injectedFaults(control).flatMap((fault) => (mayAffect(fault, affected) ? withAftermath(fault) : []));
 }
 
 /**
  * True if the fault may affect one of the `affected` hosts (by default, any host). A clock fault can affect every host.
  */
-export function isInTheWay({ kind, hosts }: InjectedFault, affected?: readonly string[]): boolean {
+export function mayAffect({ kind, hosts }: InjectedFault, affected?: readonly string[]): boolean {
   return hosts.length === 0 || familyOf(kind) === "clock" || hosts.some((host) => affected?.includes(host) ?? true);
 }
 

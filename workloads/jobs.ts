@@ -15,7 +15,7 @@ export class Jobs implements Monitor<{ job: Event }> {
   readonly name: string;
   readonly violations: Violation[] = [];
   readonly listens = {
-    job: (event: Event, moment: Moment): void => this.#hear(event, moment),
+    job: (event: Event, moment: Moment): void => this.#onEvent(event, moment),
     "host.down": (host: string): void => {
       if ((this.#running.get(host) ?? 0) > 0) this.kills++;
       this.#running.delete(host);
@@ -76,7 +76,7 @@ export class Jobs implements Monitor<{ job: Event }> {
    * Returns a message if some queue has finished no job that was enqueued after healing, or else null. Even a queue
    * that may lose jobs must deliver some.
    */
-  standstill(names: readonly Name[]): string | null {
+  stalledQueue(names: readonly Name[]): string | null {
     const handled = [...this.#jobs].flatMap(([job, { finished }]) => (job.startsWith("last") && finished) || []);
     const still = names.filter((name) => !handled.some(({ queue }) => queue === name));
     if (still.length === 0) return null;
@@ -88,7 +88,7 @@ export class Jobs implements Monitor<{ job: Event }> {
     return [...this.#jobs].filter(([, stages]) => stages.enqueued && !stages[goal]);
   }
 
-  #hear({ job, stage, queue }: Event, moment: Moment): void {
+  #onEvent({ job, stage, queue }: Event, moment: Moment): void {
     const seen = this.#jobs.get(job) ?? {};
     const violate = (message: string, kind: string): number =>
       this.violations.push({ message, timeUs: moment.timeUs, about: [`"${job}"`], kinds: [kind] });

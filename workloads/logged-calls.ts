@@ -49,7 +49,7 @@ type Policy = {
   readonly expectedErrors: readonly (string | RegExp)[];
   readonly conflicts: readonly RegExp[];
   /** True if a participant makes several calls at once in this run. */
-  readonly isCrowded: boolean;
+  readonly hasConcurrentCalls: boolean;
   readonly excusesByFacts: boolean;
   readonly classifiesByFacts: boolean;
 };
@@ -95,7 +95,7 @@ export function loggerOf(definition: Definition<never>, parts: CallLogOptions & 
     exempt: [...waiting, "atRest"],
     expectedErrors,
     conflicts: [rulesOf(context).excusesNeedFacts ? CONFLICT : ABORTED_TRANSACTION, ...conflicts],
-    isCrowded: ["hasBursts", "isOpenLoop", "hasBulk"].some((name) => context.settings[name] === true),
+    hasConcurrentCalls: ["hasBursts", "isOpenLoop", "hasBulk"].some((name) => context.settings[name] === true),
     excusesByFacts: behavioursOf(context.settings).excusesByFacts,
     classifiesByFacts: rulesOf(context).excusesNeedFacts && behavioursOf(context.settings).classifiesByFacts,
   });
@@ -152,7 +152,7 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   // wording and ignores the call's own timers.
   log.end(call, isExpected ? "ended" : namesTimeout ? "timed-out" : "threw");
   const isAllowed = policy.exempt.includes(f) || (policy.excusesByFacts && call.hasTimedOut && mayWait.includes(f));
-  const blamesLoad = policy.isCrowded && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
+  const blamesLoad = policy.hasConcurrentCalls && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
   const mayHaveConflict = hasFacts && !isExpected && !isAllowed && !namesTimeout && log.isFaultFree;
   const hasMetConflict = mayHaveConflict && log.activity.hasMetConflict(call);
   if (hasMetConflict) log.conflicts.add(describe(error));

@@ -5,7 +5,7 @@ import { familyOf } from "../nemesis/kinds/registry.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
-import { isInTheWay, withAftermath } from "./holder-watch.ts";
+import { mayAffect, withAftermath } from "./holder-watch.ts";
 import type { LeftOut } from "./stress.ts";
 
 /** Reports durability as untested if a program writes to disk, but the test makes no claim of durability. */
@@ -19,7 +19,7 @@ export const NO_DURABILITY: LeftOut[number] = {
  * fault followed them.
  */
 export function storedUntilUs(control: Control, context: ScenarioContext, host: string, boundUs: number): number {
-  const calm = without({ startUs: 0, endUs: control.nowUs }, hindrances(control, context, host));
+  const calm = without({ startUs: 0, endUs: control.nowUs }, writeDelays(control, context, host));
   return (calm.findLast(({ startUs, endUs }) => endUs - startUs >= boundUs)?.endUs ?? 0) - boundUs;
 }
 
@@ -27,10 +27,10 @@ export function storedUntilUs(control: Control, context: ScenarioContext, host: 
  * Returns the intervals in which a fault may have delayed the writes of `host`. Faults on other nodes count too, since
  * it may store its edits there.
  */
-function hindrances(control: Control, { nodes }: ScenarioContext, host: string): Interval[] {
+function writeDelays(control: Control, { nodes }: ScenarioContext, host: string): Interval[] {
   const isAlone = nodes.every((node) => node === host);
   let chain: Interval = { startUs: 0, endUs: -1 };
-  const faults = injectedFaults(control).filter((fault) => isInTheWay(fault, [host, ...nodes]));
+  const faults = injectedFaults(control).filter((fault) => mayAffect(fault, [host, ...nodes]));
   return faults.flatMap((fault) => {
     const { kind } = fault;
     if (isAlone && (familyOf(kind) === "network" || kind === "kill" || kind === "power-loss")) return [];

@@ -53,12 +53,12 @@ export function membership(definition: MembershipDefinition): Scenario {
           return problems[0] === undefined ? null : { ...problems[0], kinds: problems.flatMap(({ kinds }) => kinds) };
         };
         const silently = [polled(stage, { name: "live-members-seen", ask, problemWith })];
-        const mortals = clients.filter((host) => !isSpared(definition.faults?.spared, "kill", host));
-        if (!participantKindsOf(definition, true).includes("kill") || mortals.length === 0) return { silently };
+        const killable = clients.filter((host) => !isSpared(definition.faults?.spared, "kill", host));
+        if (!participantKindsOf(definition, true).includes("kill") || killable.length === 0) return { silently };
         const begin = (): readonly string[] => {
           // If a participant is already down, kill none, because losing another could break the majority.
           if (running(control, clients).length < clients.length) return running(control, clients);
-          const victim = control.random("victim").pick(mortals);
+          const victim = control.random("victim").pick(killable);
           control.host(victim).isHeldDown = true;
           control.kill(victim, "it must leave every view");
           return clients.filter((host) => host !== victim);

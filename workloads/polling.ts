@@ -67,7 +67,8 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
 
   const startRound = (asked: readonly string[]): void => {
     const answers = new Map<string, Answer<PlainJson>>();
-    [round, dueUs] = [answers, control.nowUs + 2 * timeoutUs];
+    round = answers;
+    dueUs = control.nowUs + 2 * timeoutUs;
     for (const host of asked)
       clients.schedule(host, 0, () => {
         const participant = booted.get(context)?.get(host) as Participant<F> | undefined;
@@ -86,7 +87,10 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
   };
   const pending = (): string | null => {
     const { nowUs } = control;
-    if (members === null) [members, firstUs] = [poll.begin?.() ?? context.clients, nowUs];
+    if (members === null) {
+      members = poll.begin?.() ?? context.clients;
+      firstUs = nowUs;
+    }
     // Recompute the running members each time, because a member with a damaged disk may refuse to run at any point.
     const hosts = running(control, members);
     if (round !== null && (hosts.every((host) => round!.has(host)) || nowUs >= dueUs)) {
@@ -97,10 +101,14 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
       const sinceUs = nowUs - firstUs;
       const retryUs = isLate ? sinceUs / 40 : Math.min(sinceUs / 4, withinUs / 20, PAUSE_US.max);
       const pauseUs = problem === null ? STABLE_US / 2 : retryUs;
-      [round, dueUs] = [null, nowUs + Math.max(PAUSE_US.min, pauseUs)];
+      round = null;
+      dueUs = nowUs + Math.max(PAUSE_US.min, pauseUs);
     }
     // At the deadline there is no time left to confirm that the condition is stable, so the latest round decides.
-    if (!isLate && nowUs - firstUs >= withinUs) [isLate, isProven] = [true, problem === null];
+    if (!isLate && nowUs - firstUs >= withinUs) {
+      isLate = true;
+      isProven = problem === null;
+    }
     if (isProven) return null;
     if (round === null && nowUs >= dueUs) startRound(hosts);
     return problem?.text ?? "the result is being confirmed";

@@ -130,7 +130,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
           return publish(participant, PROBE, names[round % names.length]).then(() => ({ type: "ok", value: null }));
         };
         const problemWith = (): Problem | null =>
-          names.flatMap((name) => topics.deafness(running(control, context.clients), name) ?? [])[0] ?? null;
+          names.flatMap((name) => topics.deliveryProblem(running(control, context.clients), name) ?? [])[0] ?? null;
         const poll = { name: "subscribers-hear", ask, problemWith };
         const eventually = [polled({ control, context, definition }, poll)];
         const allArrive = {
@@ -227,14 +227,14 @@ class Topics implements Monitor<{ message: Event }> {
    * Returns a problem unless each subscriber has received a message from every other publisher after healing. Its own
    * messages are not required, since not every system echoes them.
    */
-  deafness(hosts: readonly string[], topic: Name): Problem | null {
+  deliveryProblem(hosts: readonly string[], topic: Name): Problem | null {
     const probes = this.#acknowledged().filter((each) => each.name.startsWith(PROBE) && each.topic === topic);
     if (probes.length === 0)
       return { text: `no publish()${naming("on", topic)} has succeeded.`, kinds: ["no message is published"] };
     const problems = hosts.flatMap((host): Problem[] => {
-      const owed = probes.filter(({ by }) => by.host !== host || hosts.length === 1);
-      const heard = owed.filter((probe) => this.#subscribers.get(`${host} ${topic}`)?.heard.has(probe));
-      const missed = owed.find(({ by }) => !heard.some((each) => each.by.host === by.host));
+      const expected = probes.filter(({ by }) => by.host !== host || hosts.length === 1);
+      const heard = expected.filter((probe) => this.#subscribers.get(`${host} ${topic}`)?.heard.has(probe));
+      const missed = expected.find(({ by }) => !heard.some((each) => each.by.host === by.host));
       if (missed === undefined) return [];
       const [what, kind] =
         heard.length === 0 ? ["nothing", "hears nothing"] : [`nothing from ${missed.by.host}`, "misses one publisher"];

@@ -153,7 +153,7 @@ function watchOf(definition: QueueDefinition, guarantee: (typeof GUARANTEES)[num
     if (guarantee !== "at-most-once") return { monitors, counts, silently: conditions, eventually: conditions };
     const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
     const pending = (): string | null => {
-      const reason = jobs.standstill(namesIn(definition, context));
+      const reason = jobs.stalledQueue(namesIn(definition, context));
       // Include the count of started jobs, because a changing reason shows that a backlog is still moving.
       return reason && loadOf(context) > 1 ? `${reason} Workers have started ${jobs.judged()} others.` : reason;
     };

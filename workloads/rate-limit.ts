@@ -102,7 +102,9 @@ function bursts(limit: number, windowUs: number): Scenario["operations"] {
       settings.chaosUs / Math.max(3, sized({ settings }, CALLS) / (2 * limit + clients.length)),
     );
     const operations: PlannedOperation[] = [];
-    for (let [atUs, pauseUs] = [0, 0]; atUs + pauseUs < settings.chaosUs; ) {
+    let atUs = 0;
+    let pauseUs = 0;
+    while (atUs + pauseUs < settings.chaosUs) {
       const gapUs = random.chance(600_000) ? 1 : random.logarithmic(1, Math.ceil(windowUs / limit));
       const count = random.between(limit + 1, 3 * limit * loadOf({ settings })) + clients.length;
       for (let i = 0; i < count; i++) {

@@ -280,8 +280,8 @@ function invoker(
 function chooseUpdate({ add, remove, updated }: Ledger, records: Records | "refused", id: number): string | undefined {
   if (records === "refused") return undefined;
   const items = [...add.keys()].filter((item) => Object.hasOwn(records, item));
-  const doomed = items.findLast((item) => remove.get(item)?.length && !updated.has(item));
-  const item = doomed ?? items.at(-1 - (id % Math.min(4, items.length)));
+  const removedElsewhere = items.findLast((item) => remove.get(item)?.length && !updated.has(item));
+  const item = removedElsewhere ?? items.at(-1 - (id % Math.min(4, items.length)));
   if (item !== undefined && !updated.has(item)) updated.set(item, Object.keys(records[item]!));
   return item;
 }

@@ -51,7 +51,7 @@ export function statesConverge(
   const sides = [...ofServers, isTaken ? [] : context.clients];
   const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
   const applies = (): boolean => {
-    warnOfLoners(servers.filter(offers), sides);
+    warnOfUncompared(servers.filter(offers), sides);
     return groups().length > 0;
   };
   /**
@@ -108,7 +108,7 @@ function offersOfPart({ control, context }: Stage, host: string): readonly Offer
   return control.host(host).offers.filter(({ [PART_PREFIX]: prefix = "" }) => prefix === partPrefixOf(context));
 }
 
-function warnOfLoners(offering: readonly string[], sides: readonly (readonly string[])[]): void {
+function warnOfUncompared(offering: readonly string[], sides: readonly (readonly string[])[]): void {
   const alone = offering.filter((host) => sides.some((side) => side.length === 1 && side[0] === host));
   if (alone.length > 0 && offering.length > 1)
     warn(`state() is compared only between servers of the same program: ${alone.join(", ")} went unchecked`);

@@ -102,13 +102,13 @@ export function stressed(operations: Scenario["operations"], { bulks = [] }: Str
  * pauses too, so the workload keeps its duration.
  */
 function inBursts(random: Random, operations: readonly PlannedOperation[]): PlannedOperation[] {
-  const states = new Map<number, { left: number; owedUs: number }>();
+  const states = new Map<number, { left: number; deferredUs: number }>();
   return operations.map((operation) => {
     const schedule = operation.isShared ? -1 : operation.process;
-    const { left, owedUs } = states.get(schedule) ?? { left: 0, owedUs: 0 };
-    const afterUs = owedUs + operation.afterUs;
+    const { left, deferredUs } = states.get(schedule) ?? { left: 0, deferredUs: 0 };
+    const afterUs = deferredUs + operation.afterUs;
     const followers = random.chance(BURSTS.beginsPerMillion) ? random.logarithmic(1, BURSTS.lengthMax - 1) : 0;
-    states.set(schedule, left > 0 ? { left: left - 1, owedUs: afterUs } : { left: followers, owedUs: 0 });
+    states.set(schedule, left > 0 ? { left: left - 1, deferredUs: afterUs } : { left: followers, deferredUs: 0 });
     return left > 0 ? { ...operation, afterUs: 0, isConcurrent: true } : { ...operation, afterUs };
   });
 }

@@ -9,7 +9,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { layerOf } from "../../runtime/sources/layers.ts";
 import { wrongRecord } from "../../explain/story/focus/violation.ts";
-import { answersBefore, causalTrace } from "../../explain/trace/causes.ts";
+import { nodeRecordsBefore, causalTrace } from "../../explain/trace/causes.ts";
 import type { Moment } from "./events.ts";
 import type { IsWanted, Probe } from "./probe.ts";
 
@@ -119,7 +119,7 @@ function violationIn(
   };
   // Prefer the node that sent the wrong response to the client that received it, because the node has the state that
   // explains the response.
-  const act = answersBefore(causal, end)[0] ?? end;
+  const act = nodeRecordsBefore(causal, end)[0] ?? end;
   const before = causesOf(act);
   const elsewhere = before.findIndex((at) => trace[at]!.host !== trace[act]!.host);
   const sending = act === end ? [] : before.slice(0, elsewhere < 0 ? undefined : elsewhere);

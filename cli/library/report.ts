@@ -12,7 +12,7 @@ import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
 import { isFate } from "../../sim/fates.ts";
-import { type AskOptions, explainRun, failingIn } from "../../explain/explain-run.ts";
+import { type ExplainOptions, explainRun, failingIn } from "../../explain/explain-run.ts";
 import { describing, recordedOptions, differencesOfNode } from "../open-repro.ts";
 import { type Comparison, nearestHolding, nearestOf, type Variant } from "../report/comparison.ts";
 import { episodesPage } from "../report/html/campaign-data.ts";
@@ -190,7 +190,7 @@ async function traceRepro(target: string, options: ReportOptions): Promise<Trace
 async function explanationOf(
   run: TracedRun,
   options: ReproOptions,
-  onTraced: AskOptions["onTraced"] = () => {},
+  onTraced: ExplainOptions["onTraced"] = () => {},
 ): Promise<PageExplanation | null> {
   if (failingIn(run.outcome) === null) return null;
   const timeout = AbortSignal.timeout(EXPLAIN_MS_MAX);

@@ -37,18 +37,18 @@ const STEPS = 4;
  * Maximum number of bisection probes after the initial samples. A million events need 17; the rest allow for a second
  * rise.
  */
-const LOOKS_MAX = 20;
+const PROBES_MAX = 20;
 
 /** Reruns per probe. A probe only has to show which half to search; the result is then confirmed with more reruns. */
-export const LOOK_FUTURES = 8;
+export const PROBE_FUTURES = 8;
 /**
  * Minimum rise of the failing share between two probes. With so few reruns per probe, a smaller rise is mostly chance.
  */
-const RISE_MIN = 3 / LOOK_FUTURES;
+const RISE_MIN = 3 / PROBE_FUTURES;
 
 /** Returns how many reruns the search for the deciding event needs if the failing share rises at a single event. */
 export function rerunsToDecide(events: number): number {
-  return LOOK_FUTURES * (STEPS - 1 + Math.ceil(Math.log2(Math.max(1, events / STEPS))));
+  return PROBE_FUTURES * (STEPS - 1 + Math.ceil(Math.log2(Math.max(1, events / STEPS))));
 }
 
 /**
@@ -82,7 +82,7 @@ export async function decide(
     const event = Math.floor((step * events) / STEPS);
     if (!curve.some((point) => point.event === event)) add(event, await futuresAfter(event + 1, 0));
   }
-  for (let looks = 0; looks < LOOKS_MAX; looks++) {
+  for (let probes = 0; probes < PROBES_MAX; probes++) {
     const [low, high] = steepest(curve);
     if (riseOf([low, high]) < RISE_MIN) break;
     if (high.event - low.event === 1) return { curve, decision: await confirm(futuresAfter, low, high) };

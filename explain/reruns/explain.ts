@@ -17,13 +17,20 @@ import { isFate } from "../../sim/fates.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type Failing, withFaults } from "../../campaign/shrink/failing.ts";
 import type { BatchRunner, RunsAs } from "../../campaign/shrink/batch-runner.ts";
-import { type CurvePoint, type Decision, decide, type FuturesAfter, LOOK_FUTURES, rerunsToDecide } from "./decision.ts";
-import { type FaultAnswers, neededFaults } from "./faults.ts";
+import {
+  type CurvePoint,
+  type Decision,
+  decide,
+  type FuturesAfter,
+  PROBE_FUTURES,
+  rerunsToDecide,
+} from "./decision.ts";
+import { type FaultAnalysis, neededFaults } from "./faults.ts";
 import { type Effort, Futures, Interrupted, type RerunOptions, type Share, UNMEASURED } from "./futures.ts";
-import { isTelling } from "./without.ts";
+import { isConclusive } from "./without.ts";
 
 /** Why a run failed, measured by running it under other schedules (docs/campaigns/explaining.md). */
-export type Explanation = FaultAnswers & {
+export type Explanation = FaultAnalysis & {
   /** The share of fully reseeded reruns that fail, with every fault that was injected before the violation. */
   readonly whole: Share;
   /**
@@ -89,7 +96,7 @@ export type Subject = {
  * A failure is rare if less than this share of fully reseeded reruns fails. Differences between such small counts are
  * chance, and say nothing about a fault.
  */
-const TELLING = 0.4;
+const RARE_SHARE = 0.4;
 
 /**
  * Share of the rerun budget that the search for the deciding event may use. The search is expensive, and often finds
@@ -140,26 +147,28 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   const search = (): ReturnType<typeof decide> => {
     const isAffordable = futures.affords(rerunsToDecide(events) + 2 * whole.of, SEARCH_SHARE);
     const after: FuturesAfter = async (atEvent, round) =>
-      isAffordable ? futures.ask({}, () => atEvent, round === 0 ? { countMax: LOOK_FUTURES } : { round }) : UNMEASURED;
+      isAffordable
+        ? futures.measure({}, () => atEvent, round === 0 ? { countMax: PROBE_FUTURES } : { round })
+        : UNMEASURED;
     return decide(after, whole, events, trace);
   };
   // Reruns of a rare failure must keep its deciding event, so search for that event first. Removing a fault may delay
   // the deciding event, so the reruns are reseeded at different later events.
-  const early = hasFaults && whole.failed < whole.of * TELLING ? await search() : null;
+  const early = hasFaults && whole.failed < whole.of * RARE_SHARE ? await search() : null;
   const decided = early === null || early.decision === null ? null : early.decision.event + 1;
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);
-  const all = decided === null ? whole : await futures.ask({}, begin);
-  const compare = async (changes: Parameters<Futures["ask"]>[0]): Promise<Share> =>
-    isTelling(all, all) ? futures.ask(changes, begin) : UNMEASURED;
+  const all = decided === null ? whole : await futures.measure({}, begin);
+  const compare = async (changes: Parameters<Futures["measure"]>[0]): Promise<Share> =>
+    isConclusive(all, all) ? futures.measure(changes, begin) : UNMEASURED;
   // A no-op in a fault's place separates the fault's effect from the shift in timing that its removal causes. Fully
   // reseeded reruns do not need this test.
-  const ask = async (changed: Plan, hasDummy = false): Promise<Share> =>
+  const measure = async (changed: Plan, hasDummy = false): Promise<Share> =>
     hasDummy && decided === null ? UNMEASURED : compare({ plan: changed });
-  const answers = await neededFaults(plan, all, ask);
+  const analysis = await neededFaults(plan, all, measure);
   const messages =
     others.length === choices.length ? {} : { messages: { with: all, without: await compare({ choices: others }) } };
   const { curve, decision } = early ?? (await search());
   const wrong = firstWrong(scenario, failing.details);
-  return { whole, curve, decision, ...answers, ...messages, wrong, effort: futures.effort };
+  return { whole, curve, decision, ...analysis, ...messages, wrong, effort: futures.effort };
 }

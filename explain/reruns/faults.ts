@@ -35,7 +35,7 @@ export type Redundancy = {
   readonly alone: readonly Share[];
 };
 
-export type FaultAnswers = {
+export type FaultAnalysis = {
   readonly faults: readonly FaultPart[];
   /**
    * A group of faults that the failure needs only collectively. Null if there is none, or if some fault is needed by
@@ -45,13 +45,13 @@ export type FaultAnswers = {
 };
 
 /** Measures how many reruns fail under `plan`. `hasDummy` is true if a no-op replaces one of its faults. */
-type Ask = (plan: Plan, hasDummy?: boolean) => Promise<Share>;
+type Measure = (plan: Plan, hasDummy?: boolean) => Promise<Share>;
 
 /** Finds the needed faults by bisecting the plan. `all` is the share of reruns that fail with every fault present. */
-export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<FaultAnswers> {
+export async function neededFaults(plan: Plan, all: Share, measure: Measure): Promise<FaultAnalysis> {
   const parts: FaultPart[] = [];
   const without = (group: readonly number[]): Promise<Share> =>
-    ask(planWithout(plan, (_, index) => group.includes(index)));
+    measure(planWithout(plan, (_, index) => group.includes(index)));
   const part = (index: number, share: Share, withDummy: Share | null): FaultPart => {
     const isNeeded = withDummy !== null && isClearlyLess(withDummy.of === 0 ? share : withDummy, all);
     return { index, kind: plan.faults[index]!.kind, with: all, without: share, withDummy, isNeeded };
@@ -70,7 +70,7 @@ export async function neededFaults(plan: Plan, all: Share, ask: Ask): Promise<Fa
     if (group.length === 1) {
       const [index] = group;
       const dummies = plan.faults.map((fault, i) => (i === index ? { ...fault, isDummy: true } : fault));
-      parts.push(part(index!, share, await ask({ ...plan, faults: dummies }, true)));
+      parts.push(part(index!, share, await measure({ ...plan, faults: dummies }, true)));
       return true;
     }
     const middle = group.length >> 1;

@@ -31,10 +31,10 @@ export type RerunOptions = {
   readonly onRerun?: (reruns: number, spent: number) => void;
 };
 
-/** Reruns per measurement. Fewer are used if the budget would otherwise allow fewer than QUESTIONS_MIN measurements. */
+/** Reruns per measurement. Fewer are used if necessary for the budget to allow MEASUREMENTS_MIN measurements. */
 const FUTURES = 20;
 const FUTURES_MIN = 5;
-const QUESTIONS_MIN = 5;
+const MEASUREMENTS_MIN = 5;
 /**
  * The default rerun budget. It counts events rather than time, so that the explanation is the same on every machine and
  * with any number of workers.
@@ -60,7 +60,7 @@ export const UNMEASURED: Share = { failed: 0, of: 0 };
 export class Interrupted extends Error {}
 
 type Changes = Pick<RunInput, "plan" | "choices">;
-type Asking = { readonly round?: number; readonly countMax?: number };
+type MeasureOptions = { readonly round?: number; readonly countMax?: number };
 
 /**
  * Measures how often reseeded reruns of one failing run also fail, within a budget. Its methods may throw Interrupted.
@@ -90,7 +90,8 @@ export class Futures {
     // A rerun that never ends must not take the whole budget.
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
     const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };
-    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!; // A failed run has an invalid property.
+    // A failed run has an invalid property.
+    this.#property = failing.details.result.properties.find(({ verdict }) => verdict === "invalid")!;
     const sought = seeking(bounded, this.#property.name, failing);
     this.#as = { ...sought, untilUs: Math.max(sought.untilUs, RERUN_US_MIN) };
     this.#onRerun = onRerun;
@@ -107,7 +108,7 @@ export class Futures {
   async whole(): Promise<Share> {
     if (costOf(1, this.#failing.details.result.events) * FUTURES_MIN * 2 > this.#costMax) return this.#unmeasured();
     const first = await this.#failed({}, () => 1, 0, FUTURES_MIN);
-    const affordable = Math.floor(this.#costMax / QUESTIONS_MIN / this.#costOfOne);
+    const affordable = Math.floor(this.#costMax / MEASUREMENTS_MIN / this.#costOfOne);
     const wanted = first < FUTURES_MIN ? FUTURES : Math.min(FUTURES, Math.floor(CERTAIN_COST_MAX / this.#costOfOne));
     this.#count = Math.max(FUTURES_MIN, Math.min(wanted, affordable));
     this.#isCutShort = this.#count < wanted;
@@ -118,10 +119,10 @@ export class Futures {
    * Measures how many reruns fail with these changes to the input. `begin` returns the event at which each rerun is
    * reseeded. Each `round` uses different seeds. Returns 0 of 0 if the reruns would exceed the budget.
    */
-  async ask(
+  async measure(
     changes: Changes,
     begin: (future: number) => number,
-    { round = 0, countMax = FUTURES }: Asking = {},
+    { round = 0, countMax = FUTURES }: MeasureOptions = {},
   ): Promise<Share> {
     const count = Math.min(this.#count, countMax);
     if (!this.affords(count)) return this.#unmeasured();

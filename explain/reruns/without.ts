@@ -19,18 +19,18 @@ export type Suspect = readonly number[] | "messages";
  * Minimum number of failing reruns for a comparison. Below it, the shares with and without a fault differ only by
  * chance.
  */
-const TELLING_MIN = 3;
+const CONCLUSIVE_FAILURES_MIN = 3;
 
 /**
  * True if enough reruns failed with all faults, and the reruns without a fault were made, so that the two shares can be
  * compared.
  */
-export function isTelling(all: Explanation["whole"], without: Explanation["whole"]): boolean {
-  return all.failed >= TELLING_MIN && without.of > 0;
+export function isConclusive(all: Explanation["whole"], without: Explanation["whole"]): boolean {
+  return all.failed >= CONCLUSIVE_FAILURES_MIN && without.of > 0;
 }
 
 /** Returns the plan indexes of the faults that were injected before the failure. */
-export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
+export function injectedBeforeFailure(outcome: RunOutcome): readonly number[] {
   const wrongUs = violationUs(outcome) ?? Number.POSITIVE_INFINITY;
   return recordsOf(outcome.trace, "nemesis.strike").flatMap(({ timeUs, data }) =>
     timeUs <= wrongUs ? data.fault : [],
@@ -42,15 +42,15 @@ export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
  * first, followed by the injected faults with inconclusive reruns, latest first.
  */
 export function suspectsOf({ faults, redundant, messages }: Explanation, outcome: RunOutcome): readonly Suspect[] {
-  const struck = struckBeforeFailure(outcome);
-  const needed = struck.filter((index) => faults[index]!.isNeeded);
-  const open = struck.filter(
-    (index) => !needed.includes(index) && !isTelling(faults[index]!.with, faults[index]!.without),
+  const injected = injectedBeforeFailure(outcome);
+  const needed = injected.filter((index) => faults[index]!.isNeeded);
+  const open = injected.filter(
+    (index) => !needed.includes(index) && !isConclusive(faults[index]!.with, faults[index]!.without),
   );
   const hasMessages =
     messages !== undefined &&
-    (isClearlyLess(messages.without, messages.with) || !isTelling(messages.with, messages.without));
-  const group = redundant?.faults.filter((index) => struck.includes(index)) ?? [];
+    (isClearlyLess(messages.without, messages.with) || !isConclusive(messages.with, messages.without));
+  const group = redundant?.faults.filter((index) => injected.includes(index)) ?? [];
   return [
     ...(hasMessages ? ["messages" as const] : []),
     ...(group.length > 0 ? [group] : [...needed, ...open.reverse()].map((index) => [index])),

@@ -5,7 +5,7 @@
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 import type { Explanation } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
-import { isTelling, type Suspect, struckBeforeFailure } from "../reruns/without.ts";
+import { isConclusive, type Suspect, injectedBeforeFailure } from "../reruns/without.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
 import { KEPT_DOWN } from "../../nemesis/execute/stage.ts";
@@ -24,7 +24,7 @@ import {
 import { describeFates } from "../trace/fates.ts";
 import { counted } from "../../runtime/text/numbers.ts";
 import { ownType } from "../trace/rpc-calls.ts";
-import { groupedBy } from "./state/habits.ts";
+import { groupedBy } from "./state/schemas.ts";
 import { listed, ms } from "./lines/words.ts";
 import { unplannedIn } from "../../run/unplanned-faults.ts";
 
@@ -93,7 +93,7 @@ function neededSentence(suspect: Suspect, explanation: Explanation, outcome: Run
 export function neededSentences(suspects: readonly Suspect[], explanation: Explanation, outcome: RunOutcome): string[] {
   const isOfOneRun = (suspect: Suspect): boolean => {
     const parts = suspect === "messages" ? [explanation.messages!] : suspect.map((i) => explanation.faults[i]!);
-    return parts.every((part) => !isTelling(part.with, part.without));
+    return parts.every((part) => !isConclusive(part.with, part.without));
   };
   const { controlSeed } = explanation;
   const needed = suspects.filter((each) => !isOfOneRun(each)).map((each) => neededSentence(each, explanation, outcome));
@@ -116,29 +116,29 @@ export function neededSentences(suspects: readonly Suspect[], explanation: Expla
 }
 
 /**
- * Returns the text about the faults other than `told`, which are already described. Returns null if there is nothing to
- * add.
+ * Returns the text about the faults other than `described`, which already have their sentences. Returns null if there
+ * is nothing to add.
  */
 export function otherFaultsSentence(
-  told: readonly Suspect[],
+  described: readonly Suspect[],
   explanation: Explanation,
   outcome: RunOutcome,
 ): string | null {
   const { faults, whole, needsNoFault } = explanation;
-  if (needsNoFault && struckBeforeFailure(outcome).length > 0)
+  if (needsNoFault && injectedBeforeFailure(outcome).length > 0)
     return outcome.result.properties.some(({ name, verdict }) => name === SCRIPT_PROPERTY && verdict === "invalid")
       ? "The same line of the script also fails without any fault, perhaps with other values."
       : "Needs no fault: the same input fails in the same way without any.";
-  const struck = struckBeforeFailure(outcome).map((index) => faults[index]!);
-  const others = struck.filter(
-    ({ index }) => !told.some((suspect) => suspect !== "messages" && suspect.includes(index)),
+  const injected = injectedBeforeFailure(outcome).map((index) => faults[index]!);
+  const others = injected.filter(
+    ({ index }) => !described.some((suspect) => suspect !== "messages" && suspect.includes(index)),
   );
-  const fates = told.includes("messages") ? null : describeFates(outcome.result.input.choices);
+  const fates = described.includes("messages") ? null : describeFates(outcome.result.input.choices);
   if (others.length === 0 && fates === null) {
     const unplanned = unplannedIn(outcome).map(({ kind, startUs }) => `${kind} at ${ms(startUs)}`);
     if (unplanned.length > 0)
       return `The scenario itself injects ${listed(unplanned)}. Use scripted() to learn whether the failure needs that.`;
-    if (told.length > 0) return null;
+    if (described.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
     // A shrunk run often depends on exact timing although its bug occurs often, so the text refers only to this run.
@@ -153,15 +153,15 @@ export function otherFaultsSentence(
   const placed = ({ index, kind }: (typeof others)[number]): string =>
     kind + whereText(plannedStrikes([index], outcome.trace)[0]!, outcome);
   const named = (parts: typeof others): string =>
-    `${counted(parts.length, told.length > 0 ? "other fault" : "fault")} (${listed(parts.map(placed))})`;
+    `${counted(parts.length, described.length > 0 ? "other fault" : "fault")} (${listed(parts.map(placed))})`;
   const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
   const effective = others.filter((part) => !idle.includes(part));
   const needed = effective.filter(({ isNeeded }) => isNeeded);
-  const untold = effective.filter((part) => !part.isNeeded && !isTelling(part.with, part.without));
-  const tried = untold.filter((part) => part.failsWithout);
-  const open = untold.filter((part) => !part.failsWithout);
+  const inconclusive = effective.filter((part) => !part.isNeeded && !isConclusive(part.with, part.without));
+  const tried = inconclusive.filter((part) => part.failsWithout);
+  const open = inconclusive.filter((part) => !part.failsWithout);
   const any = tried.length > 1 ? "any one of" : "the";
-  const spare = effective.filter((part) => !needed.includes(part) && !untold.includes(part));
+  const spare = effective.filter((part) => !needed.includes(part) && !inconclusive.includes(part));
   return [
     ...(needed.length === 0 ? [] : [`Also needs ${named(needed)}.`]),
     ...(spare.length === 0 ? [] : [`Reruns also fail without the ${named(spare)}.`]),

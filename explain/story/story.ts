@@ -14,11 +14,11 @@ import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/engine
 import { typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";
-import { isTelling, type Suspect } from "../reruns/without.ts";
+import { isConclusive, type Suspect } from "../reruns/without.ts";
 import { firstDifference } from "./state/difference.ts";
 import { hasEffect, neededSentences, otherFaultsSentence, plannedStrikes, strikesOf } from "./faults.ts";
 import { focusOf } from "./focus/focus.ts";
-import { habitsOf } from "./state/habits.ts";
+import { inferSchemas } from "./state/schemas.ts";
 import { lostUpdateSteps } from "./requests/lost-update.ts";
 import { type Failure, isNarratedIn, type Mark, reportsState, stepsTo } from "./selection/pipeline.ts";
 import { serviceFindings } from "./requests/service.ts";
@@ -32,7 +32,7 @@ import { DECISIVE, ms, STEPS_MAX, stepText } from "./lines/words.ts";
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
 
 const ADVICE = "The programs report no state. host.observe, or a guest's option `channels`, adds it to these steps.";
-export const FAULTS_TOLD_MAX = 3;
+export const FAULTS_DESCRIBED_MAX = 3;
 
 /** Sentences for one part of the explanation, and labels for the events that they refer to. */
 type Remarks = { readonly texts: readonly string[]; readonly marks: readonly Mark[] };
@@ -55,7 +55,7 @@ export function storyOf(
     ...(explanation.wrong ?? failedIn(outcome)).evidence,
   };
   const { clients, nodes, settings } = contextOf(result.input.settings as Settings, scenario);
-  const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
+  const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_DESCRIBED_MAX);
   const suspects = needed.map(({ suspect }) => suspect);
   const end = wrongRecord(outcome, explanation.wrong);
   const failure = { recording, evidence, heading, end, suspects, clients };
@@ -138,15 +138,15 @@ function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
   const { trace, result } = recording.outcome;
   const isSmall = result.events <= STEPS_MAX;
   if (needed.length === 0 || !(isSmall || reportsState(failure))) return NO_REMARKS;
-  const habits = new Map(
-    [...needed.map((each) => each.recording), recording].flatMap(({ reports }) => [...habitsOf(reports)]),
+  const schemas = new Map(
+    [...needed.map((each) => each.recording), recording].flatMap(({ reports }) => [...inferSchemas(reports)]),
   );
-  const { steps } = stepsOf(recording, habits, end ?? undefined);
+  const { steps } = stepsOf(recording, schemas, end ?? undefined);
   const texts: string[] = [];
   const marks: Mark[] = [];
   for (const { suspect, recording: other } of needed) {
     const fromUs = strikesOf(suspect, trace)[0]?.timeUs ?? 0;
-    const { here, there } = firstDifference(steps, stepsOf(other, habits).steps, new Set(clients), fromUs, isSmall);
+    const { here, there } = firstDifference(steps, stepsOf(other, schemas).steps, new Set(clients), fromUs, isSmall);
     const isHereFirst = here !== null && (there === null || here.timeUs <= there.timeUs);
     if (isHereFirst) marks.push({ ...here, text: needed.length === 1 ? "first difference" : "only with the fault" });
     else if (there !== null)
@@ -162,7 +162,7 @@ function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
 function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): Remarks {
   const { recording, evidence, end } = failure;
   if (end !== null || evidence.sort === "safety" || !reportsState(failure)) return NO_REMARKS;
-  const { steps, reader } = stepsOf(recording, habitsOf(recording.reports));
+  const { steps, reader } = stepsOf(recording, inferSchemas(recording.reports));
   const stall = stallOf(steps, recording.outcome, healedUs);
   const named = focusOf(evidence, recording.outcome.trace, null).hosts;
   const marks = stall.onsets.map((step) => ({ ...step, text: "repeats from here on" }));
@@ -201,9 +201,10 @@ function isNeeded({ suspect, recording }: Contrast, explanation: Explanation, ou
   const part = suspect === "messages" ? explanation.messages! : explanation.faults[suspect[0]!]!;
   const isEffective = suspect === "messages" || suspect.some((fault) => hasEffect(fault, outcome.trace));
   const isGroup = suspect !== "messages" && explanation.redundant !== null;
-  if (isEffective && (isGroup || isTelling(part.with, part.without))) return true;
+  if (isEffective && (isGroup || isConclusive(part.with, part.without))) return true;
   const broken = recording.outcome.result.properties.filter(({ verdict }) => verdict === "invalid");
-  const original = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // A failed run has an invalid property.
+  // A failed run has an invalid property.
+  const original = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!;
   return !broken.some((each) => failsLike(original, each) || each.name === "bounded");
 }
 

@@ -91,7 +91,7 @@ export function recordsBefore({ trace, causes, clients }: CausalTrace, last: num
  * Returns the indexes of the nodes' records that led to the wrong result at client record `end`, latest first. Empty if
  * `end` is not a client's record.
  */
-export function answersBefore(causal: CausalTrace, end: number): readonly number[] {
+export function nodeRecordsBefore(causal: CausalTrace, end: number): readonly number[] {
   const { trace, clients } = causal;
   if (!clients.has(trace[end]!.host)) return [];
   return recordsBefore(causal, end).filter((at) => {

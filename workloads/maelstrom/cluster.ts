@@ -102,7 +102,8 @@ export class Cluster {
     const total = sent.servers + sent.clients;
     const isSurge = total <= test.maxMessages && total - this.#surge.count > test.surgeMax;
     if (isSurge || total > test.maxMessages) {
-      const [limit, sinceUs] = isSurge ? [test.surgeMax, this.#surge.atUs] : [test.maxMessages, 0];
+      const limit = isSurge ? test.surgeMax : test.maxMessages;
+      const sinceUs = isSurge ? this.#surge.atUs : 0;
       host.observe(UNDECIDED, () => this.#storm(host.name, limit, sinceUs));
       return false;
     }

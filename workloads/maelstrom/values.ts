@@ -31,7 +31,8 @@ export function uniqueIds(): Workload {
 
 export function counter({ workload }: Test): Workload {
   // Maelstrom's g-counter is its pn-counter without the negative additions.
-  const [deltaMin, addsPerMillion] = workload === "g-counter" ? [0, 333_333] : [-5, 500_000];
+  const deltaMin = workload === "g-counter" ? 0 : -5;
+  const addsPerMillion = workload === "g-counter" ? 333_333 : 500_000;
   return {
     title: "all nodes arrive at the sum of the additions",
     generator: (random) => () =>

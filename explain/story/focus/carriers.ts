@@ -8,7 +8,7 @@ export type Weights = ReadonlyMap<string, number>;
 const CARRIERS_MAX = 6;
 
 /** True if `value` is distinctive enough to search for. Numbers of up to three digits are not. */
-export function isTelling(value: string): boolean {
+export function isDistinctive(value: string): boolean {
   return !/^\d{1,3}$/.test(value);
 }
 
@@ -30,7 +30,7 @@ export function wordsIn(text: string): Set<string> {
  */
 export function valuesIn(evidence: Evidence): Set<string> {
   const { lines, proof, about = lines.length > 1 ? lines.slice(0, 1) : [] } = evidence;
-  const named = [...wordsIn(about.join(" "))].filter((word) => /\d/.test(word) && isTelling(word));
+  const named = [...wordsIn(about.join(" "))].filter((word) => /\d/.test(word) && isDistinctive(word));
   if (named.length > 0) return new Set(named);
   const repeated = proof.flatMap(({ output }) => repeatedIn(output));
   if (repeated.length > 0) return wordsIn(repeated.join(" "));
@@ -60,7 +60,7 @@ export function weightsOf(values: ReadonlySet<string>, exchanges: readonly Excha
   const words = exchanges.map(({ request, response }) => wordsIn(`${request} ${response}`));
   const weights = [...values].map((value) => {
     const count = words.filter((each) => each.has(value)).length;
-    return [value, count === 0 ? 0 : (isTelling(value) ? 1 : 0.05) / Math.sqrt(count)] as const;
+    return [value, count === 0 ? 0 : (isDistinctive(value) ? 1 : 0.05) / Math.sqrt(count)] as const;
   });
   return new Map(weights.filter(([, weight]) => weight > 0));
 }

@@ -4,7 +4,7 @@ import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, recordsOf, type Trace, typed } from "../../../sim/trace-records.ts";
 import { wordsIn } from "./carriers.ts";
-import { isNumber } from "../state/habits.ts";
+import { isNumber } from "../state/schemas.ts";
 import { keyFieldIn, numberKeyOf } from "./key-field.ts";
 import { hasName } from "../lines/line.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 
 const AGREEMENT_MIN = 0.75;
 

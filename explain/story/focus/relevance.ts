@@ -1,6 +1,6 @@
 /** Classifies each line of an explanation as concerning the violation's keys and values, other keys, or neither. */
 import type { Focus } from "./focus.ts";
-import { groupedBy, isNumber } from "../state/habits.ts";
+import { groupedBy, isNumber } from "../state/schemas.ts";
 import { hasName, type Line } from "../lines/line.ts";
 
 export type Relevance = {

@@ -6,7 +6,7 @@ import type { RunOutcome } from "../../../run/result.ts";
 import { isOfClient, typed } from "../../../sim/trace-records.ts";
 import { causesOf } from "../../trace/causes.ts";
 import type { Call } from "../focus/focus.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import type { Line } from "./line.ts";
 
 export type NamedCall = Call & {

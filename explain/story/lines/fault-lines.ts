@@ -36,11 +36,11 @@ export function faultLinesOf(
   lines: readonly Line[],
   { until, values }: Focus,
 ): FaultLine[] {
-  const harmed = lines.filter(
+  const affected = lines.filter(
     ({ message, data }) => message?.fates.length && values.some((value) => hasName(data, value)),
   );
-  const harm = ({ places: [from = 0, to = from] }: FaultLine): number =>
-    Number(harmed.some(({ at }) => at > from && at < to));
+  const relevanceOf = ({ places: [from = 0, to = from] }: FaultLine): number =>
+    Number(affected.some(({ at }) => at > from && at < to));
   const spare = others.filter((index) => !suspects.flat().includes(index));
   return [[spare], suspects].flatMap((some) =>
     some
@@ -53,7 +53,7 @@ export function faultLinesOf(
         return { line, places, change, isNeeded: some === suspects };
       })
       .filter(({ line }) => line.at < until)
-      .sort((x, y) => harm(x) - harm(y))
+      .sort((x, y) => relevanceOf(x) - relevanceOf(y))
       .slice(-FAULTS_MAX)
       .sort((x, y) => x.line.at - y.line.at),
   );

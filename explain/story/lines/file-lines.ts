@@ -92,8 +92,8 @@ function textOf(change: FileChange): string {
   if (verb === "rename") return `renames ${path} to ${change.to}`;
   if (verb === "truncate") return `truncates ${path} to ${counted(change.length, "byte")}`;
   const rest = "flush" in change || "later" in change ? ", but not what has changed since that sync began" : "";
-  const deed = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
-  return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}${rest}`;
+  const action = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
+  return `${action} ${/dir$/i.test(verb) ? "the directory " : ""}${path}${rest}`;
 }
 
 /** Returns the unsynced changes that a power loss may have lost, from the boot that it ended. */

@@ -5,7 +5,7 @@
 import { type LibraryCall, OWN } from "../../../runtime/guest-bridge/library-calls.ts";
 import { typed } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import type { TracedLine } from "./sources.ts";
 
 type Stack = readonly LibraryCall[];
@@ -74,7 +74,7 @@ function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) =>
     const other =
       isDeep || isGo(stack[0]!) ? names.at(-1)! : names.reduce((x, y) => (pathsOf(y) >= pathsOf(x) ? y : x));
     const tested = names.findLast((name) => called.has(name)) ?? other;
-    const tellingOf = (name: string): Stack => {
+    const distinctiveCallsOf = (name: string): Stack => {
       // A stack continues with the stack that scheduled it, which often repeats the same functions. Keep each function
       // once.
       const ofLibrary = stack.filter(({ library }) => library === name);
@@ -82,7 +82,10 @@ function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) =>
       const first = own.findIndex((call) => !isPlumbing(call));
       return own.slice(Math.max(0, first));
     };
-    return [...(names[0] === tested ? [] : tellingOf(names[0]!).slice(0, 1)), ...tellingOf(tested)].slice(0, CALLS_MAX);
+    return [
+      ...(names[0] === tested ? [] : distinctiveCallsOf(names[0]!).slice(0, 1)),
+      ...distinctiveCallsOf(tested),
+    ].slice(0, CALLS_MAX);
   };
 }
 

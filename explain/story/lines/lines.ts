@@ -12,7 +12,7 @@ import { brief } from "./brief.ts";
 import type { Fact } from "../state/facts.ts";
 import { fileLines } from "./file-lines.ts";
 import type { Focus } from "../focus/focus.ts";
-import { habitsOf } from "../state/habits.ts";
+import { inferSchemas } from "../state/schemas.ts";
 import { journalLines } from "./journal-lines.ts";
 import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { messageLines } from "./message-lines.ts";
@@ -49,7 +49,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const isPlain = ({ kind }: Report): boolean =>
     !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !kind.endsWith(".journal-replaced");
   const plain = reports.filter(isPlain);
-  const { steps } = stepsOf({ ...recording, reports: plain }, habitsOf(plain));
+  const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
   const own = [
     ...sentenceLines(recording),
     ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),

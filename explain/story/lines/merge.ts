@@ -1,5 +1,5 @@
 /** Merges lines of an explanation that have the same contents into one line. */
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import { involves, type Line, shapeOf } from "./line.ts";
 
 /** Identical steps of different hosts within this time are merged into one line. */

@@ -13,7 +13,7 @@ import { RPC_HELLO, withRpcCalls } from "../../trace/rpc-calls.ts";
 import { brief } from "./brief.ts";
 import { changesNothing } from "../requests/exchanges.ts";
 import type { Focus } from "../focus/focus.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import { type Line, lineAt, shapeOf } from "./line.ts";
 import { listed, ms, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
@@ -32,7 +32,7 @@ type Fates = {
  * Returns a function that shortens `text` by eliding the parts that it shares with the previous text of the same
  * `kind`.
  */
-type Briefly = (text: string, kind: string) => (length: number) => string;
+type Abbreviate = (text: string, kind: string) => (length: number) => string;
 
 const HEAD_MAX = 60;
 const REPLY_MAX = 110;
@@ -52,14 +52,14 @@ export function messageLines(
   });
   const fates = fatesOf(trace, sent);
   const shown = withRpcCalls(sent).filter(
-    (message) => !message.isReply && !isCeremony(message, fates.of(message) === null),
+    (message) => !message.isReply && !isRoutineSetup(message, fates.of(message) === null),
   );
   let requests = 0;
   const copies = groupedBy(withTransactions(shown), ({ record, from, text, isRequest }) =>
     isRequest ? `${requests++}` : `${record.timeUs} ${from} ${text}`,
   );
   const latest = new Map<string, string>();
-  const briefly: Briefly = (text, kind) => {
+  const abbreviate: Abbreviate = (text, kind) => {
     const earlier = latest.get(kind);
     latest.set(kind, text);
     return (length) => brief(text, length, values, earlier);
@@ -82,7 +82,7 @@ export function messageLines(
       return { ...lineAt(trace, at, "receipt", ""), ...facts, words, isTrouble };
     }),
   );
-  return [...[...copies.values()].map((group) => sendingLine(trace, group, fates, briefly)), ...receipts];
+  return [...[...copies.values()].map((group) => sendingLine(trace, group, fates, abbreviate)), ...receipts];
 }
 
 function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
@@ -124,7 +124,7 @@ function sendingLine(
   trace: readonly TraceRecord[],
   group: readonly Message[],
   fatesOfRun: Fates,
-  briefly: Briefly,
+  abbreviate: Abbreviate,
 ): Line {
   const first = group[0]!;
   const { at, from, to, isRequest, reply, record } = first;
@@ -134,9 +134,9 @@ function sendingLine(
   const all = reply === null ? group : [...group, reply];
   const fates = all.flatMap((each) => fatesOfRun.of(each) ?? []);
   const kind = shapeOf(text.slice(0, HEAD_MAX / 2));
-  const said = briefly(text, kind);
+  const said = abbreviate(text, kind);
   const answer = reply?.text?.replace(/^\S+ reply /, "");
-  const answered = briefly(answer ?? "", `${kind} ->`);
+  const answered = abbreviate(answer ?? "", `${kind} ->`);
   const replyText = (length: number): string => {
     if (reply === null)
       return fates.length === 0 && trace.at(-1)!.timeUs - record.timeUs > LATE_US ? " -> no reply" : "";
@@ -208,7 +208,7 @@ function isError(reply: string): boolean {
 }
 
 /** True for routine connection setup that is not worth a line, such as a driver's handshake that got a reply. */
-function isCeremony(message: Message, isOnTime: boolean): boolean {
+function isRoutineSetup(message: Message, isOnTime: boolean): boolean {
   const { text, isRequest, reply } = message;
   const protocol = protocolOf(message);
   if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;

@@ -4,7 +4,7 @@
 import type { StoryLine } from "../../reruns/explain.ts";
 import type { Recording, Report, Site } from "../../reruns/recording.ts";
 import type { LibraryCall } from "../../../runtime/guest-bridge/library-calls.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 
 /** Identifies which call site of its event a step shows. If it names no report, the event's first call site is used. */
 export type Origin = {

@@ -31,9 +31,9 @@ export type Exchange = {
  */
 export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   return allExchangesOf(trace).filter(({ request, response, statement: { role, reads, writes } }) => {
-    const isCeremony = role !== "data" && role !== "rollback" && reads.length + writes.length === 0;
+    const isRoutineSetup = role !== "data" && role !== "rollback" && reads.length + writes.length === 0;
     const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
-    return request !== CONNECT && response !== "101" && (isFailed || !isCeremony);
+    return request !== CONNECT && response !== "101" && (isFailed || !isRoutineSetup);
   });
 }
 

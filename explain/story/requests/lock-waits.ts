@@ -36,7 +36,7 @@ export function lockWaitMarks(
     trace.some((each) => each.host === host && each.timeUs > sinceUs && each.action === "host.boot");
   const isStuck = ({ waiter: { record, respondedUs }, sinceUs }: Wait): boolean =>
     respondedUs > endUs && !isKilled(record.host, sinceUs) && !isKilled(record.data.to, sinceUs);
-  const told = [
+  const relevant = [
     ...waits.filter(({ waiter }) => shown.some(({ at }) => at === waiter.at)).slice(-WAITS_MAX),
     ...waits.filter(({ waiter, holder }) => waiter === failed || isOfFailed(holder)).slice(-1),
     ...waits.filter(isStuck).slice(0, 1),
@@ -47,8 +47,8 @@ export function lockWaitMarks(
     return names.get(firstOf(each))!;
   };
   const marks = new Map<number, string>();
-  for (const { holder } of told) marks.set(holder.at, `${nameOf(holder)} takes a lock`);
-  for (const { waiter, holder, sinceUs } of told) {
+  for (const { holder } of relevant) marks.set(holder.at, `${nameOf(holder)} takes a lock`);
+  for (const { waiter, holder, sinceUs } of relevant) {
     const time = waiter.respondedUs > endUs ? "" : ` ${((waiter.respondedUs - sinceUs) / 1e3).toFixed(3)} ms`;
     marks.set(waiter.at, `${nameOf(waiter)} waits${time} for the lock of ${nameOf(holder)}`);
   }

@@ -10,7 +10,7 @@ import { describeRecord } from "../../trace/describe.ts";
 import {
   bestOf,
   carriersOf,
-  isTelling,
+  isDistinctive,
   scoreOf,
   staleIn,
   valuesIn,
@@ -44,7 +44,7 @@ export type Findings = {
   readonly faults: readonly number[];
   readonly values: readonly string[];
   /** The trace indexes of the requests that are never shown, such as the setup and the queries of invariants. */
-  readonly bystanders: ReadonlySet<number>;
+  readonly hidden: ReadonlySet<number>;
 };
 
 /** The label of the last write that contains a value of the violation. */
@@ -72,19 +72,19 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   if (!all.some(isInTime)) return null;
   // Omit the clients' direct queries: an invariant's query only repeats the wrong value, which the violation's line
   // shows.
-  const told = all.filter((each) => !isOfClient(each) || each.protocol === "http");
+  const relevant = all.filter((each) => !isOfClient(each) || each.protocol === "http");
   // If no program sits between the clients and their servers, the caller shows the clients' own traffic instead.
-  if (told.length === 0) return null;
+  if (relevant.length === 0) return null;
   // Traffic before the first client request is setup. That request may also be a direct write to a server, such as a
   // job for a queue.
-  const firstRequest = told.find(isOfClient);
+  const firstRequest = relevant.find(isOfClient);
   const opening = firstRequest && all.find((each) => each === firstRequest || (isOfClient(each) && isWrite(each)));
-  const served = told.filter(({ at }) => at >= (opening?.at ?? 0));
-  const exchanges = (served.some(isInTime) ? served : told).filter(isInTime);
+  const served = relevant.filter(({ at }) => at >= (opening?.at ?? 0));
+  const exchanges = (served.some(isInTime) ? served : relevant).filter(isInTime);
   const weights = weightsOf(valuesIn(evidence), exchanges);
   const carriers = carriersOf(exchanges, weights);
   const writes = carriers.filter((each) => isWrite(each) && !isOfClient(each));
-  const isTraced = writes.some((each) => scoreOf(each, tellingOf(weights)) > 0);
+  const isTraced = writes.some((each) => scoreOf(each, distinctiveOf(weights)) > 0);
   const windows = faultWindowsOf(trace);
   const faultNear = (each: Exchange): ReturnType<typeof nearestFault> => nearestFault(windows, each);
   // Include the requests after the failure, because they also show which writes usually belong together.
@@ -117,7 +117,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   const repeated = chosen.filter((each) => each.request === wrong?.request && !isOfClient(each));
   const suspects = [...marks.keys(), ...unanswered, ...repeated];
   const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
-  const values = [...tellingOf(weights).keys()];
+  const values = [...distinctiveOf(weights).keys()];
   const waits = lockWaitMarks(trace, chosen, end ?? trace.length);
   const requests = [...new Set([...chosen, ...all.filter(({ at }) => waits.has(at))])].map((each) => ({
     at: each.at,
@@ -132,12 +132,12 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
     ),
     faults: [...new Set([...losses, ...near].map(({ data }) => data.fault))],
     values,
-    bystanders: new Set(all.flatMap((each) => (eligible.has(each) ? [] : each.at))),
+    hidden: new Set(all.flatMap((each) => (eligible.has(each) ? [] : each.at))),
   };
 }
 
-function tellingOf(weights: Weights): Weights {
-  return new Map([...weights].filter(([value]) => isTelling(value)));
+function distinctiveOf(weights: Weights): Weights {
+  return new Map([...weights].filter(([value]) => isDistinctive(value)));
 }
 
 function unfinishedMark({ usual }: Unfinished): string {
@@ -205,10 +205,10 @@ function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
  * `losses`.
  */
 function lossLines({ trace, strikes, end }: ServiceFailure, losses: ServiceFailure["strikes"]): Finding[] {
-  const struck = new Set([...strikes, ...losses].flatMap(({ data }) => data.hosts ?? []));
+  const faulted = new Set([...strikes, ...losses].flatMap(({ data }) => data.hosts ?? []));
   return recordsOf(trace.slice(0, end ?? trace.length), "disk.power-loss", "disk.interrupted").flatMap((record) => {
     const { at, action, host, data } = record;
-    if (!struck.has(host)) return [];
+    if (!faulted.has(host)) return [];
     if (action === "disk.power-loss") return lostDataLines(trace, at);
     const isCut = /^(?:write|append|sync)$/.test(data.operation);
     return isCut && mayLoseData([data]) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
@@ -226,18 +226,18 @@ function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: read
   const until = weights.size === 0 ? (end ?? trace.length) : last.at;
   const prints = recordsOf(trace.slice(0, end ?? trace.length), "host.print").filter(({ at }) => at >= from);
   // If the last request got no response, find the next log line of its sender, which shows how the program reacted.
-  const complaint = last.response === null && prints.find(({ at, host }) => at > last.at && host === last.record.host);
+  const reaction = last.response === null && prints.find(({ at, host }) => at > last.at && host === last.record.host);
   const keys = chosen.flatMap(({ protocol, record, request }) =>
     protocol === "redis" ? `${record.data.to} ${request.split(" ")[1]}` : [],
   );
-  const telling = [...tellingOf(weights).keys()];
+  const distinctive = [...distinctiveOf(weights).keys()];
   const lines = prints.flatMap((record): Finding[] => {
     const { at, host } = record;
     const { text, stream } = record.data;
     const words = wordsIn(text);
     const isOfKey = at <= until && text.split(" ").some((word) => keys.includes(`${host} ${word}`));
-    const isError = (at <= until || record === complaint) && stream === "stderr" && !/^\s|\] LOG: /.test(text);
-    return isOfKey || isError || telling.some((value) => words.has(value))
+    const isError = (at <= until || record === reaction) && stream === "stderr" && !/^\s|\] LOG: /.test(text);
+    return isOfKey || isError || distinctive.some((value) => words.has(value))
       ? [{ at, text: cut(`${record.host} ${describeRecord(record)}`, 160), mark: "", origin: {} }]
       : [];
   });

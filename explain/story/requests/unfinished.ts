@@ -3,7 +3,7 @@
  * cause cannot be found by value. Instead, the rest of the run shows which writes belong together.
  */
 import { type Exchange, hasEffect, idOf, shapeOf } from "./exchanges.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 
 /**
  * A write, `first`, that lacks its usual second write. `usual` is an example of that second write from elsewhere in the

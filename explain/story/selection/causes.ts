@@ -1,6 +1,6 @@
 /** Finds the lines of an explanation that caused a given line. */
 import { type CausalTrace, recordsBefore } from "../../trace/causes.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import type { Line } from "../lines/line.ts";
 import { membersOf } from "../lines/merge.ts";
 

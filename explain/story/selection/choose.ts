@@ -4,7 +4,7 @@
 import type { CausalTrace } from "../../trace/causes.ts";
 import { type Causes, causesAmong } from "./causes.ts";
 import type { Focus } from "../focus/focus.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import type { Line } from "../lines/line.ts";
 import { type Relevance, relevanceOf } from "../focus/relevance.ts";
 
@@ -14,7 +14,7 @@ export type Choice = {
   /**
    * The hosts that produced the results in the checker's proof, starting with the host that produced the wrong result.
    */
-  readonly answerers: ReadonlySet<string>;
+  readonly responders: ReadonlySet<string>;
   readonly required: readonly Line[];
   /** How many more lines may be chosen. */
   readonly room: number;
@@ -63,7 +63,7 @@ export function choose(lines: readonly Line[], choice: Choice): ReadonlySet<Line
 }
 
 function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
-  const { lines, changes, answerers, causal, valuesIn, isNamed, isOfOtherKey } = run;
+  const { lines, changes, responders, causal, valuesIn, isNamed, isOfOtherKey } = run;
   const started = startOf(run);
   // Candidate lists have the latest line first. A client's operations are omitted if its messages have lines.
   const senders = new Set(lines.flatMap(({ host, message }) => (message ? host : [])));
@@ -71,11 +71,11 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
     .filter((line) => isNamed(line) || (!isOfOtherKey(line) && (line.at > started || line.isTrouble)))
     .filter(({ sort, host }) => sort !== "operation" || !senders.has(host))
     .reverse();
-  const own = [...answerers].map((host) => changes.get(host) ?? []);
+  const own = [...responders].map((host) => changes.get(host) ?? []);
   const ofKey = own.flatMap((each) => each.filter(isNamed).slice(-RECENT_MAX));
-  const ofAnswerers = latestFirst(own.flat());
-  const ofNoKey = ofAnswerers.filter((line) => !isNamed(line) && !isOfOtherKey(line) && line.at > started);
-  const general = ofNoKey.length > 0 || ofAnswerers.some(isNamed) ? ofNoKey : ofAnswerers;
+  const ofResponders = latestFirst(own.flat());
+  const ofNoKey = ofResponders.filter((line) => !isNamed(line) && !isOfOtherKey(line) && line.at > started);
+  const general = ofNoKey.length > 0 || ofResponders.some(isNamed) ? ofNoKey : ofResponders;
   const changed = new Set([...changes.values()].flat());
   const hasSeveral = (line: Line): number => Number(valuesIn(line).length > 1);
   const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
@@ -97,7 +97,7 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   // Collect the events that changed no state. A host that ignores a message changes nothing, so no other rule finds
   // that step.
   const acting = new Set([...changed].map(({ event }) => event));
-  const idle = others.filter(({ host, event }) => answerers.has(host) && !acting.has(event));
+  const idle = others.filter(({ host, event }) => responders.has(host) && !acting.has(event));
   const isEffect = (line: Line): boolean =>
     causesOf(line).some((cause) => chosen.has(cause) && cause.host !== line.host);
   const nearby = (): Line[] => nearestFirst(others, chosen);

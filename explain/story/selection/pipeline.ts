@@ -9,7 +9,7 @@ import { isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { StoryLine } from "../../reruns/explain.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import type { Suspect } from "../../reruns/without.ts";
-import { answersBefore, type CausalTrace, causalTrace } from "../../trace/causes.ts";
+import { nodeRecordsBefore, type CausalTrace, causalTrace } from "../../trace/causes.ts";
 import { choose } from "./choose.ts";
 import { latenessOf } from "./deciding.ts";
 import { faultLinesOf } from "../lines/fault-lines.ts";
@@ -57,7 +57,7 @@ export type Mark = { readonly event: number; readonly host?: string; readonly te
 /** Minimum number of optional lines to add to the required lines, as long as the total stays within TOTAL_MAX. */
 const ROOM_MIN = 14;
 const TOTAL_MAX = 35;
-const ANSWERERS_MAX = 4;
+const RESPONDERS_MAX = 4;
 const SCRIPTS_MAX = 3;
 
 /** Returns the chosen steps of a failure, followed by lines about the final state and by notes. */
@@ -81,12 +81,12 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   };
   if (hasAllSteps) return lines.map(marked);
 
-  const answerers = answerersOf(causal, focus, end, lines);
+  const responders = respondersOf(causal, focus, end, lines);
   const breaks = faults.flatMap(({ places }) => places);
   const isApart = (line: Line): boolean =>
     required.has(line) ||
     focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
-  const staysAlone = (line: Line): boolean => isApart(line) || answerers.has(line.host);
+  const staysAlone = (line: Line): boolean => isApart(line) || responders.has(line.host);
   const hasValue = ({ data }: Line): boolean => focus.values.some((each) => hasName(data, each));
   const candidates = lines.filter((line) => line.sort !== "file" || required.has(line) || hasValue(line));
   const merged =
@@ -98,9 +98,9 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const isWhole = merged.length - required.size <= room && !isAnalysed;
   const chosen = isWhole
     ? new Set(merged)
-    : choose(merged, { focus, causal, answerers, required: [...required.keys()], room, isAnalysed });
+    : choose(merged, { focus, causal, responders, required: [...required.keys()], room, isAnalysed });
   const shown = merged.filter((line) => chosen.has(line));
-  const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, answerers)];
+  const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, responders)];
   if (evidence.sort !== "safety" && !reportsState(failure))
     ends.push(...silenceLines(recording, lines, shown, focus, faults));
   const notes = notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated);
@@ -150,16 +150,16 @@ export function isNarratedIn(failure: Pick<Failure, "recording" | "clients" | "e
  * Returns the hosts to concentrate on: the nodes that produced the proof's results (the wrong result first) or the host
  * of the violation, then the hosts that the violation names. If there are none, returns all hosts that changed state.
  */
-function answerersOf(
+function respondersOf(
   causal: CausalTrace,
   { calls, hosts }: Focus,
   end: number | null,
   lines: readonly Line[],
 ): Set<string> {
   const { trace } = causal;
-  const found = calls.flatMap(({ to }) => answersBefore(causal, to).map((at) => trace[at]!.host!));
+  const found = calls.flatMap(({ to }) => nodeRecordsBefore(causal, to).map((at) => trace[at]!.host!));
   const own = end === null || (found.length > 0 && calls[0]!.to === end) ? [] : (trace[end]!.host ?? []);
-  const all = [...new Set([own, found, ...hosts].flat())].slice(0, ANSWERERS_MAX);
+  const all = [...new Set([own, found, ...hosts].flat())].slice(0, RESPONDERS_MAX);
   return new Set(all.length > 0 ? all : lines.flatMap(({ changes }) => changes ?? []));
 }
 

@@ -35,7 +35,7 @@ import type { Failure } from "./pipeline.ts";
 import { trailsOf } from "./trails.ts";
 import { STEPS_MAX, TEXT_MAX } from "../lines/words.ts";
 
-export type Basis = {
+export type RequiredLines = {
   /** All lines that may be shown, in the order of the run. */
   readonly lines: readonly Line[];
   /** The lines that are always shown, each with its label. An empty string means no label. */
@@ -69,7 +69,7 @@ export function requiredIn(
   failure: Failure,
   causal: CausalTrace,
   isNarrated: boolean,
-): Basis {
+): RequiredLines {
   const { recording, evidence, end, findings, marks = [] } = failure;
   const trace = typed(recording.outcome.trace);
   const last = end === null ? undefined : trace[end]!;
@@ -216,14 +216,14 @@ function linesBefore(all: readonly Line[], faults: readonly FaultLine[], { until
   // If no sentence of the violation's event precedes the violation, accept a later one: a system may summarize an event
   // at its end.
   const isSummedUp = !all.some((line) => line.at < until && isOwn(line));
-  const told = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
-  const isTold = ({ sort, event, loses }: Line): boolean =>
-    sort === "machine" && told.has(event) && loses !== "memory" && (findings !== undefined || loses !== "data");
-  const taken = new Set([...(findings?.steps ?? []).map(({ at }) => at), ...(findings?.bystanders ?? [])]);
+  const covered = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
+  const isCovered = ({ sort, event, loses }: Line): boolean =>
+    sort === "machine" && covered.has(event) && loses !== "memory" && (findings !== undefined || loses !== "data");
+  const taken = new Set([...(findings?.steps ?? []).map(({ at }) => at), ...(findings?.hidden ?? [])]);
   // For a service, the requests make the lines of operations and of successful connections redundant.
   const isImplied = ({ at, sort, isTrouble }: Line): boolean =>
     findings !== undefined && (taken.has(at) || sort === "operation" || (sort === "connection" && !isTrouble));
-  return all.filter((line) => (line.at < until || (isSummedUp && isOwn(line))) && !isTold(line) && !isImplied(line));
+  return all.filter((line) => (line.at < until || (isSummedUp && isOwn(line))) && !isCovered(line) && !isImplied(line));
 }
 
 function isInEventOf(step: { readonly event: number; readonly host: string | null } | undefined, line: Line): boolean {

@@ -23,13 +23,13 @@ export function survivalIn(lines: readonly Line[], { outcome: { trace } }: Recor
       (line) => line.at < restart && (line.file?.verb === "write" || verbOf(line) === "append"),
     );
     const load = own.find((line) => line.at > restart && verbOf(line) === "load");
-    return restart < until && writes.length > 0 ? { writes, load, isHarmed: isHarmed(own, restart) } : [];
+    return restart < until && writes.length > 0 ? { writes, load, isDamaged: isDamaged(own, restart) } : [];
   });
-  return crashes.slice(-CRASHES_MAX).flatMap(({ writes, load, isHarmed }) => {
+  return crashes.slice(-CRASHES_MAX).flatMap(({ writes, load, isDamaged }) => {
     const kept = keptAppends(writes, load);
     const markOf = (line: Line): string => {
       if (line.file !== undefined) return line.file.isKept ? SURVIVES : line.isUnsynced ? LOST : "";
-      if (line.doneAt !== Infinity) return isHarmed ? "" : SURVIVES;
+      if (line.doneAt !== Infinity) return isDamaged ? "" : SURVIVES;
       return load === undefined ? "" : kept.includes(line) ? SURVIVES : LOST;
     };
     // The last write that survives shows the state to which the host returns.
@@ -43,7 +43,7 @@ function verbOf({ sort, origin }: Line): string | undefined {
 }
 
 /** True if the host's disk was damaged or wiped before `restart`, which can destroy even synced data. */
-function isHarmed(lines: readonly Line[], restart: number): boolean {
+function isDamaged(lines: readonly Line[], restart: number): boolean {
   return lines.some(({ at, loses, data }) => at < restart && loses === "data" && !data.includes("unsynced"));
 }
 

@@ -1,8 +1,8 @@
 /** Traces the values of a violation through messages and stored records. */
-import { answersBefore, type CausalTrace, recordsBefore } from "../../trace/causes.ts";
+import { nodeRecordsBefore, type CausalTrace, recordsBefore } from "../../trace/causes.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Focus } from "../focus/focus.ts";
-import { isNumber } from "../state/habits.ts";
+import { isNumber } from "../state/schemas.ts";
 import { type Delivery, hasName, type Line } from "../lines/line.ts";
 import { relevanceOf } from "../focus/relevance.ts";
 
@@ -38,8 +38,8 @@ export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace
     isNumber(value) && focus.expected.length > 0 && !focus.expected.includes(value);
   const lost = values.filter((value) => !isIn(data, value) && !isOperand(value));
   return [
-    ...wrong.slice(0, VALUES_MAX).map((value) => wayOf(value, lines, focus, causal)),
-    ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal, isNamed)),
+    ...wrong.slice(0, VALUES_MAX).map((value) => trailOfWrong(value, lines, focus, causal)),
+    ...lost.slice(0, VALUES_MAX).map((value) => trailOfLost(value, lines, focus, causal, isNamed)),
   ];
 }
 
@@ -59,7 +59,7 @@ function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
  * Traces a wrong value backwards from the violation: how it first and last reached each host before that host passed it
  * on.
  */
-function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Trail {
+function trailOfWrong(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Trail {
   const hops = hopsOf(value, lines, until);
   const answer = new Set(recordsBefore(causal, until));
   const steps: (Line | undefined)[] = [];
@@ -96,7 +96,7 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: 
  * Traces a lost value: the last step that stored it, or else delivered it, and the next steps in which that host lost,
  * loaded or replaced data. Hosts that produced the wrong result are preferred.
  */
-function lossOf(
+function trailOfLost(
   value: string,
   lines: readonly Line[],
   focus: Focus,
@@ -110,12 +110,13 @@ function lossOf(
     return to && (file || sort === "stored" || !clients.has(to)) && hasName(data, value) ? { line, to, at } : [];
   });
   const places = [...hopsOf(value, lines, focus.until).filter(({ to }) => !clients.has(to)), ...stores];
-  const answerers = focus.until < trace.length ? answersBefore(causal, focus.until).map((at) => trace[at]!.host) : [];
-  const [answerer] = answerers;
+  const responders =
+    focus.until < trace.length ? nodeRecordsBefore(causal, focus.until).map((at) => trace[at]!.host) : [];
+  const [responder] = responders;
   const place =
-    stores.findLast(({ to }) => to === answerer) ??
-    stores.findLast(({ to }) => answerers.includes(to)) ??
-    places.findLast(({ to }) => (answerer ? to === answerer : focus.hosts.has(to))) ??
+    stores.findLast(({ to }) => to === responder) ??
+    stores.findLast(({ to }) => responders.includes(to)) ??
+    places.findLast(({ to }) => (responder ? to === responder : focus.hosts.has(to))) ??
     places.at(-1);
   if (place === undefined) return { steps: [] };
   const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
@@ -135,7 +136,7 @@ function lossOf(
   const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
   const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
   // The value may have passed through a host that only routed the call, such as a controller or a proxy.
-  if (answerer && !answerers.includes(place.to) && places.every(({ to }) => to !== answerer))
-    return { steps, ending: `${seen}, and never at ${answerer}, which answered.` };
-  return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };
+  if (responder && !responders.includes(place.to) && places.every(({ to }) => to !== responder))
+    return { steps, ending: `${seen}, and never at ${responder}, which answered.` };
+  return loss || change || fates.length > 0 || !responder ? { steps } : { steps, ending: `${seen}.` };
 }

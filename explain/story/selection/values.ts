@@ -3,7 +3,7 @@ import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Focus } from "../focus/focus.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import type { Line } from "../lines/line.ts";
 import { cut, listed, ms } from "../lines/words.ts";
 
@@ -27,11 +27,11 @@ export function finalLines(
   lines: readonly Line[],
   { values, hosts, until }: Focus,
   { about, proof }: Evidence,
-  answerers: ReadonlySet<string>,
+  responders: ReadonlySet<string>,
 ): readonly string[] {
   const isStalled = until === trace.length;
   const all = heldAfter(trace.slice(0, until), lines).filter(
-    ({ host }) => isStalled || answerers.has(host) || hosts.has(host),
+    ({ host }) => isStalled || responders.has(host) || hosts.has(host),
   );
   const objects = [...new Set(all.map(({ object }) => object))];
   // A name also selects the objects that belong to it: "b1" selects "breaker of b1".

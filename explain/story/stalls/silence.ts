@@ -5,7 +5,7 @@
 import type { Recording } from "../../reruns/recording.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import type { Focus } from "../focus/focus.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import { hasName, type Line } from "../lines/line.ts";
 import { withRepeats } from "../lines/merge.ts";
 import { stuckLines } from "./stuck.ts";

@@ -5,7 +5,7 @@
 import type { RunOutcome } from "../../../run/result.ts";
 import { grouped } from "../../../runtime/text/numbers.ts";
 import { type Detail, detailText } from "../state/facts.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import type { Step } from "../state/steps.ts";
 import { cut, listed, ms } from "../lines/words.ts";
 

@@ -5,7 +5,7 @@ import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { type Message, messagesOf } from "../../trace/messages.ts";
-import { groupedBy } from "../state/habits.ts";
+import { groupedBy } from "../state/schemas.ts";
 import { cut, listed, ms } from "../lines/words.ts";
 
 const HOSTS_MAX = 2;

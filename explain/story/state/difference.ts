@@ -38,7 +38,7 @@ export function firstDifference(
   const times = new Map<string, number>();
   for (const { host, facts } of here)
     for (const { label } of facts) times.set(`${host} ${label}`, (times.get(`${host} ${label}`) ?? 0) + 1);
-  const isNews = (host: string, { sort, label, details, isInput }: Fact): boolean =>
+  const isSignificant = (host: string, { sort, label, details, isInput }: Fact): boolean =>
     !isInput &&
     // Ignore changes to lists of objects, such as a table of peers, whose order of updates differs whenever a peer is
     // late.
@@ -47,7 +47,7 @@ export function firstDifference(
     !/^(host|disk|nemesis)\./.test(label) &&
     sort !== "step" &&
     (sort !== "event" || (times.get(`${host} ${label}`) ?? 0) < ROUTINE_MIN);
-  const inState = first(({ host, facts }) => facts.filter((fact) => isNews(host, fact)).map(keyOf));
+  const inState = first(({ host, facts }) => facts.filter((fact) => isSignificant(host, fact)).map(keyOf));
   if (inState.here !== null || inState.there !== null || !isSmall) return inState;
   // If the state shows no difference, compare received messages. Only small runs do, because in a long run most
   // messages are routine.
@@ -60,10 +60,10 @@ export function firstDifference(
  * Returns a key for comparing facts across runs. It omits times and hashes, which differ whenever anything is delayed.
  */
 function keyOf({ label, head, details, sort }: Fact): string {
-  const telling = details.filter(
+  const stable = details.filter(
     ({ name, before }) => !/Us$|hash|checksum/i.test(name) && (before !== null || sort === "event"),
   );
-  return JSON.stringify([label, sort === "notice" ? "" : head, telling.map(({ name, value }) => [name, value])]);
+  return JSON.stringify([label, sort === "notice" ? "" : head, stable.map(({ name, value }) => [name, value])]);
 }
 
 function unmatched(own: readonly Step[], other: readonly Step[], keysOf: (step: Step) => readonly string[]): Step[] {

@@ -5,7 +5,7 @@
 import type { TraceRecord } from "../../../sim/trace.ts";
 import type { Fields } from "../../reruns/fields.ts";
 import type { Report } from "../../reruns/recording.ts";
-import { type Habit, isNumber, isWord } from "./habits.ts";
+import { type ObservationSchema, isNumber, isWord } from "./schemas.ts";
 
 export type Detail = {
   readonly name: string;
@@ -62,11 +62,11 @@ export function notice(label: string, head: string): Fact {
  * in order. Previous values are remembered across restarts.
  */
 export class FactReader {
-  readonly #habits: ReadonlyMap<string, Habit>;
+  readonly #schemas: ReadonlyMap<string, ObservationSchema>;
   readonly #last: Map<string, Fields> = new Map();
 
-  constructor(habits: ReadonlyMap<string, Habit>) {
-    this.#habits = habits;
+  constructor(schemas: ReadonlyMap<string, ObservationSchema>) {
+    this.#schemas = schemas;
   }
 
   /**
@@ -75,48 +75,48 @@ export class FactReader {
   read({ host, kind, fields }: Report): Fact | null {
     // Skip the simulator's own `net.` and `disk.` marks, which the description of the fault already covers.
     if (fields === null) return /^(net|disk)\./.test(kind) ? null : notice(kind, kind);
-    const habit = this.#habits.get(kind)!; // The habits were learned from these reports, so each kind has one.
-    const verb = habit.verb === null ? undefined : fields[habit.verb];
-    const subject = habit.subject === null ? undefined : fields[habit.subject];
+    const schema = this.#schemas.get(kind)!; // The schemas were inferred from these reports, so each kind has one.
+    const verb = schema.verb === null ? undefined : fields[schema.verb];
+    const subject = schema.subject === null ? undefined : fields[schema.subject];
     const key = JSON.stringify([host, kind, subject]);
     const last = this.#last.get(key);
     this.#last.set(key, fields);
-    const details = detailsOf(fields, last, habit);
-    if (!habit.isEvent && verb === undefined && details.length === 0 && last !== undefined) return null;
+    const details = detailsOf(fields, last, schema);
+    if (!schema.isEvent && verb === undefined && details.length === 0 && last !== undefined) return null;
     const switched = details.filter(
       ({ before, value }) => before !== null && before !== "none" && isWord(before) && isWord(value),
     );
-    const fallen = details.filter((detail) => isFall(detail, habit));
+    const fallen = details.filter((detail) => isFall(detail, schema));
     const label = [kind, verb, ...switched.map(({ value }) => value), ...fallen.map(({ name }) => `${name} falls`)];
-    const words = [habit.verb === "name" ? undefined : kind, verb, subject];
+    const words = [schema.verb === "name" ? undefined : kind, verb, subject];
     const isChange = details.some(({ before }) => before !== null);
-    const plain = habit.isEvent ? "event" : isChange || last === undefined ? "change" : "step";
+    const plain = schema.isEvent ? "event" : isChange || last === undefined ? "change" : "step";
     return {
       label: label.filter((word) => word !== undefined).join(" "),
       head: words.filter((word) => word !== undefined && word !== "").join(" "),
       details,
       sort: fallen.length > 0 ? "fall" : switched.length > 0 ? "switch" : plain,
-      isNamed: habit.isEvent || verb !== undefined || subject !== undefined,
-      isStep: habit.verb === "name",
-      isInput: habit.isInputLog,
+      isNamed: schema.isEvent || verb !== undefined || subject !== undefined,
+      isStep: schema.verb === "name",
+      isInput: schema.isInputLog,
     };
   }
 
   /** Returns the rarely changing fields of the state that `host` last reported. */
   stateOf(host: string): readonly Detail[] {
     const state = new Map<string, Detail>();
-    for (const [kind, habit] of this.#habits) {
+    for (const [kind, schema] of this.#schemas) {
       const fields =
-        habit.isEvent || habit.isInputLog ? undefined : this.#last.get(JSON.stringify([host, kind, undefined]));
+        schema.isEvent || schema.isInputLog ? undefined : this.#last.get(JSON.stringify([host, kind, undefined]));
       for (const [name, value] of Object.entries(fields ?? {}))
-        if (habit.steady.has(name) && isShown(name, value, habit) && !EMPTY.includes(value) && !isHash(name))
+        if (schema.steady.has(name) && isShown(name, value, schema) && !EMPTY.includes(value) && !isHash(name))
           state.set(name, { name, value, before: null });
     }
     return [...state.values()];
   }
 }
 
-function isFall({ name, before, value }: Detail, { growing, isEvent }: Habit): boolean {
+function isFall({ name, before, value }: Detail, { growing, isEvent }: ObservationSchema): boolean {
   return !isEvent && growing.has(name) && before !== null && Number(value) < Number(before);
 }
 
@@ -127,32 +127,32 @@ export function isHash(name: string): boolean {
 /**
  * True if a field is worth printing. Binary text and epoch timestamps are not, since they are long and uninformative.
  */
-function isShown(name: string, value: string, { verb, subject, silent }: Habit): boolean {
+function isShown(name: string, value: string, { verb, subject, silent }: ObservationSchema): boolean {
   if (/\p{Cc}/u.test(value.replaceAll("\n", ""))) return false;
   return name !== verb && name !== subject && !silent.has(name) && !(name.endsWith("Us") && value.length > 12);
 }
 
-function detailsOf(fields: Fields, last: Fields | undefined, habit: Habit): readonly Detail[] {
+function detailsOf(fields: Fields, last: Fields | undefined, schema: ObservationSchema): readonly Detail[] {
   const details: Detail[] = [];
   for (const [name, value] of Object.entries(fields)) {
-    if (!isShown(name, value, habit)) continue;
+    if (!isShown(name, value, schema)) continue;
     const before = last?.[name];
-    const isPassing = habit.passing.has(name);
-    if (habit.isEvent || isPassing) {
+    const isPassing = schema.passing.has(name);
+    if (schema.isEvent || isPassing) {
       if (!EMPTY.includes(value))
         details.push({
           name,
           value,
           before: null,
-          isMinor: isPassing && !habit.isEvent,
+          isMinor: isPassing && !schema.isEvent,
           isUsual: value === "0" || value === before,
         });
     } else if (before !== value && (before !== undefined || !EMPTY.includes(value)))
       details.push({ name, value, before: before ?? (last === undefined ? null : "none") });
   }
-  if (!habit.isEvent && last !== undefined)
+  if (!schema.isEvent && last !== undefined)
     for (const [name, before] of Object.entries(last))
-      if (!(name in fields) && habit.steady.has(name) && habit.growing.has(name) && isNumber(before))
+      if (!(name in fields) && schema.steady.has(name) && schema.growing.has(name) && isNumber(before))
         details.push({ name, value: "0", before });
   return [...details.filter(({ name }) => !isHash(name)), ...details.filter(({ name }) => isHash(name))];
 }

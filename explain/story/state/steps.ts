@@ -10,7 +10,7 @@ import { describeRecord } from "../../trace/describe.ts";
 import { ownType } from "../../trace/rpc-calls.ts";
 import { destroysData, unsyncedAt } from "../../trace/unsynced.ts";
 import { type Fact, FactReader, notice } from "./facts.ts";
-import type { Habit } from "./habits.ts";
+import type { ObservationSchema } from "./schemas.ts";
 import { outsideJournals } from "../lines/journal-lines.ts";
 
 export type Step = {
@@ -38,13 +38,13 @@ const OF_MACHINE = /^(host\.(kill|power-loss|pause|resume|wipe|stop|upgrade)|dis
  */
 export function stepsOf(
   recording: Recording,
-  habits: ReadonlyMap<string, Habit>,
+  schemas: ReadonlyMap<string, ObservationSchema>,
   end: number = recording.outcome.trace.length,
 ): { readonly steps: readonly Step[]; readonly reader: FactReader } {
   const { outcome, reports } = recording;
   const trace = typed(outcome.trace);
   const isOwnFile = outsideJournals(recording);
-  const reader = new FactReader(habits);
+  const reader = new FactReader(schemas);
   const steps: Step[] = [];
   const restarted = new Set<string>();
   const stepAt = ({ event, timeUs }: { event: number; timeUs: number }, host: string): Step => {

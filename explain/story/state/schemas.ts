@@ -5,7 +5,7 @@
 import type { Fields } from "../../reruns/fields.ts";
 import type { Report } from "../../reruns/recording.ts";
 
-export type Habit = {
+export type ObservationSchema = {
   /** The name of the field that holds a report's step or cause, such as "name" or "kind". Null if there is none. */
   readonly verb: string | null;
   /**
@@ -43,12 +43,12 @@ const CONSTANT_MIN = 10;
 
 type Observation = Report & { readonly fields: Fields };
 
-export function habitsOf(reports: readonly Report[]): ReadonlyMap<string, Habit> {
+export function inferSchemas(reports: readonly Report[]): ReadonlyMap<string, ObservationSchema> {
   const observations = reports.filter((report): report is Observation => report.fields !== null);
   const stepsIn = (some: readonly Report[]): number => new Set(some.map(({ event }) => event)).size;
   const steps = stepsIn(observations);
   const kinds = [...groupedBy(observations, ({ kind }) => kind)];
-  return new Map(kinds.map(([kind, all]) => [kind, habitOf(all, kinds.length > 1 && stepsIn(all) > steps * 0.4)]));
+  return new Map(kinds.map(([kind, all]) => [kind, inferSchema(all, kinds.length > 1 && stepsIn(all) > steps * 0.4)]));
 }
 
 export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
@@ -74,7 +74,7 @@ export function isWord(text: string | undefined): boolean {
  * Infers the behaviour of one kind of observation. `isCommon` is true if there are several kinds, and this kind occurs
  * in a large share of all steps.
  */
-function habitOf(reports: readonly Observation[], isCommon: boolean): Habit {
+function inferSchema(reports: readonly Observation[], isCommon: boolean): ObservationSchema {
   const names = [...new Set(reports.flatMap(({ fields }) => Object.keys(fields)))];
   const ofHosts = [...groupedBy(reports, ({ host }) => host).values()];
   const isVerb = (name: string): boolean =>
