@@ -1,4 +1,4 @@
-/** Expands the short form of a scenario into a full one. */
+/** Implements `application()`, which expands the short definition of an application into a full scenario. */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { ACCESS } from "../checkers/lost-updates/lost-updates.ts";
@@ -39,11 +39,14 @@ import { verdictOf } from "./verdict.ts";
 import { afterHealing, drawOperations, SETTLE } from "./workload.ts";
 import { writeFloors } from "./writes.ts";
 
-/** The chaos phase of runs that outlast no long timeout. */
+/** Length of the chaos phase in short runs, whose faults need not outlast a long timeout. */
 const SHORT_US = 15_000_000;
-/** Linux backs off to two minutes between retransmissions, so a connection may need that long after a partition. */
+/**
+ * Time allowed for recovery after healing. Linux backs off to two minutes between TCP retransmissions, so a connection
+ * may need that long after a partition.
+ */
 const RECOVERY_US = 180_000_000;
-/** Longer than a worker takes to notice a stalled job. */
+/** Minimum request timeout in episodes. It is meant to exceed the time that a worker takes to notice a stalled job. */
 const EPISODE_TIMEOUT_US = 30_000_000;
 import { withSecrets } from "./secret-variables.ts";
 
@@ -116,7 +119,8 @@ export function application(definition: Application): Scenario {
       chaosUs: { kind: "choice", of: chaosLengths(timeoutsUs, startupUs), about: "length of the chaos phase" },
       hasFaults: { kind: "boolean", truePerMillion: 1_000_000, about: "whether faults are injected" },
       healing: { kind: "choice", of: ["all"], about: "every host restarts when the faults end" },
-      // Up to the 924.6 s of Linux (tcp_retries2): a short timeout would rescue a program that has none of its own.
+      // The range goes up to Linux's default of 924.6 s (tcp_retries2), because a short TCP timeout would hide the bug
+      // of a program that sets no timeout of its own.
       userTimeoutUs: {
         kind: "integer",
         min: 1_000_000,
@@ -142,7 +146,8 @@ export function application(definition: Application): Scenario {
       kinds: upgrade === null || kinds.includes("upgrade") ? kinds : [...kinds, "upgrade"],
       killsClients: true,
       intensityPerMille: hasServers ? 1_000 : 2_000,
-      // Emulators sync every write; a program may never touch its disk.
+      // Trigger faults at disk syncs only if there is an emulator or SQLite, which sync every write. A program itself
+      // may never touch its disk.
       points: { message: ["stream"], disk: hasSyncs ? ["sync", "sync-done"] : [] },
       timing: () => ({ timeoutsUs, hosts: programs, startUs: startupUs, interruptsWork: hasServers, hasLongOutages }),
     },
@@ -154,7 +159,8 @@ export function application(definition: Application): Scenario {
     },
     aimsFaults: whole.aimsFaults ?? false,
     routes,
-    // The account of coverage and `mustTest` say what was not tested.
+    // A monitor may check nothing without making the campaign unknown. The route report and `mustTest` already report
+    // what was not tested.
     optionalMonitors: true,
     checks: checksOf(whole, flows),
     floors: { operationsMin: 1, mustTest: true, ...writeFloors(whole, flows) },
@@ -169,7 +175,8 @@ export function application(definition: Application): Scenario {
       ...Object.keys(whole.skipped ?? {}),
       ...routes.all.flatMap(({ isAccepted, inEpisodes }) => (isAccepted || routes.mustCover ? inEpisodes : [])),
     ],
-    // Only episodes show whether a request writes.
+    // With `needsEvidence`, the scenario's `requests` also become a flow, because only episodes show whether a request
+    // writes.
     flows: [
       ...flows,
       ...(whole.flows === undefined || (whole.needsEvidence && !whole.client) ? [flowOfRequests(whole)] : []),
@@ -195,7 +202,10 @@ export function application(definition: Application): Scenario {
   });
 }
 
-/** Half of the runs are short. The others have room to outlast one of the long timeouts. */
+/**
+ * Returns the possible lengths of the chaos phase. Half of the runs are short. The others are four times as long as one
+ * of the long timeouts, so that a fault can outlast it.
+ */
 function chaosLengths(timeoutsUs: readonly number[], startupUs: number): number[] {
   const long = timeoutsUs.map((us) => 4 * us).filter((us) => us > SHORT_US);
   const spans = long.length === 0 ? [SHORT_US] : long.flatMap((us) => [SHORT_US, us]);
@@ -247,5 +257,5 @@ function withAbsolutePaths(definition: Application, folder: string): Application
 }
 
 function microseconds(duration: string): number {
-  return parseDuration(duration)! * 1000; // the definition is valid
+  return parseDuration(duration)! * 1000; // the duration was validated with the definition
 }

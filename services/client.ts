@@ -1,4 +1,4 @@
-/** The client hosts of an application: they run its requests, and the operations that check its final state. */
+/** The client hosts of an application. They send its requests, and run the operations that check its final state. */
 import { guestClient } from "../servers/index.ts";
 import type { Host } from "../sim/host.ts";
 import type { Client, Outcome, PlannedOperation } from "../run/scenario.ts";
@@ -14,10 +14,13 @@ import { clientRequests, SETTLE } from "./workload.ts";
 
 export const CLIENT_TIMEOUT_MS = 2_000;
 const POLL_US = 50_000;
-/** Keeps a client from asking a service that is down thousands of times. */
+/**
+ * Pause after an operation that did not succeed, so that a client does not call a service that is down thousands of
+ * times.
+ */
 const AFTER_ERROR_US = 250_000;
 
-/** What the hosts of one run share. */
+/** The state that all hosts of one run share. */
 export type RunState = {
   readonly supervisor: Supervisor;
   readonly busyClients: Set<string>;

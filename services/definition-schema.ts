@@ -1,4 +1,7 @@
-/** Validates the short form. Objects are strict, because plain JavaScript has no compiler that finds a misspelt field. */
+/**
+ * Validates the definition that is passed to `application()`. Unknown fields are rejected, because plain JavaScript has
+ * no compiler that finds a misspelt field.
+ */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
@@ -151,7 +154,9 @@ const application = z.strictObject({
   settle: duration.optional(),
 });
 
-/** Throws TypeError for the first mistake, with its place and what to do. */
+/**
+ * Validates an application's definition. Throws a TypeError that names the first invalid field and how to correct it.
+ */
 export function requireApplication(definition: Application): void {
   const name = valueAt(definition, ["name"]);
   const complain: Complain = (path, what, next = SEE) => {
@@ -166,7 +171,7 @@ export function requireApplication(definition: Application): void {
     const found = valueAt(value, issue.path);
     if (issue.code === "custom") complain(path, `${issue.message}, found ${showValue(found)}.`);
     if (issue.code !== "unrecognized_keys") complain(path, describeIssue(issue, found));
-    const key = issue.keys[0]!; // the issue is about at least one key
+    const key = issue.keys[0]!; // an "unrecognized_keys" issue lists at least one key
     complain(path, `unknown field ${showValue(key)}.`, suggestion(key, Object.keys(schema.shape), "Fields"));
   };
   conform(application, []);

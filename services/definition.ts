@@ -1,6 +1,6 @@
 /**
- * The short form of a scenario, for an application of unmodified programs and their servers
- * (docs/services/services.md).
+ * The types of the definition that `application()` takes: a short form of a scenario, for unmodified programs and their
+ * servers (docs/services/services.md).
  */
 import type { PlainJson } from "../checkers/history.ts";
 import type { FaultKind } from "../nemesis/index.ts";
@@ -19,14 +19,16 @@ export const DEFAULT_FAULTS: readonly FaultKind[] = [
   ...(["kill", "stop", "power-loss", "pause", "clock-step"] as const),
 ];
 
-/** Such as "500ms", "30s" or "2m". */
+/** A duration with a unit, such as "500ms", "30s" or "2m". */
 export type Duration = string;
 
-/** One of Seedbed's emulators, or a private server of a database that is installed on this machine. */
+/**
+ * A host that runs one of Seedbed's emulators, or a private instance of a database that is installed on this machine.
+ */
 export type ServerHost = OutsideOptions &
   ServerOptions & {
     readonly server: ServerName;
-    /** The addresses at which programs look for it, such as "localhost:5432". Its host name always works. */
+    /** The addresses at which programs expect this server, such as "localhost:5432". Its host name always works too. */
     readonly at?: readonly string[];
   };
 
@@ -37,40 +39,49 @@ export type ProgramHost = {
   readonly argv?: readonly string[];
   /** Modules to load before the entry file, as with `node --import`. Paths are relative to the entry file. */
   readonly preload?: readonly string[];
-  /** The directory that it sees as /app, relative to the scenario (docs/services/guests.md). */
+  /** The directory that the program sees as /app, relative to the scenario (docs/services/guests.md). */
   readonly root?: string;
-  /** Hidden files, or files outside of its project, that it may read. Relative to its entry file. */
+  /** Hidden files, or files outside of its project, that the program may read. Paths are relative to its entry file. */
   readonly files?: readonly string[];
-  /** Set to false if it may read only its packages and `files`. */
+  /** Set to false to let the program read only its packages and `files`, instead of its whole project. */
   readonly seesProject?: boolean;
-  /** Its SQLite database, relative to /app, for `.sql` files and the `sql` of invariants (docs/servers/sqlite.md). */
+  /**
+   * The program's SQLite database file, relative to /app. Setup `.sql` files and the `sql` of invariants run against it
+   * (docs/servers/sqlite.md).
+   */
   readonly sqlite?: string;
-  /** It is ready once it listens on this port. A worker has none, and is ready once it has started. */
+  /** The program is ready once it listens on this port. A worker has no port, and is ready once it has started. */
   readonly port?: number;
-  /** The addresses at which other programs look for it. They lead to its first replica. */
+  /** The addresses at which other programs expect this program. Connections to them go to its first replica. */
   readonly at?: readonly string[];
-  /** With more than one, the hosts are named `<name>-1`, `<name>-2`, …. Those of `n` are n1, n2, …. */
+  /**
+   * The number of replicas of the program. Default: 1. With more than one, the hosts are named `<name>-1`, `<name>-2`,
+   * …. The replicas of a program named `n` are n1, n2, ….
+   */
   readonly replicas?: number;
-  /** The hosts that must have been ready before it first starts. Default: all servers. */
+  /** The hosts that must become ready before this program first starts. Default: all servers. */
   readonly after?: readonly string[];
-  /** Set to false if it may exit by itself. It is restarted either way. */
+  /** Set to false if the program may exit by itself without failing the run. It is restarted either way. */
   readonly mustRun?: boolean;
 };
 
-/** In the path, headers and body, `$id` is a word and `$n` a number unique to the operation; `$key` is 1, 2 or 3. */
+/**
+ * A request that clients send. Its path, headers and body may contain placeholders: `$id` is a word and `$n` a number,
+ * both unique to the operation, and `$key` is 1, 2 or 3.
+ */
 export type Request = {
-  /** The program that receives it. Default: the first one with a port. */
+  /** The program that receives the request. Default: the first program with a port. */
   readonly to?: string;
   readonly headers?: { readonly [name: string]: string };
-  /** A string is sent as text, anything else as JSON. */
+  /** The request body. A string is sent as text, anything else as JSON. */
   readonly body?: PlainJson;
-  /** Whether clients repeat it. Default: for GET, PUT and DELETE, and with an Idempotency-Key header. */
+  /** Whether clients retry the request. Default: true for GET, PUT and DELETE, and with an Idempotency-Key header. */
   readonly retry?: boolean;
-  /** Checks that all successful responses to its repetitions have the same body. */
+  /** Set to true to check that all successful responses to repeated attempts of the request have the same body. */
   readonly idempotent?: boolean;
   /** With your own `client`: the name of the operation, if several requests share it. Default: the request's name. */
   readonly f?: string;
-  /** With your own `client`: the argument of the operation. Default: the word `$id`. */
+  /** With your own `client`: the argument of the operation. Default: the operation's unique `$id` word. */
   readonly value?: PlainJson;
 };
 
@@ -79,9 +90,9 @@ export type FinalState = {
   readonly rows: readonly Row[];
   /** The reply to the invariant's `redis` command. */
   readonly reply: PlainJson;
-  /** With `calls` in the invariant: the outside calls that match, in the order in which they were carried out. */
+  /** If the invariant has `calls`: the matching calls to outside services, in the order in which they were executed. */
   readonly calls?: readonly OutsideCall[];
-  /** The requests that had succeeded, each with its `$id` or `value`. */
+  /** The requests that succeeded before the invariant's query ran, each with its `$id` or `value`. */
   readonly acknowledged: readonly { readonly f: string; readonly value: PlainJson }[];
 };
 
@@ -90,7 +101,7 @@ export type Invariant = Query & {
   readonly name: string;
   /** Selects calls to outside services, such as "POST api.stripe.com/v1/charges". A star stands for any text. */
   readonly calls?: string;
-  /** The server to ask. Default: the first one of its kind. */
+  /** The name of the server to query. Default: the first server of the kind that the query needs. */
   readonly on?: string;
   /** Returns false or fails an assertion of `node:assert` if the invariant is violated. */
   readonly holds?: (state: FinalState) => boolean | undefined;
@@ -102,30 +113,36 @@ export type Invariant = Query & {
  */
 export type SetupStep = string | Pick<ProgramHost, "entry" | "argv" | "env" | "preload">;
 
-/** Makes an application's scenario an upgrade test (docs/services/upgrades.md). */
+/** Turns an application's scenario into an upgrade test (docs/services/upgrades.md). */
 export type ApplicationUpgrade = {
-  /** The version on which each of these programs begins, by the name of its host. */
+  /** The old version that each program starts with, keyed by the name of its host. */
   readonly from: { readonly [host: string]: OldVersion };
-  /** Steps of the new version to run once, in order, before its first program starts. */
+  /** Setup steps of the new version. They run once, in order, before the first upgraded program starts. */
   readonly migrations?: readonly SetupStep[];
   /** Whether an upgraded program may return to the old version. Migrations are not undone. Default: false. */
   readonly allowsRollbacks?: boolean;
 };
 
-/** A timer or a cron task that episodes race (docs/services/jobs.md). */
+/** A scheduled job, either a timer or a cron task, that episodes test for races (docs/services/jobs.md). */
 export type Job = {
-  /** As `try` lists it. */
+  /** The job's name as `seedbed try` lists it, such as "cron 0 8 * * *". */
   readonly name: string;
-  /** Its program. Default: the first one with a port. */
+  /** The program that schedules the job. Default: the first program with a port. */
   readonly on?: string;
-  /** It has work after so many steps of this flow. Default: all steps of the first flow. */
+  /**
+   * The flow that creates work for the job, which runs after `after` of its steps. Default: all steps of the first
+   * flow.
+   */
   readonly flow?: string;
   readonly after?: number;
-  /** When that work is due: after a duration, or at a time in ISO 8601. Default: at once. */
+  /**
+   * When the job's work is due: a duration from now, or a time in ISO 8601. Clocks move there while the job runs.
+   * Default: immediately.
+   */
   readonly clock?: string;
-  /** Why it is not tested. */
+  /** The reason why the job cannot be tested. If it is set, episodes skip the job. */
   readonly gap?: string;
-  /** Its gap prevents no pass, because it has no recurring work on shared data. */
+  /** True if leaving the job untested does not prevent a pass, because it does no recurring work on shared data. */
   readonly isHarmless?: boolean;
 };
 
@@ -139,29 +156,41 @@ export type Application = {
    */
   readonly setup?: readonly SetupStep[];
   readonly upgrade?: ApplicationUpgrade;
-  /** By method and path, such as "POST /orders". With your own `client`, by the name of the operation. */
+  /**
+   * The requests that clients send, keyed by method and path, such as "POST /orders". With your own `client`, the key
+   * is the name of the operation.
+   */
   readonly requests?: { readonly [request: string]: Request };
   /**
    * A file of flows: requests that refer to earlier responses, such as those behind a login (docs/services/flows.md).
    */
   readonly flows?: string;
-  /** A second file of flows, which `try` writes so that it need not change yours. */
+  /** A second file of flows. `seedbed try` writes its generated flows there, so that it need not change your file. */
   readonly generatedFlows?: string;
   /**
    * Adds runs that check races, crashes and errors of each write systematically, without invariants
    * (docs/services/episodes.md).
    */
   readonly episodes?: boolean;
-  /** With `episodes`: also races from states that variations of the flows reach (docs/services/states.md). */
+  /**
+   * With `episodes`: also varies the flows to reach other states, and tests races in those (docs/services/states.md).
+   */
   readonly searchesStates?: boolean;
   readonly jobs?: readonly Job[];
-  /** With `episodes`: warns of the races that a program with one replica would have with two. */
+  /**
+   * With `episodes`: starts a second replica of a program that has only one, and warns of the races that then appear.
+   */
   readonly spareReplica?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
   readonly ignore?: readonly string[];
-  /** With `episodes`: the data in which a difference fails a check even if it would only be a warning. */
+  /**
+   * With `episodes`: the tables and columns in which a difference fails a check, even if it would be only a warning.
+   */
   readonly compare?: readonly string[];
-  /** With `episodes`: the findings that do not fail a run, as their reports name them. Also routes that may stay untested. */
+  /**
+   * The findings of episodes that should not fail a run, by the entries that their reports print. Also lists routes
+   * that may stay untested, such as "untested: POST /login".
+   */
   readonly accept?: readonly string[];
   /** A file that exports `invoke(operation)`. Default: an HTTP client. */
   readonly client?: string;
@@ -170,43 +199,58 @@ export type Application = {
   readonly invariants?: readonly Invariant[];
   /** Checks of the clients' history, as in a full scenario. */
   readonly checks?: readonly Check[];
-  /** Adds the checks of `comesToRest` for the programs. */
+  /** Also checks that the programs become idle after the faults, as the function `comesToRest` does. */
   readonly comesToRest?: boolean;
-  /** Set to false to turn off the check for lost updates, which a server with `engine: "seedbed"` has. */
+  /** Set to false to turn off the check for lost updates, which is on if a server has `engine: "seedbed"`. */
   readonly findsLostUpdates?: boolean;
   /** The fault kinds to inject. Default: network faults, crashes, pauses and clock steps. */
   readonly faults?: readonly FaultKind[];
-  /** The timeouts and expiry times that faults must outlast. Default: "30s". */
+  /** The application's timeouts and expiry times, which some faults should outlast. Default: "30s". */
   readonly timeouts?: readonly Duration[];
   /** Adds crashes and stops that outlast `timeouts`. By default they last a few seconds at most. */
   readonly longOutages?: boolean;
   /** Makes every third run of a campaign aim faults at the messages and syncs that were hit least. */
   readonly aimsFaults?: boolean;
   /**
-   * A campaign is unknown if no request other than GET, HEAD or OPTIONS succeeded in any run. With true, it is also
-   * unknown if none did in most runs. With false, it can pass without one.
+   * Controls how many writes (requests other than GET, HEAD or OPTIONS) must succeed. By default, a campaign's verdict
+   * is unknown if no write succeeded in any run. With true, it is also unknown if most runs had no successful write.
+   * With false, a campaign can pass without one.
    */
   readonly mustWrite?: boolean;
-  /** With `mustWrite`: the routes that `requests` leaves out, each with its response. The unknown verdict lists them. */
+  /**
+   * With `mustWrite`: the routes that were left out of `requests`, each with the response that it got. The message of
+   * an unknown verdict lists them.
+   */
   readonly skipped?: { readonly [request: string]: string };
   /**
-   * The routes that the account of routes lists, besides those of the flows and requests. `gap` says why no flow sends
-   * one. A name such as "ALL /api/*" stands for a handler that hides its routes.
+   * Routes to list in the route report, in addition to those of the flows and requests. `gap` says why no flow sends a
+   * route. A name such as "ALL /api/*" denotes a catch-all handler whose individual routes are unknown.
    */
   readonly routes?: { readonly [route: string]: { readonly gap?: string } };
-  /** A campaign is unknown if a write route is untested, unless `accept` has an entry such as "untested: POST /login". */
+  /**
+   * If true, an untested write route makes a campaign's verdict unknown, unless `accept` has an entry for it, such as
+   * "untested: POST /login".
+   */
   readonly mustCover?: boolean;
-  /** A campaign passes only with a tested write or job, and no gap that could hide a race (docs/services/account.md). */
+  /**
+   * If true, a campaign passes only if it tested at least one write or job, and left no gap that could hide a race
+   * (docs/services/account.md).
+   */
   readonly needsEvidence?: boolean;
-  /** The kinds of gaps that do not prevent a pass. */
+  /** The kinds of gaps (untested parts of the application) that should not prevent a pass. */
   readonly acceptGaps?: readonly AcceptableKind[];
   /** How long the application needs to start; faults begin after that. Default: "3s". */
   readonly startup?: Duration;
-  /** How long the application may work without requests before the invariants are checked. Default: "5s". */
+  /**
+   * How long the application may keep working after the last request, before the invariants are checked. Default: "5s".
+   */
   readonly settle?: Duration;
 };
 
-/** The public type `Application`. Programs may read its `setup` as file names. */
+/**
+ * The type that the package exports as `Application`. Its `setup` holds only file names, because users' code may read
+ * the entries as strings.
+ */
 export type ApplicationOfFiles = Omit<Application, "setup"> & { readonly setup?: readonly string[] };
 
 /** Throws a TypeError about a field of the definition. `next` says what to do. */
@@ -220,7 +264,10 @@ export function isOutside(host: ServerHost | ProgramHost): boolean {
   return isServer(host) && host.server === "http";
 }
 
-/** The program whose SQLite answers SQL: the one that `on` names, or the first one if there is no SQL server. */
+/**
+ * Returns the host and file of the SQLite database that SQL statements run against. That is the program that `on` names
+ * or, if there is no SQL server, the first program with SQLite. Undefined if neither exists.
+ */
 export function sqliteHostOf(
   hosts: Application["hosts"],
   on?: string,
@@ -249,7 +296,10 @@ export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
   return isServer(host) && host.engine === "seedbed";
 }
 
-/** The server that answers this field of an invariant: the one that `preferred` names, or else the first one. */
+/**
+ * Returns the server that executes this query field of an invariant: the one that `preferred` names, or else the first
+ * that supports the field.
+ */
 export function serverFor(
   field: QueryField,
   hosts: Application["hosts"],
@@ -267,7 +317,9 @@ export function kindsFor(field: QueryField): ServerName[] {
   return SERVER_NAMES.filter((kind) => SERVERS[kind].query?.field === field);
 }
 
-/** Undefined for a program or an emulator. */
+/**
+ * Returns the adapter for the installed database that a host runs, or undefined if it runs a program or an emulator.
+ */
 export function realServerOf(host: ServerHost | ProgramHost): RealServer | undefined {
   return isServer(host) ? SERVERS[host.server].real?.(host) : undefined;
 }
@@ -276,13 +328,15 @@ export function isReal(host: ServerHost | ProgramHost): boolean {
   return realServerOf(host) !== undefined;
 }
 
-/** The method and path of a request's name; null if it has another form. */
+/** Parses a request name such as "POST /orders" into its method and path. Returns null if it has another form. */
 export function routeOf(name: string): { readonly method: string; readonly path: string } | null {
   const [, method, path] = /^([A-Z]+) (\/[!-~]*)$/.exec(name) ?? [];
   return method === undefined ? null : { method, path: path! };
 }
 
-/** Whether requests with this HTTP method may change data. "SQL" marks a setup step, which is no request. */
+/**
+ * True if requests with this HTTP method may change data. The pseudo-method "SQL" marks a setup step, and is no write.
+ */
 export function isWrite(method: string): boolean {
   return !["GET", "HEAD", "OPTIONS", "SQL"].includes(method);
 }

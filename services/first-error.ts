@@ -1,9 +1,15 @@
-/** The part of a program's output that explains a failed start. Later errors usually follow from the first. */
+/**
+ * Finds the part of a program's output that explains a failed start. That is usually its first error, since later ones
+ * follow from it.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { escapeControls } from "../runtime/text/printable.ts";
 
 const ERROR = /(?:error|exception)\b|\b(?:fatal|panic|failed|cannot|could not|unable to|refused|denied)\b|\bERR[_!]/i;
-/** A count of none, a line of source in a stack trace, a warning, and a route or a file with such a name. */
+/**
+ * Matches lines that only look like errors: "0 errors", a source line in a stack trace, a warning, or a path such as
+ * "/errors".
+ */
 const NO_ERROR = /\b(?:0|no) (?:errors?|failed)|^\s*(?:throw|raise) |\bwarn(?:ing)?\b|Warning:|\/errors?\b/i;
 const FRAME = /^\s+(?:at|from) |^\S+:\d+:in /;
 const LINES_AFTER_ERROR = 3;
@@ -13,7 +19,10 @@ export function isErrorLine(line: string): boolean {
   return ERROR.test(line) && !NO_ERROR.test(line) && !FRAME.test(line);
 }
 
-/** The last `count` lines, and before them the first error if that is earlier. Each stack trace keeps one frame. */
+/**
+ * Returns the last `count` lines of output, preceded by the first error if that came earlier. Each stack trace is cut
+ * to one frame.
+ */
 export function excerptOf(output: readonly string[], count: number): string[] {
   const lines = output
     .flatMap((text) => stripVTControlCharacters(text).split(/[\r\n]+/))

@@ -1,14 +1,18 @@
-/** What a test of an application has left out (docs/services/account.md). */
+/** Defines the kinds of gaps: the things that a test of an application has left untested (docs/services/account.md). */
 import { z } from "zod";
 import type { Gap as AnyGap } from "../run/episodes/episodes.ts";
 
-/** Begins the entry of `accept` that accepts the gaps of one subject. */
+/**
+ * The prefix of an `accept` entry that accepts the gaps of one route or other subject, as in "untested: POST /login".
+ */
 export const UNTESTED = "untested: ";
 
-/** Begins the name of a port among the routes. */
+/** The prefix that marks an entry of `routes` as a port rather than an HTTP route, as in "PORT 9090". */
 export const PORT = "PORT ";
 
-/** A gap of these kinds can hide a race, so it prevents a pass unless it is accepted. The value is the next step. */
+/**
+ * Maps each kind of gap that can hide a race to advice on closing it. Such a gap prevents a pass unless it is accepted.
+ */
 export const NEXT_STEPS = {
   routes: "supply a flow in which each request works and changes data (docs/services/flows.md)",
   reads: "supply a flow in which each works, which shows whether it writes (docs/services/flows.md)",
@@ -26,14 +30,14 @@ export type AcceptableKind = keyof typeof NEXT_STEPS;
 export const ACCEPTABLE_KINDS: readonly AcceptableKind[] = Object.keys(NEXT_STEPS) as readonly AcceptableKind[];
 
 /**
- * `limit`: a bound of the method, which every application has. It is printed, and does not prevent a pass.
- * `unfinished`: a run was cut short.
+ * The kinds of gaps. `limit` is a bound of the test method, which every application has: it is printed, and does not
+ * prevent a pass. `unfinished` means that a run was cut short.
  */
 export type GapKind = AcceptableKind | "limit" | "unfinished";
 
 export type Gap = AnyGap<GapKind>;
 
-/** Validates the fields of a scenario that choose its rule. */
+/** The schemas of the scenario fields that decide which gaps prevent a pass. */
 export const RULE_FIELDS: { readonly needsEvidence: z.ZodType; readonly acceptGaps: z.ZodType } = {
   needsEvidence: z.boolean().optional(),
   acceptGaps: z.array(z.enum(ACCEPTABLE_KINDS)).optional(),

@@ -1,4 +1,4 @@
-/** The check of requests with `idempotent: true`: a repetition must get the response that the first attempt got. */
+/** Checks requests with `idempotent: true`: all successful responses to repeated attempts must have the same body. */
 import { pairOperations } from "../checkers/history.ts";
 import { validVerdict } from "../run/checks.ts";
 import type { Check } from "../run/scenario.ts";
@@ -6,7 +6,10 @@ import type { Check } from "../run/scenario.ts";
 const NAME = "idempotent";
 const BODY_MAX = 200;
 
-/** The result of such a request is the list of the bodies of its successful responses. */
+/**
+ * Returns the check for the named requests. The output of each such operation lists the bodies of its successful
+ * responses.
+ */
 export function idempotent(requests: readonly string[]): Check {
   return {
     name: NAME,

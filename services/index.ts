@@ -1,5 +1,6 @@
 /**
- * `seedbed/services`: the short form of a scenario, for an application with its servers (docs/services/services.md).
+ * The entry point `seedbed/services`, which defines scenarios for an application and its servers
+ * (docs/services/services.md).
  */
 export { application } from "./application.ts";
 export type {

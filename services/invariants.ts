@@ -1,4 +1,7 @@
-/** Invariants on the final state: an operation queries the servers, and a check judges its result in the history. */
+/**
+ * Checks invariants on the final state. An operation queries the servers, and a check later verifies that operation's
+ * result in the history.
+ */
 import { type Operation, type PlainJson, pairOperations } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { showValue } from "../nemesis/issue.ts";
@@ -14,10 +17,10 @@ import { type Answer, QUERY_FIELDS, type QueryField, ROWS_MAX, type Row } from "
 import { selectOnSqlite } from "../servers/sqlite/query.ts";
 import type { Supervisor } from "./simulated/supervisor.ts";
 
-/** The `f` of the operation; its `key` is the invariant's name. */
+/** The name (`f`) of the operation that runs an invariant's query. Its `key` is the invariant's name. */
 export const QUERY = "invariant";
 
-/** `seen` counts the rows and values that the queries read. */
+/** The result of an invariant's queries. `seen` counts the rows and values that they read. */
 type Queried = { rows: readonly Row[]; reply: PlainJson; calls?: readonly OutsideCall[]; seen: number; error?: string };
 
 const ROWS_SHOWN = 5;
@@ -34,10 +37,10 @@ export async function query(
   const [program, file] = sqliteHostOf(layout.hosts, on) ?? [];
   const ask = async (field: QueryField): Promise<[title: string, answer: Answer]> => {
     if (field === "sql" && file !== undefined) {
-      const disk = disks.get(layout.replicasOf(program!)[0]!.name)!; // it has booted
+      const disk = disks.get(layout.replicasOf(program!)[0]!.name)!; // the program has booted, so it has a disk
       return ["SQLite", selectOnSqlite(host, disk, file, invariant.sql!)];
     }
-    const [name, { server }] = serverFor(field, layout.hosts, on)!; // the definition is valid
+    const [name, { server }] = serverFor(field, layout.hosts, on)!; // validation ensures that the server exists
     return [SERVERS[server].title, await SERVERS[server].query!.run(host, layout.server(name), invariant)];
   };
   for (const field of QUERY_FIELDS.filter((each) => invariant[each] !== undefined)) {
@@ -49,7 +52,7 @@ export async function query(
     Object.assign(found, answer, { seen: found.seen + answer.seen });
   }
   if (calls !== undefined) {
-    found.calls = outside!.calls.filter((call) => matchesCall(calls, call)); // the definition is valid
+    found.calls = outside!.calls.filter((call) => matchesCall(calls, call)); // validation ensures that there is a host for outside services
     found.seen += found.calls.length;
   }
   return found;
@@ -62,7 +65,7 @@ export function checkOf(invariant: Invariant, requests: readonly string[]): Chec
     check: ({ history }) => {
       const done = pairOperations(history).filter(({ isPending }) => !isPending);
       const asked = done.find(({ f, key }) => f === QUERY && key === name);
-      // Another property has failed and ended the run before the query.
+      // The query never ran, because another property failed and ended the run first.
       if (asked === undefined) return validVerdict(name, 0);
       const { rows, reply, calls, seen, error } = asked.output as Queried;
       if (error !== undefined) throw new ScenarioError(`invariant ${showValue(name)}`, error);
@@ -76,7 +79,10 @@ export function checkOf(invariant: Invariant, requests: readonly string[]): Chec
   };
 }
 
-/** Null if the invariant holds; else the message of its failed assertion, if any. */
+/**
+ * Evaluates an invariant. Returns null if it holds. Otherwise returns the message of its failed assertion, or an empty
+ * string.
+ */
 function complaintOf({ name, holds }: Invariant, state: FinalState): string | null {
   if (holds === undefined) return state.rows.length === 0 ? null : "";
   let result: unknown;
@@ -115,7 +121,7 @@ function violation(
     const flat = line.replace(/\s+/g, " ");
     return flat.length > LINE_MAX ? `${flat.slice(0, LINE_MAX - 1)}…` : flat;
   });
-  // The keys and values in the user's own message are the most exact.
+  // Take the keys and values that the violation is about from the user's own message, which is the most precise source.
   const about = complaint.split(/[\s"'`,;()[\]{}]+/).filter((word) => /\d/.test(word));
   const evidence = { property: name, sentence: "the final state violates the invariant", lines, proof: [asked], about };
   return { kind: "invalid", checker: name, operations: seen, evidence };

@@ -1,4 +1,7 @@
-/** What an application's definition says that it has: its routes, each with the steps that send it, and its jobs. */
+/**
+ * Lists what an application is known to have according to its definition: its routes, each with the steps that send it,
+ * and its jobs.
+ */
 import type { KnownRoute } from "../run/service.ts";
 import { type Application, isServer, isWrite } from "./definition.ts";
 import { isBehind, routeAmong } from "./discovery/routes.ts";
@@ -8,7 +11,10 @@ import { isJob, routeOfJob } from "./jobs/job-steps.ts";
 import { PORT, UNTESTED } from "./gaps.ts";
 import type { Known } from "./verdict.ts";
 
-/** A pass says nothing about these, and nothing in a run shows whether the application has them. */
+/**
+ * The limits of the test method, for the route report. A pass says nothing about these cases, and no run can show
+ * whether the application has them.
+ */
 const LIMITS: readonly string[] = [
   "code that did not run is not tested, even in a tested route or job: a branch that depends on a parameter, a header, stored data, a counter, the date or a variable",
   "nor is a GET that writes only sometimes, a route behind a flag or hidden by middleware, a timer that did not fire, or a handler of a signal",
@@ -66,7 +72,8 @@ export function knownOf(application: Application, flows: readonly Flow[]): Known
       isAccepted: accept.includes(UNTESTED + route),
     });
   }
-  // Mails commute, and a request is suspended at its next message to a database.
+  // Undecoded SMTP traffic hides no race: mails commute, and a request is suspended at its next database message
+  // anyway.
   const mailHosts = Object.entries(application.hosts).filter(([, host]) => isServer(host) && host.server === "smtp");
   const harmless = [
     ...mailHosts.map(([subject]) => ({ subject, kind: "traffic" })),

@@ -1,4 +1,7 @@
-/** The hosts of an application as nodes of a simulation, and where each address that a program uses leads. */
+/**
+ * Maps the hosts of an application to the nodes of a simulation, and routes the addresses that its programs use to
+ * those nodes.
+ */
 import { isLoopback } from "../runtime/guests/addresses.ts";
 import { isAwsName } from "../servers/aws/names.ts";
 import type { ServerNode } from "../servers/kind.ts";
@@ -10,19 +13,22 @@ import { responderOf } from "./outside/responder.ts";
 
 export type Node = {
   readonly name: string;
-  /** Its key in `hosts`, which replicas share. */
+  /** The node's key in the application's `hosts`. All replicas of a program share it. */
   readonly group: string;
   readonly definition: ServerHost | ProgramHost;
   readonly port: number | null;
 };
 
-/** Begins the name of a stand-in. No node can have such a name. */
+/**
+ * The prefix of a placeholder host name, to which DNS resolves a name that is not a node's. No node can have such a
+ * name.
+ */
 export const STAND_IN = "at ";
 const LOOPBACK = "localhost";
-/** On these ports, every public name leads to the host of outside services. */
+/** The HTTP and HTTPS ports. On these, connections to any public name go to the host that emulates outside services. */
 export const WEB_PORTS: readonly number[] = [80, 443];
 
-/** The port of the node that serves a client which asks for `wanted`. */
+/** Returns the port on which a node serves a client that connects to port `wanted`. */
 export function portOf({ definition, port }: Node, wanted: number): number | null {
   return (isServer(definition) ? SERVERS[definition.server].portFor?.(wanted, definition) : undefined) ?? port;
 }
@@ -30,9 +36,12 @@ export function portOf({ definition, port }: Node, wanted: number): number | nul
 export class Layout {
   readonly hosts: Application["hosts"];
   readonly nodes: readonly Node[];
-  /** For the `dns` option of guests. A name that is no node leads to a stand-in, which `route` resolves by its port. */
+  /**
+   * The `dns` option for guest programs. A name that is not a node's resolves to a placeholder, which `route` maps to a
+   * node by the port.
+   */
   readonly dns: { [name: string]: string } = {};
-  /** The host of outside services. */
+  /** The node that emulates outside HTTP services, if the application has one. */
   readonly outside: Node | undefined;
   readonly #aws: Node | undefined;
   readonly #routes: Map<string, Address> = new Map();
@@ -74,21 +83,27 @@ export class Layout {
 
   /** The first program with a port, or else the first program. */
   get front(): Node {
-    return this.programs.find(({ port }) => port !== null) ?? this.programs[0]!; // an application has one
+    return this.programs.find(({ port }) => port !== null) ?? this.programs[0]!; // validation ensures at least one program
   }
 
   replicasOf(group: string): readonly Node[] {
     return this.nodes.filter((node) => node.group === group);
   }
 
-  /** `name` must be a server's. */
+  /**
+   * Returns the address and definition of a server, and the programs' environments. `name` must be the name of a
+   * server.
+   */
   server(name: string): ServerNode {
     const definition = this.hosts[name] as ServerHost;
     const environments = this.programs.map((node) => (node.definition as ProgramHost).env ?? {});
     return { address: { host: name, port: SERVERS[definition.server].port }, definition, environments };
   }
 
-  /** Where a connection of the host `from` goes. A client reaches every program on loopback, as on a laptop. */
+  /**
+   * Returns the real destination of a connection from the host `from`. A client reaches every program on loopback, as
+   * on a laptop.
+   */
   route(from: string, to: Address): Address {
     if (to.host !== from) return this.#routes.get(`${to.host}:${to.port}`) ?? this.#outsideAt(to) ?? to;
     const own = this.nodes.find(({ name }) => name === from);

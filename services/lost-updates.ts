@@ -1,4 +1,4 @@
-/** Runs the check for lost updates on the records of an application's Postgres servers. */
+/** Returns a monitor that checks the row accesses which an application's Postgres servers report for lost updates. */
 import { type HistoryEvent, type Operation, pairOperations } from "../checkers/history.ts";
 import { wordsOf } from "../checkers/lost-updates/derivation.ts";
 import { LostUpdates, NO_LOST_UPDATE } from "../checkers/lost-updates/lost-updates.ts";

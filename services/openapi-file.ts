@@ -9,12 +9,14 @@ const BYTES_MAX = 16 * MIB;
 const LEVELS_MAX = 200;
 const VERSION = /^\W*(?:openapi|swagger)["']?\s*:\s*["']?\d|[{,]\s*"(?:openapi|swagger)"\s*:\s*"\d/m;
 
-/** The URL of an entry of `servers`, with the defaults of its variables. */
+/** Returns the URL of an entry in an OpenAPI document's `servers`, with its variables replaced by their defaults. */
 export function urlOf(server: Foreign): string {
   return String(server?.url).replace(/\{([^{}]*)\}/g, (_, name: string) => String(server.variables?.[name]?.default));
 }
 
-/** Each host with the start of its paths, such as "api.example.com/v1". */
+/**
+ * Returns the base addresses in an OpenAPI document, each as a host and a path prefix, such as "api.example.com/v1".
+ */
 export function basesOf(document: Foreign): string[] {
   const parts = Object.values<Foreign>(document.paths ?? {}).flatMap((item) => [item, ...Object.values(item ?? {})]);
   const servers = [document, ...parts].flatMap((each) => (Array.isArray(each?.servers) ? each.servers : []));
@@ -25,7 +27,10 @@ export function basesOf(document: Foreign): string[] {
     .map((url) => new URL(url).hostname + new URL(url).pathname.replace(/\/$/, ""));
 }
 
-/** None if the file is something else, such as the settings of a generator. Throws UsageError, with the place. */
+/**
+ * Returns a list with the file's OpenAPI document. The list is empty if the file is something else, such as a
+ * generator's settings. Throws UsageError, with the position, if the document is malformed.
+ */
 export function documentsIn(file: string): unknown[] {
   const text = readTextFile(file, { bytesMax: BYTES_MAX });
   if (!VERSION.test(text)) return [];

@@ -1,18 +1,30 @@
-/** Scenarios and flows hold `{{SEEDBED_SECRET_NAME}}` in the place of a secret (docs/services/services.md). */
+/**
+ * Resolves the placeholders `{{SEEDBED_SECRET_NAME}}`, which scenarios and flows contain instead of secrets
+ * (docs/services/services.md).
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../runtime/command/errors.ts";
 import { ancestorsOf } from "../runtime/files/paths.ts";
 
-/** With `.number`, a text that is one such reference becomes a JSON number. */
+/**
+ * Matches the placeholder of a secret. With `.number`, a string that consists of this placeholder becomes a JSON
+ * number.
+ */
 export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;
-/** It has one file for each variable. */
+/** The folder that stores the values of secrets, with one file for each variable. */
 export const SECRETS_FOLDER: string = path.join(".seedbed", "secrets");
 
-/** Simulated clients cannot read the environment or files, so values are loaded before a run. */
+/**
+ * The values of the secrets by name. They are loaded before a run, because simulated clients cannot read the
+ * environment or files.
+ */
 export const loadedSecrets: Map<string, string> = new Map();
 
-/** From the environment, or else from the nearest file. CI sets a missing secret to the empty text. */
+/**
+ * Returns a secret from the environment, or else from the nearest secrets folder. An empty value counts as missing,
+ * since CI sets a missing secret to the empty string.
+ */
 export function lookUpSecret(name: string, folder: string = "."): string | undefined {
   const folders = [folder, "."].flatMap((each) => ancestorsOf(path.resolve(each)));
   const file = folders.map((each) => path.join(each, SECRETS_FOLDER, name)).find((each) => fs.existsSync(each));
@@ -32,7 +44,10 @@ export function secretNamesIn(value: unknown): string[] {
   return [...names];
 }
 
-/** Throws UsageError that names every missing variable. `user` begins the message, and files are looked for from `folder` upwards. */
+/**
+ * Loads the secrets that `value` refers to, searching for their files from `folder` upwards. Throws a UsageError that
+ * begins with `user` and names every missing variable.
+ */
 export function loadSecrets(value: unknown, user: string, folder?: string): void {
   const found = secretNamesIn(value).map(
     (name) => [name, lookUpSecret(name, folder) ?? loadedSecrets.get(name)] as const,
@@ -45,19 +60,25 @@ export function loadSecrets(value: unknown, user: string, folder?: string): void
   for (const [name, secret] of found) loadedSecrets.set(name, secret!);
 }
 
-/** Call it after `loadSecrets`. */
+/** Replaces the placeholders of secrets in a text by their values. Call `loadSecrets` first. */
 export function revealed(text: string): string {
   return text.replace(SECRET, (whole, name: string) => loadedSecrets.get(name) ?? whole);
 }
 
-/** A definition with the values of its secrets. Throws as `loadSecrets` does. */
+/**
+ * Returns a copy of a definition in which the secrets in `fields` are replaced by their values. Throws as `loadSecrets`
+ * does.
+ */
 export function withSecrets<T extends { readonly name: string }>(given: T, fields: (keyof T)[], folder: string): T {
   const parts = Object.fromEntries(fields.filter((field) => field in given).map((field) => [field, given[field]]));
   loadSecrets(parts, `The scenario ${given.name}`, folder);
   return { ...given, ...mapTexts(parts, (text) => revealed(text)) };
 }
 
-/** Changes the strings in lists and plain objects. `keys` lead to each. */
+/**
+ * Returns a copy of `value` with `change` applied to each string in its arrays and plain objects. `keys` is the path of
+ * object keys to that string.
+ */
 export function mapTexts<T>(
   value: T,
   change: (text: string, keys: readonly string[]) => string,

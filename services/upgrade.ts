@@ -1,4 +1,4 @@
-/** The old version of an application: its programs and its setup, with which every run of an upgrade test begins. */
+/** Locates the old version of an application's programs and setup, with which every run of an upgrade test begins. */
 import * as fs from "node:fs";
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import {
@@ -28,10 +28,12 @@ const SEE = "docs/services/upgrades.md has an example.";
 export class Upgrade {
   readonly old: { readonly layout: Layout; readonly setup: readonly SetupStep[] };
   readonly #definition: ApplicationUpgrade;
-  /** By the key in `hosts`. */
+  /** The old version of each upgraded program, by its key in the application's `hosts`. */
   readonly #programs: Map<string, OldProgram> = new Map();
 
-  /** File names are absolute. Throws VersionError. */
+  /**
+   * File names must be absolute. Throws VersionError if the old version, or one of its setup files, cannot be found.
+   */
   constructor(definition: ApplicationUpgrade, layout: Layout, setup: readonly SetupStep[]) {
     this.#definition = definition;
     const hosts = Object.entries(layout.hosts).map(([name, host]) => {
@@ -53,7 +55,7 @@ export class Upgrade {
     this.old = { layout: new Layout(Object.fromEntries(hosts)), setup: oldSetup };
   }
 
-  /** Undefined for a node with one version. */
+  /** Returns the migrations to run before this node's new version starts, or undefined if the node is not upgraded. */
   migrationsOf({ group }: Node): readonly SetupStep[] | undefined {
     return this.#programs.has(group) ? (this.#definition.migrations ?? []) : undefined;
   }

@@ -1,24 +1,27 @@
-/** Decides from evidence whether the test of an application may pass (docs/services/account.md). */
+/** Decides, from what the runs have tested, whether an application's campaign may pass (docs/services/account.md). */
 import { type Gap, gapRecordsOf, gapText } from "../run/episodes/episodes.ts";
 import type { Account, Evidence, KnownRoute, RouteCoverage } from "../run/service.ts";
 import { type AcceptableKind, NEXT_STEPS, PORT, UNTESTED } from "./gaps.ts";
 import { isJob } from "./jobs/job-steps.ts";
 
-/** What an application is known to have, and what its scenario demands. */
+/** The routes and jobs that an application is known to have, and what its scenario requires for a pass. */
 export type Known = {
   readonly name: string;
-  /** `evidence`: a tested write or job, and no gap. `routes`: no untested write route. `none`: gaps are only printed. */
+  /**
+   * What a pass requires. `evidence`: a tested write or job, and no gap that can hide a race. `routes`: no untested
+   * write route. `none`: nothing, and gaps are only printed.
+   */
   readonly rule: "evidence" | "routes" | "none";
-  /** Jobs included. */
+  /** The application's known routes, including its jobs. */
   readonly routes: readonly KnownRoute[];
   readonly accept: readonly string[];
   readonly acceptGaps: readonly string[];
-  /** The gaps that cannot hide a race. */
+  /** The gaps that cannot hide a race, and so do not prevent a pass. */
   readonly harmless: readonly Omit<Gap, "reason">[];
   readonly limits: readonly string[];
 };
 
-/** `gap` is null if the route is tested, or if the user's flags leave out its episodes. */
+/** One row of the route report. `gap` is null if the route is tested, or if the user's flags leave out its episodes. */
 type Row = { readonly known: KnownRoute; readonly coverage: RouteCoverage; readonly gap: Gap | null };
 
 const NAMED_MAX = 5;
@@ -27,11 +30,11 @@ export function verdictOf(known: Known, evidence: Evidence): Account {
   const { name, rule, limits } = known;
   const { leftOut = [], notes = [], missed = [], untested = [] } = evidence.episodes ?? {};
   const all = known.routes.map((route) => rowOf(route, known, evidence));
-  // Once flows reach behind a handler, their routes take its place.
+  // Omit a catch-all handler from the report once flows test routes behind it, since those routes are listed instead.
   const handlers = all.filter((row) => row.known.hidesRoutes && row.coverage.status === "tested");
   const rows = all.filter((row) => !handlers.includes(row));
   const incomplete = untested.map(({ route, kind = "other", reason }) => ({ subject: route, kind, reason }));
-  // A route shows one reason. Its steps may have had others, and one with a finding shows none.
+  // A route's row shows only one gap, and none if the route has a finding. Its other gaps are listed separately.
   const isShown = ({ subject, kind }: Gap): boolean =>
     rows.some((row) => row.gap?.kind === kind && row.known.inEpisodes.includes(subject));
   const gapRecords = [
@@ -96,7 +99,9 @@ function rowOf(known: KnownRoute, rules: Known, evidence: Evidence): Row {
   return lacking(ineffective.find((each) => isOwn(each.route))?.reason ?? absence);
 }
 
-/** So does a gap of an unknown kind. */
+/**
+ * True if a gap may hide a race. That is so for every gap, even of an unknown kind, except limits and harmless gaps.
+ */
 function mayHideRace({ subject, kind }: Gap, { harmless }: Known): boolean {
   return kind !== "limit" && !harmless.some((each) => each.subject === subject && each.kind === kind);
 }
@@ -109,7 +114,10 @@ function isAccepted({ subject, kind }: Gap, { accept, acceptGaps, routes }: Know
   );
 }
 
-/** The method decides what a write is here, as it did when these scenarios were written. */
+/**
+ * Returns an objection to a pass if a write route is untested. Only the HTTP method decides what is a write here,
+ * because scenarios with `mustCover` were written with that meaning.
+ */
 function untestedWrites(name: string, rows: readonly Row[]): string[] {
   const writes = rows.filter(({ known }) => known.isWrite).map(({ coverage }) => coverage);
   const open = writes.filter(({ status }) => status === "untested").map(({ route }) => route);

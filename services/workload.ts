@@ -1,4 +1,7 @@
-/** The operations of an application: bursts of requests, and after healing the invariants and one of each request. */
+/**
+ * Generates the operations of an application's random runs: bursts of requests and, after healing, the invariants'
+ * queries and one of each request.
+ */
 import type { Random } from "../sim/random.ts";
 import type { PlannedOperation, ScenarioContext } from "../run/scenario.ts";
 import { type Application, hasOwnEngine, routeOf, isReal } from "./definition.ts";
@@ -9,29 +12,34 @@ import { wordOf } from "./default-client/http-request.ts";
 import { QUERY } from "./invariants.ts";
 import type { Layout, Node } from "./layout.ts";
 
-/** The `f` of the operation that waits until the application has started and settled. */
+/** The name (`f`) of the operation that waits until the application has started and finished its background work. */
 export const SETTLE = "settle";
 const PROBE = "probe ";
 const OPERATIONS = 60;
-/** These are sent as soon as the application is ready, usually before the first fault. */
+/**
+ * The number of initial bursts that are sent without delay once the application is ready, usually before the first
+ * fault.
+ */
 const CALM_BURSTS = 2;
 const GAP_US = { min: 200, max: 30_000 };
 
-/** The name of a request, or a step of a flow. */
+/** What an operation can send: the name of a request, or a step of a flow. */
 type Choice = string | ReturnType<typeof flowChoices>[number];
 
 function targetsOf({ requests = {} }: Application, layout: Layout, f: string): readonly Node[] {
   const to = requests[f]?.to;
   if (to !== undefined) return layout.replicasOf(to);
-  // Hosts that share an entry file are replicas with names of their own.
+  // Programs with the same entry file and port as the main program are treated as its replicas, despite their own
+  // names.
   const entryOf = ({ definition }: Node): unknown => ("entry" in definition ? definition.entry : null);
   return layout.programs.filter((node) => entryOf(node) === entryOf(layout.front) && node.port === layout.front.port);
 }
 
 /**
- * Clients send at about the same times, so that requests overlap even in a chaos phase of minutes. A write is twice as
- * likely as a GET. Between two bursts the first client reads alone, before a new write can repair what the last one left.
- * Where transactions can overlap, all clients begin with the same write and no pauses, so that they meet on its rows.
+ * Generates the requests of a run, in bursts. All clients send at about the same times, so that requests overlap even
+ * in a chaos phase of minutes. A write is twice as likely as a GET. Between two bursts the first client reads alone,
+ * before a new write can repair any damage. If transactions can overlap, all clients begin with the same write and no
+ * pauses, so that they contend for its rows.
  */
 export function drawOperations(
   application: Application,
@@ -78,7 +86,10 @@ export function drawOperations(
   return operations;
 }
 
-/** The invariants and reads come first, because a new write could repair what they are to find. */
+/**
+ * Returns the operations that run after healing. Invariants and reads come first, because a new write could repair the
+ * damage that they look for.
+ */
 export function afterHealing(application: Application, layout: Layout, flows: readonly Flow[]): PlannedOperation[] {
   const { requests = {}, invariants = [], client, operations: count = OPERATIONS } = application;
   const isRead = (f: string): boolean => routeOf(f)?.method === "GET";
@@ -90,7 +101,8 @@ export function afterHealing(application: Application, layout: Layout, flows: re
     ...invariants.map(({ name }) => ({ ...own, f: QUERY, key: name })),
     ...sent.map(({ f, key }, i) => ({
       ...own,
-      // A path with a placeholder, or a write, may rightly be rejected.
+      // A write, or a path with a placeholder, may rightly be rejected. So it is sent as a probe, for which any status
+      // below 500 counts.
       f: client !== undefined || (isRead(f) && !f.includes("$")) ? (requests[f]!.f ?? f) : `${PROBE}${f}`,
       key,
       value: argumentOf(application, f, count + 1 + i),
@@ -104,11 +116,11 @@ function argumentOf({ requests = {} }: Application, f: string, number: number): 
   return value;
 }
 
-/** What the HTTP client needs to know of each `f`. */
+/** Returns the request templates for the default HTTP client, keyed by operation name (`f`). */
 export function clientRequests(application: Application, layout: Layout): { [f: string]: ClientRequest } {
   const entries = Object.entries(application.requests ?? {}).flatMap(([f, given]) => {
     const { to: _to, retry, idempotent: isIdempotent = false, ...content } = given;
-    const route = routeOf(f)!; // the definition is valid
+    const route = routeOf(f)!; // validation ensures that the name is a route
     const isKeyed = isIdempotent || Object.keys(given.headers ?? {}).some((name) => /idempoten/i.test(name));
     const isRetried = retry ?? (isKeyed || ["GET", "PUT", "DELETE"].includes(route.method));
     const port = targetsOf(application, layout, f)[0]!.port!;

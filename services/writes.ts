@@ -1,4 +1,7 @@
-/** The floors of writes: a run in which only reads succeeded says little about an application that has writes. */
+/**
+ * Sets the requirement that writes succeed, since a run in which only reads succeeded says little about an application
+ * that has writes.
+ */
 import type { Floors } from "../run/scenario.ts";
 import { type Application, isWrite, routeOf } from "./definition.ts";
 import { type Flow, methodOf, routeOfStep } from "./flows/flow.ts";
@@ -8,9 +11,10 @@ const LISTED_MAX = 12;
 export function writeFloors(application: Application, flows: readonly Flow[]): Pick<Floors, "writes" | "gap"> {
   const { requests = {}, client, mustWrite } = application;
   if (mustWrite === false) return { writes: [] };
-  // A client file has no methods, so its writes are recognized by their names.
+  // The operations of a custom client have no HTTP methods, so keep the default, which recognizes writes by their
+  // names.
   if (client !== undefined) return {};
-  const routes = Object.keys(requests).filter((f) => isWrite(routeOf(f)!.method)); // the definition is valid
+  const routes = Object.keys(requests).filter((f) => isWrite(routeOf(f)!.method)); // validation ensures that each name is a route
   const writes = [
     ...routes.map((f) => requests[f]!.f ?? f),
     ...flows.flatMap(({ steps }) => steps.filter((step) => isWrite(methodOf(step))).map(routeOfStep)),

@@ -1,28 +1,31 @@
 /**
- * What a client must know of GraphQL over HTTP. A document in a flow may hold references and placeholders, which a
- * validating parser would reject, so it is only split into tokens.
+ * Recognizes GraphQL operations in HTTP requests, and their errors in responses. A GraphQL document in a flow may
+ * contain references and placeholders, which a validating parser would reject, so it is only split into tokens.
  */
 export type GraphqlOperation = {
   readonly type: string;
   readonly name: string | null;
-  /** With their dollar signs. */
+  /** The variables that the operation declares, including their dollar signs. */
   readonly variables: string[];
-  /** The fields at its root, without their aliases. */
+  /** The names of the operation's root fields. Aliases are omitted. */
   readonly fields: string[];
 };
 
-/** Strings, comments and references are single tokens. */
+/** Matches one token of a GraphQL document. A string, a comment or a `{{reference}}` is a single token. */
 export const TOKEN: RegExp = /"""[\s\S]*?(?<!\\)"""|"(?:[^"\\\n]|\\.)*"|#.*|\{\{[^{}]*\}\}|[$@]?\w+|\.\.\.|[^\s,]/g;
-/** A document inside a text: in JSON, a multipart body, a form or a URL. */
+/** Matches a GraphQL document that is embedded in JSON, a multipart body, a form or a URL. */
 export const EMBEDDED: RegExp = /"query"\s*:\s*"(?:[^"\\]|\\.)*"|\bquery=[^&]*/g;
 
-/** Discovery replaces `JSON.parse` to see which fields the service reads, and must not see these reads. */
+/**
+ * The original `JSON.parse`. Route discovery replaces that function to see which fields the service reads, and must not
+ * see this module's reads.
+ */
 const { parse } = JSON;
 
 const TYPES = ["query", "mutation", "subscription"];
 const NAME = /^[A-Za-z_]\w*$/;
 
-/** None if the text is no GraphQL document. */
+/** Returns the operations that a GraphQL document defines, or an empty list if the text is not such a document. */
 export function operationsIn(document: string): GraphqlOperation[] {
   if (!document.includes("{")) return [];
   const tokens = (document.match(TOKEN) ?? []).filter((token) => !token.startsWith("#"));
@@ -52,12 +55,12 @@ export function operationsIn(document: string): GraphqlOperation[] {
   return isOpen ? [] : all.filter(({ type }) => type !== "fragment");
 }
 
-/** The document in a match of `EMBEDDED`. */
+/** Extracts the GraphQL document from a match of `EMBEDDED`. */
 export function embeddedIn(match: string): string {
   return match.startsWith('"') ? String(parsed(`{${match}}`)["query"]) : new URLSearchParams(match).get("query")!;
 }
 
-/** The operations that a request executes: several for a batch, and none if it is not GraphQL. */
+/** Returns the GraphQL operations that a request executes: several for a batch, and none if it is not GraphQL. */
 export function executedBy(path: string, body: unknown): GraphqlOperation[] {
   const value = typeof body === "string" ? parsed(body) : body;
   const text = typeof body === "string" ? body : "";

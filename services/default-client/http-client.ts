@@ -1,6 +1,7 @@
 /**
- * The default client of an application, a guest. Like the SDK of a web API, it repeats a request that is safe to repeat
- * after a timeout or a 5xx status, and it sends some of those twice at once, as a double click or a proxy does.
+ * The default HTTP client of an application, which runs as a guest program. Like the SDK of a web API, it retries
+ * idempotent requests after a timeout or a 5xx status. It also sends some of them twice at once, as a double click or a
+ * proxy does.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
@@ -9,10 +10,10 @@ import { isOpen, isSuccess, numberOf, type Reply, send, type Template } from "./
 export type ClientRequest = Template & {
   readonly port: number;
   readonly isRetried: boolean;
-  /** The server recognizes repetitions, so an attempt that arrives late changes nothing. */
+  /** True if the server deduplicates the request, as by an idempotency key, so that a late attempt changes nothing. */
   readonly isKeyed: boolean;
   readonly isIdempotent: boolean;
-  /** Only shows that the service responds: any status below 500 counts. */
+  /** True if the request only checks that the service responds. Any status below 500 then counts as success. */
   readonly isProbe: boolean;
 };
 
@@ -20,7 +21,10 @@ export type ClientOptions = { readonly requests: { readonly [f: string]: ClientR
 
 const ATTEMPTS = 3;
 const BACKOFF_MS = 100;
-/** Choices follow from the operation's number, so that they stay the same when shrinking removes other operations. */
+/**
+ * One in this many retryable writes is sent twice at once. The choice depends only on the operation's number, so that
+ * it stays the same when shrinking removes other operations.
+ */
 const DUPLICATED_ONE_IN = 4;
 const DUPLICATE_DELAYS_MS = [0, 1, 2, 5, 20];
 
@@ -59,6 +63,6 @@ function outcomeOf(request: ClientRequest, replies: readonly Reply[]): Outcome {
     return { type: open === undefined ? "fail" : "info", error };
   }
   if (request.isIdempotent) return { type: "ok", result: bodies };
-  // The result of a GET lists the words of earlier requests that appear in the response.
+  // The result of a GET lists the `$id` values (such as "w12w") of earlier requests that appear in the response.
   return request.method === "GET" ? { type: "ok", result: bodies[0]!.match(/\bw\d+w\b/g) ?? [] } : { type: "ok" };
 }

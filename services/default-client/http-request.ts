@@ -1,4 +1,6 @@
-/** Sends one HTTP request from a template. Part of guest programs: it knows nothing of the simulation. */
+/**
+ * Sends one HTTP request from a template. This module runs inside guest programs, so it cannot use the simulator's API.
+ */
 import * as http from "node:http";
 import type { PlainJson } from "../../checkers/history.ts";
 import { EMBEDDED, embeddedIn, hasOnlyErrors, operationsIn, TOKEN } from "./graphql.ts";
@@ -10,7 +12,10 @@ export type Template = {
   readonly body?: PlainJson;
 };
 
-/** `isSent` is false if the connection was refused, so that the request had no effect. */
+/**
+ * An HTTP response, or an error with a null `status`. `isSent` is false if the connection was refused, so that the
+ * request had no effect.
+ */
 export type Reply =
   | { readonly status: number; readonly text: string; readonly hasOnlyErrors?: boolean }
   | { readonly status: null; readonly error: string; readonly isSent: boolean };
@@ -19,12 +24,12 @@ const KEYS = 3;
 const PLACEHOLDER = /\$(?:id|n|key)\b/g;
 const PART = new RegExp(`${EMBEDDED.source}|${PLACEHOLDER.source}`, "g");
 
-/** The word that stands for `$id` in the operation with this number. */
+/** Returns the value of the placeholder `$id` in the operation with this number, such as "w12w". */
 export function wordOf(number: number): string {
   return `w${number}w`;
 }
 
-/** The inverse of `wordOf`. */
+/** Returns the operation number that an `$id` value such as "w12w" contains. This is the inverse of `wordOf`. */
 export function numberOf(word: PlainJson): number {
   return Number.parseInt(String(word).slice(1), 10);
 }
@@ -35,12 +40,15 @@ export function filled(template: PlainJson, number: number): PlainJson {
     return Object.hasOwn(values, template) ? values[template]! : filledText(template, (name) => String(values[name]));
   if (Array.isArray(template)) return template.map((item) => filled(item, number));
   if (typeof template !== "object" || template === null) return template;
-  // The key "$id" belongs to JSON Schema.
+  // Replace `$id` in an object key only as a suffix, because the plain key "$id" is a keyword of JSON Schema.
   const keyOf = (name: string): string => name.replace(/(?<=\w)\$id$/, wordOf(number));
   return Object.fromEntries(Object.entries(template).map(([name, item]) => [keyOf(name), filled(item, number)]));
 }
 
-/** A variable that a GraphQL document declares is no placeholder, except in the document's strings. */
+/**
+ * Replaces the placeholders `$id`, `$n` and `$key` in a text. If a GraphQL document declares a variable with such a
+ * name, that name is replaced only inside the document's strings.
+ */
 function filledText(text: string, textOf: (name: string) => string): string {
   if (text.search(PLACEHOLDER) < 0) return text;
   const variablesIn = (document: string): string[] => operationsIn(document).flatMap(({ variables }) => variables);
@@ -57,7 +65,7 @@ export function isSuccess(reply: Reply): reply is Reply & { readonly status: num
   return reply.status !== null && reply.status < 400 && reply.hasOnlyErrors !== true;
 }
 
-/** Whether a request that failed may have had an effect. */
+/** True if the outcome of a request is unknown: it did not succeed, but may have had an effect. */
 export function isOpen(reply: Reply): boolean {
   return reply.status === null ? reply.isSent : reply.status >= 500 || (reply.status < 400 && !isSuccess(reply));
 }

@@ -1,4 +1,6 @@
-/** Names the anomaly of a race that leaves the data of no serial order, and its remedy. */
+/**
+ * Classifies a race whose resulting data matches no serial order, for example as a lost update, and suggests a remedy.
+ */
 import { updatesOf } from "../../checkers/states/change.ts";
 import type { Entry } from "../../checkers/states/effect.ts";
 import type { Finding } from "../../run/episodes/episodes.ts";
@@ -16,16 +18,19 @@ import type { Message } from "./tap.ts";
 type Circumstances = {
   readonly route: string;
   readonly isSelf: boolean;
-  /** Older scenarios accept an early job under the name of its symptom. */
+  /**
+   * True to report a job that runs before its data is committed as such. It is false for older scenarios, whose
+   * `accept` entries name that anomaly by its symptom.
+   */
   readonly namesJobs: boolean;
-  /** The state is one request short of a limit. */
+  /** True if the race starts from a state in which one more request reaches a limit, such as the last seat. */
   readonly isAtLimit: boolean;
   readonly serial: readonly Execution[];
-  /** A and B. */
+  /** The executions of request A and of request B, each without a concurrent request. */
   readonly alone: readonly Execution[];
 };
 
-/** How the rows differ. */
+/** How the rows that a race leaves differ from those of the nearest serial order. */
 type Symptom = "call" | "duplicate" | "strayRows" | "overwritten" | "revival";
 
 const ORDER_REMEDY =
@@ -34,7 +39,10 @@ const JOB_REMEDY = "write the job in the same transaction as its data (an outbox
 const CACHE_REMEDY =
   "increment a version with each invalidation, read it before the query, and fill the cache only if it is unchanged (in a script).";
 
-/** `name` is printed. `cause` depends on the rows alone, since repros and scenarios store it. */
+/**
+ * Returns the anomaly's printed `name`, its `cause` and a remedy. `cause` depends only on the differing rows, because
+ * repros and scenarios store it.
+ */
 export function anomalyOf(
   execution: Execution,
   mismatch: Mismatch,
@@ -95,7 +103,8 @@ function symptomOf(mismatch: Mismatch, { route, isSelf }: Circumstances, isKeyVa
     return ["duplicate", `duplicate rows in ${namesOf(inserted)}`];
   const isLost = missing.some((each) => each.isAdded && (isKeyValue || counterpartOf(each, effect) !== undefined));
   if (inserted.length > 0 && !isLost) {
-    // The requests create the row and then update it.
+    // If the serial order adds rows with the same keys, the requests create each row and then update it, so a write was
+    // overwritten.
     const isUpdated = inserted.every((each) => counterpartOf({ ...each, isAdded: false }, missing));
     return [isUpdated ? "overwritten" : "strayRows", `rows in ${places} that no serial order leaves`];
   }
@@ -105,7 +114,10 @@ function symptomOf(mismatch: Mismatch, { route, isSelf }: Circumstances, isKeyVa
   return ["overwritten", `a lost update of ${route} in ${places}`];
 }
 
-/** By whether both requests write one row, and whether a serial order refuses one of them. */
+/**
+ * Classifies the anomaly, mainly by whether both requests write the same row, and whether a serial order refuses one of
+ * them.
+ */
 function diagnosed(
   symptom: Symptom,
   race: Execution,
@@ -140,7 +152,11 @@ function diagnosed(
   return isGuarded ? "staleCheck" : symptom === "duplicate" ? symptom : "lostUpdate";
 }
 
-/** During a transaction that has none of the `relevant` writes, A writes elsewhere. Other code takes that up, and reads too early. */
+/**
+ * True if a job reads data before request A has committed it. The pattern: during a transaction, A writes outside of it
+ * (queues the job), other code picks that write up, and then reads what the transaction writes. Neither write may be
+ * among the `relevant` messages, which concern the rows that differ.
+ */
 function hasEarlyJob(all: readonly Message[], relevant: readonly Message[]): boolean {
   const write = all.find((each) => each.who === "A" && each.isInTransaction && each.statement.writes.length > 0);
   if (write === undefined) return false;
@@ -158,7 +174,10 @@ function hasEarlyJob(all: readonly Message[], relevant: readonly Message[]): boo
   );
 }
 
-/** A sum, a count or a range, which no unique constraint enforces. A count of zero checks that one row is absent. */
+/**
+ * True if the query checks a sum, a count or a range, which no unique constraint can enforce. A count that returns zero
+ * is excluded, because it only checks that one row is absent.
+ */
 function isOfMany({ statement: { names = [] }, text, reply = "" }: Message): boolean {
   const isRange = /\boverlaps\b|&&/i.test(text) || (/ <=? |\$lt/.test(text) && / >=? |\$gt/.test(text));
   return isRange || names.includes("sum") || (names.includes("count") && /: [1-9]\d*\}/.test(reply));

@@ -1,4 +1,4 @@
-/** What an application does without faults. Runs against the same real processes share it. */
+/** Records how an application behaves without faults. Runs against the same real processes share one baseline. */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
 import type { Flow } from "../flows/flow.ts";
 import { type Lab, type Snapshots, stateOf } from "./lab.ts";
@@ -6,7 +6,9 @@ import { type Profile, profilesOf } from "./profile.ts";
 
 export class Baseline {
   readonly profiles: Map<Flow, readonly Profile[]> = new Map();
-  /** The data before any flow, and what the programs change by themselves. */
+  /**
+   * The data before any flow (`initial`), and what the programs change without a request (`idle`). Null until measured.
+   */
   start: { readonly initial: Snapshots; readonly idle: Change } | null = null;
 
   async profilesOf(lab: Lab, flow: Flow): Promise<readonly Profile[]> {

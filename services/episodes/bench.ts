@@ -1,6 +1,7 @@
 /**
- * Executes requests again and again from the state before one step of a flow, which is called A. Restoring the data is
- * enough unless the programs keep state in memory. Then they boot for every execution, and the flow is replayed.
+ * Executes requests repeatedly from the state before one step of a flow. That step is the request under test, called A.
+ * Usually it is enough to restore the data between executions. If the programs keep state in memory, they are restarted
+ * for every execution, and the flow is replayed up to A.
  */
 import { type Change, changeOf } from "../../checkers/states/change.ts";
 import { differenceOf, type Effect, effectOf, type Masks } from "../../checkers/states/effect.ts";
@@ -27,20 +28,25 @@ export type BenchParts = {
   readonly flow: Flow;
   readonly index: number;
   readonly profiles: readonly Profile[];
-  /** The data before the flow, and what the programs change by themselves. */
+  /** The stored data before the flow begins. `idle` is what the programs change without any request. */
   readonly initial: Snapshots;
   readonly idle: Change;
-  /** For the confirmation of a finding: starts with a boot, and waits longer. */
+  /**
+   * True if this bench confirms a finding. It then restarts the programs first, and waits longer for background work.
+   */
   readonly isConfirming: boolean;
   readonly onExecution: (execution: Execution) => void;
 };
 
-/** Tokens expire, often after 5 or 15 minutes. */
+/**
+ * Maximum age of a saved starting point before the flow is replayed. Its login tokens expire, often after 5 or 15
+ * minutes.
+ */
 export const POINT_US_MAX = 200_000_000;
 const SHORT_US = 20_000_000;
-/** So that times which are rounded to seconds differ. */
+/** Delay between two executions that are compared for noise, so that timestamps differ even if rounded to seconds. */
 const APART_US = 1_100_000;
-/** How often to repeat an execution that misses its hold. */
+/** How often to retry an execution in which the request did not send the message at which it was to be suspended. */
 const RETRIES = 2;
 
 export class Bench {
@@ -58,18 +64,20 @@ export class Bench {
     label: "A twice",
     script: (session) => this.inTurn(session, [this.step, this.step]),
   };
-  /** The findings in times or in data that expires, which the longer waits of a confirmation can hide. */
+  /**
+   * The keys of findings about timestamps or expiring data. The longer waits of a confirmation can hide such a finding.
+   */
   readonly timeSensitive: Set<string> = new Set();
   readonly #parts: BenchParts;
   readonly #references: Map<string, Execution> = new Map();
-  /** How often the noise of each reference was learned. */
+  /** For each reference execution, by key: how often it was repeated to learn which of its values are noise. */
   readonly #learned: Map<string, number> = new Map();
   #usual: readonly Message[] = [];
   #point: Point | null;
   #mustBoot: boolean;
-  /** Whether the programs boot for every execution. */
+  /** True if the programs are restarted for every execution. */
   #alwaysBoots = false;
-  /** Whether to wait for work that goes on after the programs have fallen silent. */
+  /** True if each execution must wait for background work that resumes after the programs have gone quiet. */
   #isLate: boolean;
   #pointUsMax = POINT_US_MAX;
 
@@ -86,7 +94,7 @@ export class Bench {
     this.noise.learn(idle, changeOf([], []));
   }
 
-  /** The wait after a fault that a finding rests on. */
+  /** How long to wait for recovery after a fault. The confirmation of a finding may wait longer. */
   get recoveryUs(): number {
     return this.isConfirming ? this.lab.pace.limits.patienceUs : this.lab.recoveryUs;
   }
@@ -95,7 +103,10 @@ export class Bench {
     return this.#alwaysBoots;
   }
 
-  /** Does work that also waits for what is late in `partner`, or with `boots` boots for every execution. */
+  /**
+   * Runs `work` with temporary settings: executions also wait for the background work of `partner`, and with `boots`
+   * the programs are restarted for each execution.
+   */
   with<T>(needs: { readonly partner?: Profile; readonly boots?: true }, work: () => Promise<T>): Promise<T> {
     const isLate = this.#isLate;
     const alwaysBoots = this.#alwaysBoots;
@@ -103,7 +114,10 @@ export class Bench {
     return work().finally(() => ([this.#isLate, this.#alwaysBoots] = [isLate, alwaysBoots]));
   }
 
-  /** Executes A alone, finds out what it takes to repeat that, and learns its noise. */
+  /**
+   * Executes the request under test (A) alone, finds out whether repeating it needs a restart, and learns which values
+   * vary between executions (noise). Returns the last execution.
+   */
   async open(): Promise<Execution> {
     let solo = await this.execute(this.once.script);
     this.#excuseCaches(solo);
@@ -119,7 +133,7 @@ export class Bench {
       [solo, again] = [await this.execute(this.once.script), await this.execute(this.once.script)];
     }
     this.noise.learn(solo.change, again.change);
-    // Programs may fill their caches first.
+    // Repeat until the number of messages is stable, because the first executions may fill the programs' caches.
     for (let i = 0; i < this.lab.pace.limits.warmUpsMax && messagesOf(solo).length !== messagesOf(again).length; i++)
       [solo, again] = [again, await this.execute(this.once.script)];
     this.#usual = messagesOf(again);
@@ -127,13 +141,15 @@ export class Bench {
     return again;
   }
 
-  /** Whether A alone has the same status and row counts as in the first pass. */
+  /**
+   * True if this execution of the request under test has the same status and row counts as in the flow's first pass.
+   */
   isAsUsual({ sent, change }: Execution): boolean {
     const isSame = rowCountsOf(change, this.noise) === rowCountsOf(this.profile.change, this.noise);
     return sent[0]!.response!.status === this.profile.status && isSame;
   }
 
-  /** Makes the next execution start from a boot. */
+  /** Makes the next execution begin with a restart of the programs. */
   reboot(): void {
     this.#mustBoot = true;
   }
@@ -142,7 +158,7 @@ export class Bench {
     const startUs = this.lab.nowUs;
     let execution = await this.#executeOnce(script);
     for (let i = 0; i < RETRIES && execution.missed; i++) execution = await this.#executeOnce(script);
-    // A rate limiter counts in memory.
+    // A 429 may come from a rate limiter that counts in memory, so restart the programs and try again.
     const isLimited = execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS);
     if (isLimited && !this.#alwaysBoots && !this.lab.hasStoredLimit) {
       this.reboot();
@@ -150,7 +166,7 @@ export class Bench {
     }
     const ageUs = startUs - execution.point.madeUs;
     if (ageUs > SHORT_US && this.#pointUsMax > SHORT_US && isLoggedOut(this.step, execution.sent[0]?.response)) {
-      // Perhaps its token has expired.
+      // The session's token may have expired, so replay the flow to get a new one.
       this.#point = null;
       execution = await this.#executeOnce(script);
       if (!isLoggedOut(this.step, execution.sent[0]?.response)) this.#pointUsMax = SHORT_US;
@@ -172,7 +188,10 @@ export class Bench {
     return effectOf(change, { noise: this.noise, isIgnored });
   }
 
-  /** Null if the execution has the effect of one of the references. Before it says otherwise, it learns their noise. */
+  /**
+   * Compares the effect of an execution with those of the references. Returns null if it matches one of them. Before it
+   * reports a mismatch, it repeats the references to learn which of their values are noise.
+   */
   async mismatchOf(
     execution: Execution,
     references: readonly Reference[],
@@ -191,18 +210,20 @@ export class Bench {
       }
       return { found, references: compared };
     };
-    // Which of such rows count is known only for references that were executed twice.
+    // In a table whose row count varies, the rows to compare are known only once the references have been executed
+    // twice.
     const isUneven = execution.change.changed.some(({ collection }) => this.noise.collections.has(collection.name));
     if ((await compare(isIgnored)) === null && !isUneven) return null;
     const isSerious = (await compare(isExcused)) !== null;
     const timesMax = isSerious ? this.lab.pace.limits.noiseRoundsMax : 1;
-    // A reference from another replay of the flow always has noise left to learn.
+    // Selects the references to repeat. After a serious mismatch, that includes any from another replay of the flow,
+    // whose generated values differ.
     const isDue = ({ key }: Reference): boolean =>
       (this.#learned.get(key) ?? 0) < timesMax || (isSerious && this.#references.get(key)?.point !== execution.point);
     for (const each of references.filter(isDue)) {
       this.#learned.set(each.key, (this.#learned.get(each.key) ?? 0) + 1);
       const first = await this.reference(each);
-      // Each replay of the flow generates other keys.
+      // Each replay of the flow generates different keys. Force a new replay, so that those keys are learned as noise.
       if (first.point === this.#point && first.point !== execution.point) this.#point = null;
       await this.lab.pace.untilAfter(first.change.span!.endMs, APART_US);
       const second = await this.execute(each.script);
@@ -215,7 +236,7 @@ export class Bench {
     return whole && serious;
   }
 
-  /** Sends each step when the work of the one before is done. */
+  /** Sends the steps serially. Each is sent after the previous step's response and background work have finished. */
   async inTurn(session: Session, steps: readonly Step[], bodyNumbers: readonly number[] = []): Promise<Sent[]> {
     const { lab } = this;
     const all: Sent[] = [];
@@ -228,7 +249,10 @@ export class Bench {
     return all;
   }
 
-  /** Sends A, and waits until its message with this number is held. `tap.held` is null if it has no such message. */
+  /**
+   * Sends the request under test, and waits until it is suspended at its message number `holdAt`. Afterwards `tap.held`
+   * is null if the request sent no such message.
+   */
   async sendHeld(session: Session, holdAt: number): Promise<Sent> {
     this.lab.tap.aim(holdAt, this.#usual);
     const sent = this.lab.send(this.step, session);
@@ -241,9 +265,9 @@ export class Bench {
     const isHeld = (): boolean => lab.tap.held !== null;
     await lab.until(() => isHeld() || sent.response !== undefined, Number.POSITIVE_INFINITY);
     if (!isHeld()) await lab.untilQuiet(isHeld);
-    // A real worker may be slow to send the write that is to be held.
+    // Wait longer for late work: a real worker may be slow to send the write at which to suspend.
     if (this.profile.isLate || lab.tap.missed?.statement.writes.length) await lab.until(isHeld, lab.settleUs);
-    // What does not wait for the held message goes on, such as a response.
+    // Let work that does not depend on the suspended message proceed, such as sending the response.
     if (isHeld()) await lab.sleep(5_000);
   }
 
@@ -254,7 +278,9 @@ export class Bench {
     await this.lab.untilUp();
   }
 
-  /** Filling a cache once is not worth a costly boot for every execution. */
+  /**
+   * Treats caches that only the first execution fills as noise. They are not worth a slow restart for every execution.
+   */
   #excuseCaches({ change }: Execution): void {
     if (!this.lab.pace.rules.avoidsBoots) return;
     for (const name of cachesFilledBy(this.profile, change)) this.noise.collections.add(name);

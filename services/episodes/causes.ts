@@ -1,4 +1,4 @@
-/** Names the cause of an error in a race, and picks remedies in the terms of the store. */
+/** Names the cause of a request that fails in a race, and picks a remedy that suits the kind of database involved. */
 import type { Finding } from "../../run/episodes/episodes.ts";
 import { type Advice, type Anomaly, SQL_ADVICE } from "../../servers/kit/advice.ts";
 import { methodOf, routeOfStep, type Step } from "../flows/flow.ts";
@@ -13,7 +13,10 @@ export function remedyOf(anomaly: Anomaly, messages: readonly Message[]): string
   return anomalies[anomaly] ?? anomalies.any;
 }
 
-/** A database comes before its cache. */
+/**
+ * Returns the remedies for the store that these messages go to. A database takes precedence over a key-value store,
+ * which is usually its cache.
+ */
 export function adviceOf(messages: readonly Message[]): Advice {
   const all = messages.flatMap(({ advice }) => advice ?? []);
   return all.find(({ isKeyValue }) => !isKeyValue) ?? all[0] ?? SQL_ADVICE;
@@ -45,7 +48,8 @@ export function errorOf(
       title,
       remedy: `handle the violation as the check before it would, or use ${advice.upsert}.`,
     };
-  // The transaction that this needs is also the remedy for a crash there.
+  // A GET has failed on half-done work. Use the same cause as for a crash at that point, because one transaction fixes
+  // both.
   if (methodOf(failed) === "GET" && victim === 1)
     return { cause: halfDoneCause(rivalRoute), title, remedy: `put the writes of ${rivalRoute} into one transaction.` };
   if (methodOf(rival) === "DELETE")

@@ -1,4 +1,7 @@
-/** In which columns the rows of a race differ from those of a serial order, and what their values show. */
+/**
+ * Finds the columns in which the rows of a race differ from those of a serial order, and recognizes anomalies by their
+ * values.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { updatesOf } from "../../checkers/states/change.ts";
 import type { Difference, Effect, Entry } from "../../checkers/states/effect.ts";
@@ -7,7 +10,10 @@ import type { Compared, Execution } from "./execution.ts";
 const TOKEN_COLUMN = /token|code|otp|nonce|hash|secret/i;
 const TOKEN_LENGTH_MIN = 6;
 
-/** The columns in which a row differs from all rows of the other side, without noise. */
+/**
+ * Returns the columns in which a row differs from all rows of its table on the other side of the difference. Noise is
+ * ignored.
+ */
 export function differingIn(entry: Entry, { extra, missing }: Difference): string[] {
   const cellsOf = ({ text }: Entry): [string, PlainJson][] => JSON.parse(text);
   const others = (extra.includes(entry) ? missing : extra)
@@ -19,7 +25,10 @@ export function differingIn(entry: Entry, { extra, missing }: Difference): strin
   );
 }
 
-/** Each wrong row has a value that another written row has too, where the serial order gives each its own. */
+/**
+ * True if each wrong row of a race shares a column value with another written row, whereas the serial order gives each
+ * row its own value.
+ */
 export function hasDuplicateValue(found: Effect, { effect, difference }: Compared): boolean {
   const isRepeatedIn = (all: Effect, { collection }: Entry, field: string): boolean => {
     const rows = all.filter((each) => each.isAdded && each.collection.name === collection.name);
@@ -33,7 +42,10 @@ export function hasDuplicateValue(found: Effect, { effect, difference }: Compare
   return wrong.length > 0 && wrong.every(isDuplicate);
 }
 
-/** Both requests carry a stored token, and the race erases it, or marks its row without changing a quantity. */
+/**
+ * True if both requests of a race use up the same stored token: both send it, and the race erases it or only sets flags
+ * or timestamps in its row.
+ */
 export function spendsOneToken({ sent, change }: Execution): boolean {
   const isSentIn = (
     value: PlainJson | undefined,
@@ -50,7 +62,8 @@ export function spendsOneToken({ sent, change }: Execution): boolean {
       const fields = Object.keys(was).filter((field) => JSON.stringify(was[field]) !== JSON.stringify(is[field]));
       const isMarked =
         fields.length > 0 && fields.every((field) => isMark(was[field], is[field]) || /_at$|At$/.test(field));
-      // A token in a header may be the login, which a write does not spend unless it erases it.
+      // A token in a header may just be the login. It counts as used up only if it is erased, not if its row is merely
+      // marked.
       return Object.keys(was)
         .filter((field) => TOKEN_COLUMN.test(field))
         .some((field) =>

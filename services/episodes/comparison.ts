@@ -1,6 +1,6 @@
 /**
- * Which differences fail a check. A name never leaves data out. It lowers a difference to a warning, and only if no
- * request reads that data.
+ * Decides which differences in the data fail a check. No data is ignored because of its name. A name such as
+ * `audit_log` only lowers a difference to a warning, and only if no request reads that data.
  */
 import { type Changed, updatesOf } from "../../checkers/states/change.ts";
 import type { Masks } from "../../checkers/states/effect.ts";
@@ -15,7 +15,7 @@ import { isAmong, mayRead, uses } from "./footprints.ts";
 import type { Profile } from "./profile.ts";
 
 export type Comparison = Pick<Masks, "isIgnored"> & {
-  /** A mismatch in such data alone goes to `onMinor`, and fails nothing. */
+  /** Selects data whose differences are only warnings. A mismatch confined to such data is passed to `onMinor`. */
   readonly isMinor: Masks["isIgnored"];
   readonly onMinor: (mismatch: Mismatch) => void;
 };
@@ -25,7 +25,10 @@ type Event = "a race" | "a repeated request" | "a fault" | "an outage";
 const LOG =
   /(?:^|[_.\s]|(?<=[a-z])(?=[A-Z]))(?:[Aa]udits?|[Ll]ogs?)(?:$|[_.\s:]|(?=[A-Z]))|^(?:pgboss|graphile_worker)\./;
 const ATTEMPTS = /^(?:attempts?|tries|retries|(?:attempt|retry)_?count)$/i;
-/** HTTP lets a server count and record each repetition. */
+/**
+ * Matches the names of version columns. These may differ after a repeated request, because HTTP lets a server count and
+ * record each repetition.
+ */
 const VERSION = /^(?:_*v|_?rev|(?:\w+_)?(?:version|revision)|\w+(?:Version|Revision)|etag)$/;
 const RECORDS = /histor|revision|version|event|activit|outbox|notification/i;
 
@@ -39,7 +42,8 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
     isIgnored: (collection, field) => {
       const place = placeOf(collection.name, field);
       if (ignore.includes(place)) return true;
-      // Mail has no transactions and no idempotency keys, so a fault can always lose or repeat a mail.
+      // Ignore mail after a fault: it has no transactions and no idempotency keys, so a fault can always lose or repeat
+      // it.
       if (collection.isMail && (event === "a fault" || event === "an outage") && !isStrict(collection, null)) {
         onLeftOut(`${collection.name} (after a fault)`);
         return true;
@@ -67,7 +71,7 @@ export function choiceFor(places: readonly string[]): string {
   return `To fail on it, add compare: ${JSON.stringify(places)}; to accept it, ignore: ${JSON.stringify(places)}`;
 }
 
-/** What was compared only in part, each as "place (reason)". */
+/** Lists the tables and columns that were ignored or compared only in part, each as "place (reason)". */
 export function leftOutBy({ columns, collections }: Noise, ignore: readonly string[]): string[] {
   const reasons = {
     generated: "the parts that differ between serial executions",
@@ -80,17 +84,18 @@ export function leftOutBy({ columns, collections }: Noise, ignore: readonly stri
   ];
 }
 
-/** Why a difference there is only a warning. */
+/** Returns the reason why a difference in this collection or field is only a warning, or null if it fails the check. */
 function excuseOf(event: Event, { bench }: Context, collection: Collection, field: string | null): string | null {
   const { profiles, flow, step, profile } = bench;
   const isRepeat = event === "a repeated request";
   if (collection.isMail) return isRepeat && !isKeyed(step) && !isRedelivered(step) ? "only a mail is repeated" : null;
   if (collection.isJobs === true)
     return event === "an outage" && !collection.isDelayed ? null : "their number depends on the workers' timing";
-  // A script names no table, and may read all data of its server.
+  // The servers that hold this collection. A script names no table, so it may read any data on its server.
   const servers = (): string[] =>
     profiles.flatMap(({ messages }) => messages.filter((each) => uses(each, collection)).map(({ to }) => to));
-  // A trigger makes a write unknown, which does not make it a reader of every log. It may check its own table in a race.
+  // Selects the messages that count as possible readers of the collection. A write with a trigger has unknown effects,
+  // but is not taken to read every log table. In a race, it may still read its own table.
   const counts = ({ to, statement: { reads, writes } }: Profile["requested"][number]): boolean =>
     (writes.includes(ALL) && (servers().length === 0 || servers().includes(to))) ||
     writes.length === 0 ||

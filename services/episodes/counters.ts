@@ -1,13 +1,14 @@
 /**
- * The counters of generated keys, for real processes. A flow is replayed with those of the prepared data, so that it gets
- * the ids of its recording. Then they jump ahead, so that the ids of each execution differ, and are learned as noise.
+ * Moves the databases' id counters (sequences), for real processes. A flow is replayed with the counters of the
+ * prepared data, so that it gets the ids that it had when it was recorded. The counters then jump ahead, so that ids
+ * differ between executions and are learned as noise.
  */
 import type { Counts, Store } from "../../servers/store.ts";
 
 export class Counters {
   readonly #all: { readonly store: Store; readonly initial: Counts; readonly highest: Map<string, bigint> }[] = [];
 
-  /** Call it when the data is as it was before any flow. */
+  /** Records the initial id counters of the stores. Call it while the data is still as it was before any flow. */
   async remember(stores: readonly Store[]): Promise<void> {
     for (const store of stores)
       if (store.counters) this.#all.push({ store, initial: await store.counters(), highest: new Map() });

@@ -1,4 +1,7 @@
-/** Finds where a kill is worth its time, from the committed state at each message of A. */
+/**
+ * Finds the points at which killing the program is worth testing, from the committed data at each message of the
+ * request under test (A).
+ */
 import { changeOf } from "../../checkers/states/change.ts";
 import { differenceOf, type Effect } from "../../checkers/states/effect.ts";
 import { comparisonAfter } from "./comparison.ts";
@@ -8,7 +11,10 @@ import { isWriting } from "./footprints.ts";
 import { type Snapshots, stateOf } from "./lab.ts";
 import type { Message } from "./tap.ts";
 
-/** `holdAt` is null for the moment of the response. `after` is the data at that point. */
+/**
+ * A point at which to kill the program. `holdAt` is the number of the request's message, or null for just after the
+ * response. `after` is the committed data at that point.
+ */
 export type CrashPoint = {
   readonly holdAt: number | null;
   readonly isAcknowledged: boolean;
@@ -18,7 +24,10 @@ export type CrashPoint = {
 
 export const KILLS_MAX = 8;
 
-/** One for each state that is neither the one before A nor the one after it, and for lost work after the response. */
+/**
+ * Returns the points at which to kill the program: one for each distinct partial state of the request, and one for each
+ * state in which work remains after the response.
+ */
 export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
   const { bench, solo } = context;
   const { lab } = bench;
@@ -45,7 +54,8 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
     });
     states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, change });
   }
-  // A timer may write a file without any message that could be held.
+  // Also kill right after the response, because a timer may later write a file without a message that could be
+  // suspended.
   if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
     return [...distinct(), { holdAt: null, isAcknowledged: true }];
   context.onSchedule("all-or-nothing", "acknowledged-survives");
@@ -58,7 +68,8 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
     return states.filter(({ after, change, holdAt, isAcknowledged }, i) => {
       context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
       if (context.isExhaustive) return true;
-      // An open transaction hides the data. It is that of the previous point, unless A has written outside of it.
+      // An open transaction prevented reading the data. It equals that of the previous point, unless the request has
+      // just committed, or written outside of a transaction.
       if (after === null) {
         const before = messagesOf(solo)[holdAt! - 1];
         const hasWritten =
@@ -74,7 +85,10 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
   }
 }
 
-/** A cannot be held at a synchronous statement. These are the first ones after each commit or other message. */
+/**
+ * Returns the synchronous statements (of SQLite) before which to kill the program, since a request cannot be suspended
+ * there. These are the first ones after each commit or other kind of message.
+ */
 function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
   const messages = messagesOf(solo);
   const mayChange = ({ embedded }: Message): boolean => embedded === undefined || embedded.commits === true;

@@ -1,6 +1,6 @@
 /**
- * Kills the program wherever A has committed a part of its work: `all-or-nothing` before the response, and
- * `acknowledged-survives` after it.
+ * Kills the program wherever the request under test (A) has committed a part of its work. A kill before the response
+ * checks `all-or-nothing`, and a kill after it checks `acknowledged-survives`.
  */
 import { isExpected, methodOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
@@ -16,7 +16,10 @@ import { untilRecovered } from "./recovery.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
 import { isOfSkippedId } from "./skipped-ids.ts";
 
-/** With `isAlways` it also kills after A is complete, which shows a program that loses its data when it starts. */
+/**
+ * Tests each crash point of the request. With `isAlways`, it also kills the program after the request has completed,
+ * which detects a program that loses its data at startup.
+ */
 export async function crash(context: Context, isAlways: boolean): Promise<void> {
   const points = await crashPointsOf(context);
   if (isAlways && context.solo.change.changed.length > 0 && !points.some(({ isAcknowledged }) => isAcknowledged))
@@ -34,7 +37,7 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
   let hasFailedMidway = false;
   for (const point of again.length > 0 ? again : points.slice(0, killsMax)) {
     const onFinding: Context["onFinding"] = (finding) => {
-      // A route has one such finding.
+      // A route has at most one `all-or-nothing` finding, so the remaining kills before the response can be skipped.
       hasFailedMidway ||= rules.endsEarly && !point.isAcknowledged;
       suspects?.add(keyOf(point));
       context.onFinding(finding);
@@ -44,7 +47,10 @@ export async function crash(context: Context, isAlways: boolean): Promise<void> 
   }
 }
 
-/** Sends A, kills the program at the point, and lets it recover. False in `isUp` if it does not start again. */
+/**
+ * Sends the request under test, kills the program at the crash point, and lets it recover. `isUp` is false if the
+ * program does not start again.
+ */
 async function sendAndKill(
   { bench, solo }: Context,
   session: Session,
@@ -67,7 +73,7 @@ async function sendAndKill(
   await lab.kill(names);
   const isUp = await lab.untilUp();
   if (isUp) await untilRecovered(bench, { atKill: stateOf(after ?? []), usual: solo.change.after });
-  // What a program does at its start is no part of the story.
+  // Keep the messages that the program sent during its restart out of the finding's log.
   tap.log = [...log, ...tap.log.filter((each) => typeof each === "string").slice(0, 1)];
   return { sent, isUp };
 }
@@ -95,7 +101,10 @@ async function killAcknowledged(context: Context, point: CrashPoint): Promise<vo
   });
 }
 
-/** Whether a restart before or after a whole A has the same effect, because the program changes data when it starts. */
+/**
+ * True if a plain restart before or after the complete request has the same effect as this execution, because the
+ * program changes data at startup.
+ */
 async function isExplainedByRestart(
   context: Context,
   execution: Execution,
@@ -104,7 +113,7 @@ async function isExplainedByRestart(
   const { bench } = context;
   const restart = restartOf(context, when);
   const comparison = comparisonAfter("a fault", context);
-  // Learning the noise of a restart takes time, and most restarts change nothing.
+  // First check whether a restart changes anything. Most do not, and learning the noise of a restart is slow.
   const plain = bench.lab.pace.rules.triesPlainRestart && (await bench.reference(restart));
   if (plain && (await bench.mismatchOf(plain, [bench.once], comparison)) === null) return false;
   return (await bench.mismatchOf(execution, [restart], comparison)) === null;
@@ -122,7 +131,7 @@ function restartOf(context: Context, when: "before" | "after"): Reference {
   return { key: `a restart ${when} A`, label: "", script };
 }
 
-/** A alone, with as much time afterwards as a program gets after a kill. */
+/** Returns the reference execution without a fault: the request alone, followed by the same wait as after a kill. */
 export async function undisturbed({ bench }: Context): Promise<typeof bench.once> {
   const script = async (session: Session): Promise<readonly Sent[]> => {
     const sent = await bench.once.script(session);
@@ -190,7 +199,8 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
   if (call !== undefined) return report(`a retry makes ${call} twice`, mismatch, CALL_REMEDY);
   const retry = execution.sent[1]!;
   const lacks = mismatch.references.every(({ difference }) => difference.missing.length > 0);
-  // A session in memory is lost with the program, and a token may have expired meanwhile.
+  // A retry that is refused as logged out is no bug: a session in memory is lost with the program, and a token may
+  // expire.
   const hasCredentials =
     retry.request?.headers["cookie"] !== undefined || referencesOf({ ...bench.step, request: "" }).length > 0;
   const isWrong = lacks && !(hasCredentials && isLoggedOut(bench.step, retry.response));
@@ -221,7 +231,7 @@ async function failingReads(
   return failing;
 }
 
-/** Whether the read also fails before or after a whole A. */
+/** True if the read also fails without any kill, either before or after the complete request under test. */
 async function failsAnyway({ bench }: Context, read: Step): Promise<boolean> {
   const { sent }: Execution = await bench.execute((session) => bench.inTurn(session, [read, bench.step, read]));
   return isError(sent[0]!) || isError(sent[2]!);

@@ -1,4 +1,4 @@
-/** What all kinds of episodes share. */
+/** The types and helpers that all kinds of episodes share. */
 import type { CHECKS, Finding } from "../../run/episodes/episodes.ts";
 import type { Gap, GapKind } from "../gaps.ts";
 import type { Bench } from "./bench.ts";
@@ -9,29 +9,32 @@ export type CheckName = (typeof CHECKS)[number];
 
 export type Context = {
   readonly bench: Bench;
-  /** A alone. */
+  /** The execution of the request under test (A) without a concurrent request. */
   readonly solo: Execution;
-  /** No schedule is skipped, and none is beyond a limit. */
+  /** True with `--exhaustive`: no schedule is pruned, and the limits on their number do not apply. */
   readonly isExhaustive: boolean;
-  /** Present if the search has found this state. */
+  /** Present if the episode starts from a state that the state search found, rather than one of the flow itself. */
   readonly searched?: { readonly isAtLimit: boolean };
-  /** As in the scenario. */
+  /** The scenario's `searchesStates` option. */
   readonly searchesStates: boolean;
   readonly ignore: readonly string[];
   readonly compare: readonly string[];
-  /** True once a confirmation has what it looks for. */
+  /**
+   * Returns true if the episode should stop early: a confirmation has reproduced its findings, a costly request has a
+   * finding, or the time budget is spent.
+   */
   readonly isDone: () => boolean;
-  /** Counts one schedule for these checks. */
+  /** Counts one tested schedule for each of these checks. */
   readonly onSchedule: (...checks: readonly CheckName[]) => void;
   readonly onFinding: (
     finding: Omit<Finding, "accept" | "operation"> & { readonly check: CheckName; readonly accept?: string },
   ) => void;
-  /** An anomaly that fails no check. It is printed as a warning. */
+  /** Reports an anomaly that fails no check. It is printed as a warning. */
   readonly onNote: (note: string) => void;
   readonly onGap: (gap: Gap) => void;
-  /** Why the route of A does not count as tested. */
+  /** Reports that the route under test does not count as tested, and why. */
   readonly onUntested: (kind: GapKind, reason: string) => void;
-  /** Data that comparisons leave out, as "place (reason)". */
+  /** Reports data that was left out of comparisons, as "place (reason)". */
   readonly onLeftOut: (what: string) => void;
 };
 
@@ -39,13 +42,16 @@ export function hasCostlyBoots({ alwaysBoots, lab }: Bench): boolean {
   return alwaysBoots && lab.pace.rules.avoidsBoots;
 }
 
-/** A costly request is raced with itself like with another route, and each of its episodes ends at the first finding. */
+/**
+ * Returns why the request is costly to execute, or null if it is not. A costly request's races with itself are pruned
+ * like those with other routes, and each of its episodes ends at the first finding.
+ */
 export function costOf({ bench, solo }: Pick<Context, "bench" | "solo">): Cost | null {
   if (hasCostlyBoots(bench)) return "boots";
   return messagesOf(solo).length > bench.lab.pace.limits.cheapMessagesMax ? "messages" : null;
 }
 
-/** Of reads that fail on what a route has half done. */
+/** Returns the `cause` of a finding in which a read fails on the half-done work of this route. */
 export function halfDoneCause(route: string): string {
   return `reads in the middle of ${route}`;
 }
@@ -54,7 +60,10 @@ export function candidatesOf({ bench, solo, isExhaustive }: Context): Candidates
   return { route: bench.route, solo, holdsMax: bench.lab.pace.limits.holdsMax, isExhaustive };
 }
 
-/** The numbers of the messages of A that can be held. */
+/**
+ * Returns the numbers of the messages at which the request under test can be suspended. Reports a gap if they are
+ * capped.
+ */
 export function holdsOf(context: Context): readonly number[] {
   const { holds, gaps } = holdsIn(candidatesOf(context));
   for (const gap of gaps) context.onGap(gap);

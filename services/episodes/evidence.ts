@@ -1,4 +1,4 @@
-/** The parts of a finding that show what happened: requests, messages and rows, each on one short line. */
+/** Formats the evidence of a finding: its requests, messages and rows, each on one short line. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { unmatched } from "../../checkers/states/change.ts";
 import { type Effect, type Entry, keyOf } from "../../checkers/states/effect.ts";
@@ -17,7 +17,7 @@ import type { Message } from "./tap.ts";
 
 type ChangedRow = Pick<Entry, "collection" | "isAdded" | "row">;
 
-/** The reply to the message at which a program is killed. */
+/** Shown in place of a reply for the message before which a program is killed. */
 export const NOT_SENT = "(not sent)";
 
 const TEXT_MAX = 150;
@@ -44,14 +44,20 @@ export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Find
   return { requests: sent.map(requestOf), steps, rows: mismatch === undefined ? [] : rowsOf(mismatch) };
 }
 
-/** SQL may have made a state that no request can, so a finding begins with the setup steps that ran before it. */
+/**
+ * Prepends the flow's earlier SQL setup steps to a finding, because SQL may have created a state that no request can
+ * reach.
+ */
 export function withSetup<F extends Pick<Finding, "steps">>(finding: F, { flow, step }: Bench): F {
   const earlier = flow.steps.slice(0, flow.steps.indexOf(step)).filter(isSetup);
   const texts = earlier.map(({ sql, body }) => `setup by SQL: ${sql} ${JSON.stringify(body) ?? ""}`);
   return { ...finding, steps: [...texts.map((text) => ({ text: cut(text, PAGE_MAX) })), ...finding.steps] };
 }
 
-/** Adds the requests before A, and who sends each. Of many in a row to one route, it lists the first two. */
+/**
+ * Adds to a finding the requests that preceded it, and the account that sent each. Of consecutive requests to one
+ * route, only the first two are listed.
+ */
 export function withHistory<F extends Pick<Finding, "requests">>(
   finding: F,
   { flow }: Bench,
@@ -69,13 +75,15 @@ export function withHistory<F extends Pick<Finding, "requests">>(
   return { ...finding, before, requests };
 }
 
-/** The reference that differs least. */
+/** Returns the reference execution whose effect differs from the found one in the fewest rows. */
 export function nearestOf({ references }: Mismatch): Compared {
   const size = ({ difference }: Compared): number => difference.extra.length + difference.missing.length;
   return references.toSorted((x, y) => size(x) - size(y))[0]!;
 }
 
-/** Whether the passing of time alone can make the mismatch disappear. */
+/**
+ * True if a mismatch is only in timestamps or expiring data, so that the passing of time alone can make it disappear.
+ */
 export function isTimeSensitive(mismatch: Mismatch): boolean {
   const { difference } = nearestOf(mismatch);
   const entries = [...difference.extra, ...difference.missing];
@@ -86,7 +94,7 @@ function differsInTimes({ extra, missing }: Compared["difference"]): boolean {
   return extra.some((one) => missing.some((other) => keyOf(one) === keyOf(other)));
 }
 
-/** The collections in which it differs from the nearest reference. */
+/** Returns the comma-separated names of the collections in which an execution differs from the nearest reference. */
 export function placesOf(mismatch: Mismatch): string {
   const { extra, missing } = nearestOf(mismatch).difference;
   return namesOf([...extra, ...missing]);
@@ -99,7 +107,10 @@ export function namesOf(effect: Effect): string {
     .join(", ");
 }
 
-/** The collections of an effect, without those whose rows only belong to rows of the others. */
+/**
+ * Returns the collections of an effect, except those with a foreign key to another of them. If none remains, returns
+ * all.
+ */
 function rootsOf(effect: Effect): Collection[] {
   const all = new Map(effect.map(({ collection }) => [collection.name, collection]));
   const roots = [...all.values()].filter(({ name, references = {} }) =>
@@ -108,7 +119,10 @@ function rootsOf(effect: Effect): Collection[] {
   return roots.length > 0 ? roots : [...all.values()];
 }
 
-/** A long log without the messages about unchanged tables, and without the queries after a request's last write. */
+/**
+ * Shortens a long message log. It drops the messages about unchanged tables, and the queries after a request's last
+ * write.
+ */
 function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | undefined): Execution["log"] {
   if (log.length <= SHORT_STEPS) return log;
   const messages = log.filter((each) => typeof each !== "string");
@@ -118,7 +132,7 @@ function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | unde
   const differing = [...extra, ...missing].map(({ collection }) => collection);
   const isAbout = (collections: readonly Collection[], message: Message): boolean =>
     collections.some((each) => uses(message, each));
-  // What expires, such as the count of a rate limiter, matters only if it differs.
+  // Expiring data, such as a rate limiter's counter, is relevant only if it differs.
   const subjects = [
     ...differing,
     ...change.after.filter((each) => each.isExpiring !== true && written.some((message) => uses(message, each))),
@@ -137,7 +151,7 @@ function relevantLog({ log, change, sent }: Execution, mismatch: Mismatch | unde
     );
   };
   const kept = new Set(messages.filter(isRelevant));
-  // An empty transaction is that of a background job.
+  // Drop transactions with no relevant statement in them. These come from background jobs.
   for (const [i, begin] of messages.entries()) {
     const next = messages.slice(i + 1).find((each) => each.connection === begin.connection && kept.has(each));
     if (begin.statement.role !== "begin" || next === undefined || !endsTransaction(next.statement) || isWrong(next))
@@ -172,7 +186,7 @@ function requestOf(sent: Sent): Finding["requests"][number] {
   };
 }
 
-/** A form without its boundaries, and without the fields that frameworks add. */
+/** Shortens a multipart form body for display: removes the boundaries, and the fields that frameworks add. */
 function shortBody(body: string): string {
   const parts = body.startsWith("--") ? [...body.matchAll(/; name="([^"]*)".*?\r\n\r\n(.*?)\r\n--/gs)] : [];
   const fields = parts.map(([, name, value]) => `${name}=${value}`);
@@ -184,7 +198,7 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   const names = new Set(differing.map(({ collection }) => collection.name));
   const isSame = (x: Compared, y: Compared): boolean => unmatched(x.effect, y.effect, keyOf).flat().length === 0;
   const distinct = references.filter((one, i) => !references.slice(0, i).some((other) => isSame(one, other)));
-  // Those that differ from the nearest reference come first, since a long list is cut.
+  // Rows of the tables that differ from the nearest reference come first, because a long list is truncated.
   const { extra, missing } = nearestOf({ found, references }).difference;
   const roots = rootsOf([...extra, ...missing]).map(({ name }) => name);
   const rank = ({ collection }: Entry): number => Number(!roots.includes(collection.name));
@@ -207,13 +221,16 @@ function rowsOf({ found, references }: Mismatch): Finding["rows"] {
   }));
 }
 
-/** "+ users {…}" for a new row, "- users {…}" for a deleted one, and "users id=1: age 30 -> 31". */
+/**
+ * Formats changed rows: "+ users {…}" for an insert, "- users {…}" for a delete, and "users id=1: age 30 -> 31" for an
+ * update.
+ */
 export function linesOf(
   effect: readonly ChangedRow[],
   isHidden: typeof isTimeField = isTimeField,
   columns: string[] = [],
 ): string[] {
-  // If a line has to be cut, the columns that differ come first.
+  // If a line has to be truncated, the columns that differ come first.
   const fitted = (start: string, parts: string[], end: string, max: number): string => {
     const rank = (part: string): number => Number(!columns.includes(part.split(/[:. ]/)[0]!));
     const isCut = cut(start + parts.join(", ") + end, max + 1).length > max;
@@ -233,7 +250,7 @@ export function linesOf(
   return lines.length === 0 ? ["no change"] : lines;
 }
 
-/** Names the innermost fields that differ. */
+/** Describes each innermost field that differs between two JSON values, as "path old -> new". */
 function changesOf(
   was: PlainJson | undefined,
   is: PlainJson | undefined,
@@ -247,7 +264,10 @@ function changesOf(
     .flatMap((field) => changesOf(was[field], is[field], path === "" ? field : `${path}.${field}`, isHidden));
 }
 
-/** The other half of an update. */
+/**
+ * Returns the other version of an updated row. An effect lists an update as a removed and an added row with the same
+ * key.
+ */
 export function counterpartOf<E extends ChangedRow>(
   { collection, isAdded, row }: E,
   effect: readonly E[],
@@ -277,7 +297,7 @@ export function shownStatement(text: string): string {
   return cut(shortSql(text), REPLY_MAX);
 }
 
-/** Without the lists of columns that query builders write. */
+/** Shortens SQL for display, by removing the long column lists, aliases and quotes that query builders write. */
 function shortSql(text: string): string {
   return text
     .replace(/\b(SELECT) (?:(?!\bFROM\b).){40,}?\s(FROM)\b/gi, "$1 … $2")
@@ -289,7 +309,7 @@ function shortSql(text: string): string {
     );
 }
 
-/** The start of a key, a hash or a token is enough to tell it from others. */
+/** Truncates a word that looks like a key, a hash or a token. Its start is enough to distinguish it. */
 function shortToken(word: string): string {
   return (word.match(/\d+/g)?.length ?? 0) < 3 ? word : `${word.slice(0, word.startsWith("$") ? 12 : 8)}…`;
 }

@@ -2,16 +2,21 @@
 import type { Tap } from "./tap.ts";
 
 const STEPS_MAX = 24;
-/** A write is kept before a read that is this many times nearer to a turn. */
+/**
+ * When the log is shortened, a write's distance to the nearest key event is divided by this, so that writes are kept in
+ * preference to reads.
+ */
 const WRITE_WEIGHT = 6;
 
-/** Keeps what is nearest to a turn: a remark, an error, or a switch between A and B. */
+/**
+ * Shortens a long log to the entries nearest to its key events: remarks, errors, and switches between requests A and B.
+ */
 export function aroundTurns(log: Tap["log"]): Tap["log"] {
   if (log.length <= STEPS_MAX) return log;
   const turns = [...log.keys()].filter((i) => {
     const each = log[i]!;
     const before = log[i - 1];
-    // The last remark only counts what was left out.
+    // A remark at the very end only counts the omitted messages, so it is not a key event.
     if (typeof each === "string") return i < log.length - 1;
     return each.error !== undefined || (typeof before === "object" && before.who !== each.who);
   });

@@ -1,4 +1,4 @@
-/** One execution of requests from a restored state, and its comparison with others. */
+/** The types for one execution of requests from a restored state, and for its comparison with other executions. */
 import type { Change } from "../../checkers/states/change.ts";
 import type { Difference, Effect } from "../../checkers/states/effect.ts";
 import type { Noise } from "../../checkers/states/noise.ts";
@@ -8,7 +8,7 @@ import type { Sent } from "./lab.ts";
 import type { Point } from "./profile.ts";
 import type { Message, Tap } from "./tap.ts";
 
-/** Sends requests, and returns A and any B. They may still be in progress. */
+/** Sends the requests of one execution, and returns them: A, and B if there is one. They may still be in progress. */
 export type Script = (session: Session) => Promise<readonly Sent[]>;
 
 export type Execution = {
@@ -17,15 +17,15 @@ export type Execution = {
   readonly change: Change;
   readonly log: Tap["log"];
   readonly undecoded: Tap["undecoded"];
-  /** Why programs ended. */
+  /** One description for each program that exited by itself during the execution. */
   readonly crashes: readonly string[];
-  /** The message that began a transaction which stays open. */
+  /** The first message of a transaction that the execution left open, or undefined if there is none. */
   readonly leak: Message | undefined;
-  /** The message that was to be held, and was not sent. */
+  /** The message at which the request was to be suspended, if the request never sent it. */
   readonly missed?: Message | undefined;
 };
 
-/** What another execution is compared with. Those with the same `key` are executed once. */
+/** An execution that others are compared with, such as a serial order. Its result is cached by `key`. */
 export type Reference = { readonly key: string; readonly label: string; readonly script: Script };
 
 export type Compared = { readonly label: string; readonly effect: Effect; readonly difference: Difference };
@@ -37,7 +37,10 @@ export function statusesOf({ sent }: Pick<Execution, "sent">): string {
     .join(" and ");
 }
 
-/** By how many rows each table has grown. */
+/**
+ * Summarizes the net change of each table's row count, as a string to compare. Noisy and expiring collections are
+ * omitted.
+ */
 export function rowCountsOf({ changed }: Change, noise: Noise): string {
   return changed
     .filter(({ collection }) => collection.isExpiring !== true && !noise.collections.has(collection.name))
@@ -50,7 +53,7 @@ export function messagesOf({ log }: Pick<Execution, "log">): Message[] {
   return log.filter((each) => typeof each !== "string");
 }
 
-/** A 5xx status other than 503, with which a server asks for a retry, or no response to a request that was sent. */
+/** True if a request was sent and got no response, or a 5xx status. 503 is excluded, since it only asks for a retry. */
 export function isError({ response }: Sent): boolean {
   return response!.status === null ? response!.isSent : response!.status >= 500 && response!.status !== 503;
 }

@@ -1,4 +1,7 @@
-/** The files that a program has written, as one collection for each directory. Logs and temporary files count once it reads them. */
+/**
+ * Snapshots and restores the files that a program has written, as one collection for each directory. Logs and temporary
+ * files are included only once the program reads them.
+ */
 import { crc32 } from "node:zlib";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
@@ -19,7 +22,9 @@ export type FileContext = Pick<StoreContext, "onLeftOut"> & { readonly compare: 
 const NO_DATA = /^\/(?:dev|proc)\/|\/node_modules\//;
 const LOG = /\.log\b|\/logs?\//i;
 const TEMPORARY = /^\/tmp\/|\.(?:tmp|pid)\b/i;
-/** Programs keep no copy of these in memory. */
+/**
+ * Matches directories of uploaded files. Programs keep no copy of those in memory, so restoring them needs no restart.
+ */
 const UPLOADED = /\/(?:uploads?|files|images|media|storage)\//;
 const UNREAD_BYTES_MAX = 1 << 16;
 const TEXT_BYTES_MAX = 1 << 20;
@@ -34,7 +39,9 @@ export const FILE_ADVICE: Advice = {
   error: "write a temporary file and rename it, one request at a time.",
 };
 
-/** An open may create or truncate its file. */
+/**
+ * Describes a file system call as a message. An `open` counts as a write, because it may create or truncate its file.
+ */
 export function fileMessage({ name, path }: SystemCall<unknown>): {
   text: string;
   statement: Statement;
@@ -50,7 +57,7 @@ export class FileStore implements Store<Files> {
   readonly #system: FileSystem;
   readonly #suffix: string;
 
-  /** `suffix` ends the names of its collections. */
+  /** `suffix` is appended to the names of the store's collections, to distinguish the hosts. */
   constructor(context: FileContext, system: FileSystem, suffix: string) {
     this.#context = context;
     this.#system = system;
@@ -61,7 +68,7 @@ export class FileStore implements Store<Files> {
     const files = new Map<string, Buffer>();
     eachFile(this.#system.names.root, "entries", (path, { data }) => {
       if (NO_DATA.test(path) || isEmbeddedFile(this.#system, path)) return;
-      // An unread log is not restored, so it grows with every episode.
+      // Skip large logs that the program has not read. They are not restored, so they grow with every episode.
       if (this.#counts(path) || data.size <= UNREAD_BYTES_MAX)
         files.set(path, Buffer.from(readCache(data, 0, data.size)));
     });
@@ -77,7 +84,7 @@ export class FileStore implements Store<Files> {
       }
       return [...collections.values()];
     };
-    // A file that is read later also counts in this snapshot.
+    // `state` is computed on each access, so that a log which the program reads later is included in this snapshot too.
     return {
       files,
       get state() {

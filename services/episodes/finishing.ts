@@ -1,4 +1,7 @@
-/** Work that a kill leaves undone and another request finishes, as a login creates the session that a sign-up lacks. */
+/**
+ * Recognizes work that a kill leaves undone and a later request completes. For example, a login creates the session
+ * that an interrupted sign-up did not.
+ */
 import { routeOfStep } from "../flows/flow.ts";
 import type { Session } from "../flows/session.ts";
 import { hasSucceeded, type Mismatch } from "./execution.ts";
@@ -8,7 +11,10 @@ import { partnersOf } from "./plan.ts";
 
 const CANDIDATES_MAX = 3;
 
-/** True, with a warning, if a step that fails without A adds exactly the missing rows after the kill. */
+/**
+ * Returns true, and reports a warning, if another step adds exactly the rows that are missing after the kill. That step
+ * must be one that fails unless the killed request has run.
+ */
 export async function isFinishedLater(
   context: Context,
   { references }: Mismatch,

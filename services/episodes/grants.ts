@@ -1,4 +1,7 @@
-/** Races in which both requests obtain what each serial order grants once, such as a session for a single-use link. */
+/**
+ * Detects races in which both requests obtain what each serial order grants only once, such as a session for a
+ * single-use link.
+ */
 import { updatesOf } from "../../checkers/states/change.ts";
 import type { State } from "../../checkers/states/state.ts";
 import { leavesOf } from "../discovery/accounts.ts";
@@ -8,24 +11,28 @@ import { type Execution, hasSucceeded } from "./execution.ts";
 import type { Context } from "./episode.ts";
 import type { Sent } from "./lab.ts";
 
-/** A long word with letters and digits. No part of a date is long enough. */
+/** Matches a token: a word of at least 16 characters with both letters and digits. No part of a date is that long. */
 const TOKEN = /(?<![\w.-])(?=[\w.-]*\d)(?=[\w.-]*[a-z])[\w.-]{16,}/gi;
-/** These values grant nothing. */
+/** Matches the names of fields whose token-like values grant nothing, such as request ids and CSRF tokens. */
 const INCIDENTAL = /(?:request|trace|correlation)[_-]?id|[cx]srf|etag/i;
 const FETCHING = /^GET |\b(?:reveal|consume|claim|redeem|open|view|pop|dequeue)\b/;
 const SECRET_LENGTH_MIN = 8;
 
-/** What both have obtained; null if nothing shows. Both requests of `race` have succeeded. */
+/**
+ * Describes what both requests obtained although a serial order grants it once, or returns null if there is no such
+ * thing. Both requests of `race` must have succeeded.
+ */
 export function doubleGrant({ bench }: Context, race: Execution, serial: readonly Execution[]): string | null {
   const isEdit = race.sent.some(({ request }) => /^(?:update|delete|credentials|logout)/.test(roleOf(request!)));
   const isExclusive = serial.every(({ sent }) => sent.filter(hasSucceeded).length === 1);
   const [a, b] = tokensOf(race);
   for (const [place, token] of a!) {
-    // A refusal may be a redirection. A new cookie alone may be that of any visitor.
+    // A token outside of the body counts only if a serial order refuses one request, possibly by a redirect. Otherwise
+    // it may be a cookie that any visitor gets.
     const isRefusal = isExclusive || race.sent.every(({ response }) => response!.status! >= 300);
     const isOnce = (each: Execution): boolean => tokensOf(each).filter((tokens) => tokens.has(place)).length === 1;
     if (!b!.has(place) || !(isRefusal || place.startsWith("body")) || !serial.every(isOnce)) continue;
-    // Tokens that are signed in the same second are equal.
+    // Equal tokens may still be two grants, because tokens that are signed in the same second are identical.
     if (b!.get(place) !== token || (isRefusal && !isEdit && !textOf(race.change.after).includes(token)))
       return "both get a new token";
   }
@@ -36,7 +43,7 @@ export function doubleGrant({ bench }: Context, race: Execution, serial: readonl
   const isSecretShared = changed
     .flatMap(({ removed }) => removed.flatMap((row) => leavesOf(row).map(({ value }) => String(value))))
     .some((value) => value.length >= SECRET_LENGTH_MIN && isRevealed(value) && !textOf(after).includes(value));
-  // Any other route may echo the row that it deletes.
+  // Only routes that fetch a value count, because any other route may simply echo the row that it deletes.
   if (isSecretShared && FETCHING.test(bench.route)) return "both get a value that is erased on use";
   const isOverwritten = changed.some((each) =>
     updatesOf(each).some(([was, is]) =>
@@ -52,7 +59,10 @@ export function doubleGrant({ bench }: Context, race: Execution, serial: readonl
   return isOverwritten && own!.some((token) => other!.includes(token)) ? "both spend one token" : null;
 }
 
-/** For each response, by place: the tokens that neither its request nor the earlier data had. */
+/**
+ * Returns the new tokens in each response, keyed by their path in it. A token is new if neither the request nor the
+ * earlier data contained it.
+ */
 function tokensOf({ sent, change }: Execution): Map<string, string>[] {
   return sent.map((each) => {
     const entries = leavesOf(partsOf(each)).flatMap(({ path, value }) =>

@@ -1,4 +1,7 @@
-/** The application as episodes see it, from the client's host: requests, waiting, its data, and kills. */
+/**
+ * The API through which episodes drive an application from the client host. It sends requests, waits for work to end,
+ * reads and restores the data, and kills programs.
+ */
 import { fineWallUs } from "../../sim/clock.ts";
 import type { State } from "../../checkers/states/state.ts";
 import type { Span } from "../../checkers/states/times.ts";
@@ -14,10 +17,13 @@ import type { Deployment } from "./deployment.ts";
 import { type Pace, until } from "./pace.ts";
 import type { Message, Tap } from "./tap.ts";
 
-/** One for each store. */
+/** The application's data at one moment, with one snapshot for each store. */
 export type Snapshots = readonly Snapshot[];
 
-/** A request in progress. `request` is null if a reference had no value. */
+/**
+ * A request, with its `response` once that has arrived. `request` is null if it was not sent, because a value from an
+ * earlier response was missing.
+ */
 export type Sent = {
   readonly route: string;
   readonly request: HttpRequest | null;
@@ -29,40 +35,45 @@ export type LabParts = {
   readonly host: Host;
   readonly deployment: Deployment;
   readonly tap: Tap;
-  /** How long the application may work after a response. */
+  /** How long the application may keep working after it has sent a response. */
   readonly settleUs: number;
   readonly onGap: (gap: Gap) => void;
   readonly onLeftOut: (what: string) => void;
-  /** The scenario's `compare`. */
+  /** The scenario's `compare` option: data that must be compared strictly. */
   readonly compare: readonly string[];
 };
 
-/** While a transaction is open, the data is read this often before the programs are killed. */
+/**
+ * Limits for reading the data while a transaction is open. After `triesMax` attempts the programs are killed, up to
+ * `killsMax` times.
+ */
 const READS = { apartUs: 100_000, triesMax: 10, killsMax: 10 };
 
 export class Lab {
   readonly tap: Tap;
   readonly onGap: LabParts["onGap"];
   readonly settleUs: number;
-  /** Time for stalled jobs and expiring locks after a restart. */
+  /** How long to wait after a restart, so that stalled jobs are retried and locks expire. */
   readonly recoveryUs: number;
-  /** Counts the ends of programs, which lose what they had in memory. */
+  /** How many times a program has ended. A change means that state in memory was lost. */
   boots = 0;
   requests = 0;
-  /** The waits after kills, which no budget counts. */
+  /** Total time spent waiting for recovery after kills. It does not count against time budgets. */
   recoveringUs = 0;
-  /** A 429 has outlasted a boot, so it does not come from a rate limiter in memory. */
+  /** True if a 429 response persisted after a restart, so that the rate limiter does not count in memory. */
   hasStoredLimit = false;
-  /** Why programs have ended by themselves. */
+  /** One description for each time that a program exited by itself. */
   readonly crashes: string[] = [];
   readonly deployment: Deployment;
   readonly jobSteps: Deployment["jobSteps"];
   readonly pace: Pace;
-  /** Asked before further work. True if the time for this episode is spent; the owner then reports the gap. */
+  /**
+   * Called before further work. Returns true if the episode's time budget is spent, and then reports that gap itself.
+   */
   isOverdue: () => boolean = () => false;
   readonly counters: Counters = new Counters();
   readonly #parts: LabParts;
-  /** A program has failed to start since the last kill. */
+  /** True if a program has failed to start since the last kill. */
   #staysDown = false;
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
@@ -96,7 +107,10 @@ export class Lab {
     return fineWallUs(this.#parts.host.clock) / 1000;
   }
 
-  /** Of an execution that ends now. `madeUs` is an earlier `nowUs`. */
+  /**
+   * Returns the wall-clock span of an execution that ends now. `madeUs` is the value of `nowUs` when its starting state
+   * was created.
+   */
   spanOf({ madeUs }: { readonly madeUs: number }, startMs: number): Span {
     return {
       sinceMs: (fineWallUs(this.#parts.host.clock) - this.nowUs + madeUs) / 1000,
@@ -109,7 +123,7 @@ export class Lab {
     return this.deployment.programs;
   }
 
-  /** Waits for the first start. Throws StoreError if there is none. */
+  /** Waits for the application's first start, and opens its stores. Throws StoreError if it does not start. */
   async open(): Promise<void> {
     const { host, deployment, tap, onLeftOut, compare } = this.#parts;
     const onGap = (subject: string, reason: string): void => this.onGap({ subject, kind: "data", reason });
@@ -119,7 +133,7 @@ export class Lab {
     await this.observe();
   }
 
-  /** Waits for work that no response announces. */
+  /** Waits for background work that may continue after a response. */
   observe(isAfterRead = false): Promise<void> {
     return this.pace.observe(isAfterRead);
   }
@@ -128,28 +142,30 @@ export class Lab {
     return this.pace.sleep(durationUs);
   }
 
-  /** False if the condition is still false after that time. */
+  /** Waits until `isTrue` returns true. Returns false if that does not happen within `withinUs`. */
   until(isTrue: () => boolean, withinUs: number): Promise<boolean> {
     return until(this.pace, isTrue, withinUs);
   }
 
-  /** Waits until the programs fall silent, or the condition is true. */
+  /** Waits until the programs stop sending messages, or `isDone` returns true. */
   untilQuiet(isDone: () => boolean = () => false): Promise<void> {
     return this.pace.untilQuiet(isDone);
   }
 
-  /** Waits until B has its response, or waits for A. False after a timeout. */
+  /**
+   * Waits until request B has its response, or is blocked by the suspended request A. Returns false after a timeout.
+   */
   untilBlocked(b: Sent, usual: readonly Message[]): Promise<boolean> {
     return this.pace.untilBlocked(() => b.response !== undefined, usual);
   }
 
-  /** False if a transaction stays open. Some drivers end one by a timeout. */
+  /** Waits for the open transactions to end, which some drivers do by a timeout. Returns false if one stays open. */
   untilClosed(): Promise<boolean> {
     const open = this.tap.transactions;
     return this.until(() => !this.tap.transactions.some((each) => open.includes(each)), this.pace.limits.openUs);
   }
 
-  /** False if a program does not come up. */
+  /** Waits until all programs are up. Returns false if one does not start. */
   async untilUp(): Promise<boolean> {
     const isUp = (): boolean => this.deployment.isUp;
     if (this.pace.rules.avoidsBoots && this.#staysDown) return false;
@@ -160,7 +176,9 @@ export class Lab {
     return true;
   }
 
-  /** `replica` counts from 0, and wraps around. */
+  /**
+   * Sends a step's request, without waiting for the response. `replica` counts from 0, modulo the number of replicas.
+   */
   send(
     step: Step,
     session: Session,
@@ -186,7 +204,7 @@ export class Lab {
     return sent.response!;
   }
 
-  /** Null if an open transaction keeps a store from being read. */
+  /** Reads all stores once. Returns null if an open transaction prevents reading one of them. */
   async peek(): Promise<Snapshots | null> {
     const { version } = this.tap;
     const snapshots: Snapshot[] = [];
@@ -199,7 +217,10 @@ export class Lab {
     return snapshots;
   }
 
-  /** Throws StoreError if a transaction is open after every start. */
+  /**
+   * Reads all stores. If a transaction stays open, it kills the programs and retries. Throws StoreError if that never
+   * helps.
+   */
   async read(): Promise<Snapshots> {
     for (let kills = 0; kills < READS.killsMax; kills++) {
       for (let tries = 0; tries < READS.triesMax; tries++) {
@@ -219,13 +240,16 @@ export class Lab {
     return initial;
   }
 
-  /** Call it after `read`. What the catalogues have listed earlier stays in force. */
+  /**
+   * Reads the databases' schema catalogues, with which the tap resolves statements. Entries from earlier reads are
+   * kept. Call it after `read`.
+   */
   async readCatalogs(): Promise<void> {
     for (const store of this.#stores) this.#catalog = this.#catalog.concat((await store.catalog?.()) ?? []);
     this.tap.resolve = resolverOf(this.#catalog);
   }
 
-  /** Call it after `read`. */
+  /** Returns descriptions of the locks that are held in the stores. Call it after `read`. */
   async locks(): Promise<string[]> {
     const locks: string[] = [];
     for (const store of this.#stores) locks.push(...((await store.locks?.()) ?? []));
@@ -241,7 +265,10 @@ export class Lab {
     return this.#stores.some((store, i) => store.needsBoot?.(wanted[i]!, now[i]!) === true);
   }
 
-  /** With `boots`, the programs start afresh on that data. Throws StoreError if they do not. */
+  /**
+   * Restores the data to `wanted`. With `boots`, it also restarts the programs on that data, and throws StoreError if
+   * they do not start. `purpose` also resets the id counters, for a replay of the flow.
+   */
   async restore(wanted: Snapshots, boots: boolean, purpose?: "to replay"): Promise<void> {
     this.jobSteps?.setClock(undefined);
     const write = async (): Promise<void> => {

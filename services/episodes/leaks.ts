@@ -1,4 +1,7 @@
-/** `releases-resources`: no transaction, lock or pooled connection stays taken after a failed statement or an abort. */
+/**
+ * Checks `releases-resources`: no transaction, lock or pooled connection may stay in use after a statement fails or the
+ * client disconnects.
+ */
 import type { Session } from "../flows/session.ts";
 import { type Execution, isError, messagesOf } from "./execution.ts";
 import { type Context, hasCostlyBoots, holdsOf } from "./episode.ts";
@@ -7,7 +10,7 @@ import { footprintOf } from "./footprints.ts";
 import type { Sent } from "./lab.ts";
 import type { TappedConnection } from "./tapped-connection.ts";
 
-/** More than the connections of any usual pool. */
+/** Maximum number of times to fail one statement. It exceeds the size of any usual connection pool. */
 const REPEATS_MAX = 110;
 const SHIFT_MAX = 20;
 
@@ -29,7 +32,8 @@ export async function leak(context: Context): Promise<void> {
     });
     return execution;
   };
-  // BEGIN comes last: if another statement leaks too, the cause is in the route.
+  // Fail BEGIN last. If another statement leaks too, the cause is in the route, not in the shared code that begins
+  // transactions.
   const rank = (holdAt: number): number => Number(messagesOf(solo)[holdAt]!.statement.role === "begin");
   for (const holdAt of holds.toSorted((x, y) => rank(x) - rank(y))) {
     if (context.isDone()) return;
@@ -60,13 +64,13 @@ export async function leak(context: Context): Promise<void> {
   }
 }
 
-/** Any execution may leave a transaction open. */
+/** Reports a finding if the execution left a transaction open. Called after every execution, whatever it tests. */
 export function reportTransaction(
   { bench, onFinding }: Pick<Context, "bench" | "onFinding">,
   execution: Execution,
 ): void {
   const { route } = bench;
-  // Another route is reported by its own run.
+  // A transaction that another route left open is reported by that route's own run.
   if (execution.leak === undefined || (execution.leak.who === "B" && execution.sent[1]?.route !== route)) return;
   onFinding({
     check: "releases-resources",
@@ -85,7 +89,10 @@ async function locksAfter(
   return { execution, locks: await bench.lab.locks() };
 }
 
-/** Repeats the failure until the program uses a connection again that has had it. False if the program ended, or its pool is empty. */
+/**
+ * Makes one statement fail repeatedly, until the program reuses a connection on which it failed, which shows that the
+ * pool gets them back. Returns false if the program exited, or its pool ran out.
+ */
 async function failAt(
   context: Context,
   holdAt: number,
@@ -102,7 +109,7 @@ async function failAt(
     const execution = await check(() =>
       bench.execute(async (session) => {
         const sent = await bench.sendHeld(session, holdAt);
-        // A cache that has expired adds statements before the one that is to fail.
+        // Skip ahead to the statement that should fail, since an expired cache adds statements before it.
         for (let i = 0; i < SHIFT_MAX && lab.tap.held !== null; i++) {
           wanted ??= footprintOf(lab.tap.held.message);
           if (footprintOf(lab.tap.held.message) === wanted) break;
@@ -133,7 +140,7 @@ async function failAt(
       const evidence = evidenceOf(first);
       context.onFinding({
         check: "releases-resources",
-        // All routes begin their transactions with the same code.
+        // A leak at BEGIN has one cause for all routes, because they begin their transactions with the same code.
         cause: usual.statement.role === "begin" ? "the pool after a failed BEGIN" : `the pool of ${bench.route}`,
         title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
@@ -142,7 +149,7 @@ async function failAt(
       return false;
     }
     if (connection === null || failed.has(connection) || !lab.tap.connections.has(connection)) break;
-    // A boot fills the pool again.
+    // If the programs restart for every execution, the pool is refilled each time, so repeating would show nothing.
     if (hasCostlyBoots(bench) || (lab.pace.rules.endsEarly && context.isDone())) break;
     failed.add(connection);
     first ??= execution;

@@ -1,4 +1,7 @@
-/** `safe-to-retry` for outside services: one carries out a call of A, its reply is lost, and the client retries. */
+/**
+ * Checks `safe-to-retry` for calls to outside services. The service executes a call of the request under test, its
+ * reply is lost, and the client retries.
+ */
 import type { Effect } from "../../checkers/states/effect.ts";
 import { callRoute } from "../outside/call.ts";
 import type { Done } from "../outside/service.ts";
@@ -9,7 +12,7 @@ import type { Context } from "./episode.ts";
 import { counterpartOf, evidenceOf, placesOf } from "./evidence.ts";
 import { CALL_REMEDY, repeatedCallIn } from "./repeated-calls.ts";
 
-/** Stripe's client sends a call three times with one key before it gives up. */
+/** How many replies to one call are lost. Stripe's client sends a call three times with one key before it gives up. */
 const LOSSES_MAX = 3;
 const CALLS_MAX = 8;
 
@@ -24,17 +27,21 @@ export async function loseReplies(context: Context): Promise<void> {
     });
   for (let number = 0; number < Math.min(count, CALLS_MAX) && !context.isDone(); number++) {
     const isSafe = await lose(context, number, "reset");
-    // A program may handle a reset correctly, and still take a 500 as proof that nothing happened.
+    // Also try a 500 response: a program may handle a connection reset correctly, and still take a 500 as proof that
+    // nothing happened.
     if (isSafe && bench.lab.deployment.outside!.isStrict) await lose(context, number, 500);
   }
 }
 
-/** Returns whether the outcome is that of an undisturbed request. */
+/**
+ * Loses the reply to the outside call with this number, by a reset or a 500. Returns true if the data is then the same
+ * as without the loss.
+ */
 async function lose(context: Context, number: number, loss: "reset" | 500): Promise<boolean> {
   const [reply, event] = loss === "reset" ? ["lost", "a lost reply"] : ["500", "a 500 response"];
   const { bench } = context;
   const { lab, route } = bench;
-  const outside = lab.deployment.outside!; // A has called it
+  const outside = lab.deployment.outside!; // it exists, since the request has called it
   const seen: Done[] = [];
   const execution = await bench.execute(async (session) => {
     let losses = 0;
@@ -84,7 +91,9 @@ async function lose(context: Context, number: number, loss: "reset" | 500): Prom
   return false;
 }
 
-/** A collection to which A alone adds rows, and this execution none. */
+/**
+ * Returns the name of a collection into which the undisturbed request inserts rows, but this execution inserts none.
+ */
 function absentRowsIn({ found, references }: Mismatch): string | undefined {
   const insertedIn = (effect: Effect): string[] =>
     effect

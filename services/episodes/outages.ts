@@ -1,4 +1,7 @@
-/** `recovers`: after a server has been down for longer than every timeout, A has its usual effect again. */
+/**
+ * Checks `recovers`: after a server has been down for longer than every timeout, the request under test must have its
+ * usual effect again.
+ */
 import { type Execution, messagesOf } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
@@ -8,8 +11,9 @@ import { isTested } from "./plan.ts";
 const TRIES = 3;
 
 /**
- * Each server is stopped for the first write that uses it, and for every request with work after its response, which
- * a worker that has stopped would miss.
+ * Stops each server that the request uses, and repeats the request afterwards. Unless `isAlways` is set, this is done
+ * only for the first write that uses the server, and for requests with background work, which a worker that has given
+ * up would miss.
  */
 export async function outage(context: Context, isAlways: boolean): Promise<void> {
   const { bench, solo } = context;
@@ -40,7 +44,7 @@ export async function outage(context: Context, isAlways: boolean): Promise<void>
       });
     }
     const hasStatus = execution!.sent[0]!.response!.status === bench.profile.status;
-    // The references must not suffer from the outage.
+    // Restart the programs, so that lasting damage from the outage does not affect the reference executions.
     if (!bench.isAsUsual(execution!)) bench.reboot();
     const mismatch = await bench.mismatchOf(
       execution!,

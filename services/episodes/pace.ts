@@ -1,70 +1,91 @@
-/** How episodes wait, and what they can afford. Each deployment has one, so that episodes need not know its kind of time. */
+/**
+ * Defines how episodes wait, and how much work they can afford. Each deployment has a `Pace`, so that episodes need not
+ * know whether time is simulated or real.
+ */
 import type { Message } from "./tap.ts";
 
 export type Pace = {
   readonly limits: PaceLimits;
   readonly rules: PaceRules;
-  /** Where executions vary: the holds that have shown something, and what they have shown. A confirmation goes by them. */
+  /**
+   * The suspension points that have produced a finding, and the names of those findings. A confirmation focuses on
+   * them. Null in simulated time, where executions repeat exactly.
+   */
   readonly suspects: Set<string> | null;
   readonly nowUs: number;
   sleep(durationUs: number): Promise<void>;
-  /** Waits until the programs have finished their work, or the condition is true. */
+  /** Waits until the programs have finished their work, or `isDone` returns true. */
   untilQuiet(isDone: () => boolean): Promise<void>;
-  /** The further wait of a confirmation, until the pollers have seen the data. `hasSettled`: `settleUs` has just passed. */
+  /**
+   * An extra wait during a confirmation, until programs that poll have seen the data. `hasSettled` is true if the
+   * caller has just waited `settleUs`.
+   */
   untilPolled(hasSettled: boolean): Promise<void>;
-  /** Waits until B is done, or known to wait for the held A. False after a timeout. `usual`: what B sends alone. */
+  /**
+   * Waits until request B is done, or is known to be blocked by the suspended request A. Returns false after a timeout.
+   * `usual` lists the messages that B sends when it runs alone.
+   */
   untilBlocked(isDone: () => boolean, usual: readonly Message[]): Promise<boolean>;
-  /** Waits until at least this long after a time on the wall clock. */
+  /** Waits until at least `durationUs` after the wall-clock time `sinceMs`. */
   untilAfter(sinceMs: number, durationUs: number): Promise<void>;
-  /** Waits for work that no response announces, after a read or after anything else. */
+  /** Waits for background work that may continue after a response. The wait may be shorter after a read. */
   observe(isAfterRead: boolean): Promise<void>;
-  /** Why a request with these messages cannot be tested; null if it can. */
+  /** Returns the reason why a request with these messages cannot be tested, or null if it can. */
   objectionTo(messages: readonly Message[]): string | null;
 };
 
 export type PaceLimits = {
-  /** The wait after a fault, for stalled jobs and expiring locks. */
+  /** How long to wait after a fault, so that stalled jobs are retried and locks expire. */
   readonly recoveryUs: number;
-  /** That wait when a finding is confirmed. */
+  /** Replaces `recoveryUs`, the wait after a fault, while a finding is being confirmed. */
   readonly patienceUs: number;
-  /** The further wait while jobs are unfinished. */
+  /** Maximum extra wait after a kill, while queued jobs are still unfinished. */
   readonly jobsUs: number;
   /** How long a program may take to start. */
   readonly restartUs: number;
   /** How long a transaction may stay open after the response. */
   readonly openUs: number;
-  /** The interval between two polls is the time waited so far, divided by this. */
+  /** When polling a condition, the next interval is the time waited so far divided by this number. */
   readonly pollDivisor: number;
-  /** Of one request. */
+  /** Maximum number of messages at which one request is suspended. */
   readonly holdsMax: number;
-  /** A request with more messages is costly. */
+  /** A request that sends more messages than this counts as costly, and is tested with fewer schedules. */
   readonly cheapMessagesMax: number;
-  /** The further executions of A alone until its number of messages is stable. */
+  /** Maximum number of extra executions of a request, to warm up caches until its number of messages is stable. */
   readonly warmUpsMax: number;
-  /** How often a reference is repeated to learn its noise. */
+  /** Maximum number of times that a reference execution is repeated to learn which values are noise. */
   readonly noiseRoundsMax: number;
 };
 
 export type PaceRules = {
-  /** Boots are avoided, and a request that needs one for each execution is costly. */
+  /**
+   * True if restarts are slow and should be avoided. A request that needs one for each execution then counts as costly.
+   */
   readonly avoidsBoots: boolean;
-  /** The remaining partners, kills and failures of an episode are left out once it has a finding. */
+  /** True if an episode skips its remaining races, kills and injected errors once it has a finding. */
   readonly endsEarly: boolean;
-  /** A confirmation waits `settleUs` after every request. */
+  /** True if the confirmation of a finding waits `settleUs` after every request. */
   readonly confirmsSlowly: boolean;
-  /** A restart without a request is compared first, and may explain what follows a kill. */
+  /**
+   * True to test a plain restart, without an interrupted request, first. It may explain a difference seen after a kill.
+   */
   readonly triesPlainRestart: boolean;
-  /** A flow is replayed with the initial counters of generated keys. */
+  /** True if the databases' id counters are reset to their initial values before a flow is replayed. */
   readonly rewindsCounters: boolean;
-  /** Without this, files stay as they are until a boot, and can make the replay of a flow fail. */
+  /**
+   * True if restoring the data also restores files. Otherwise files persist until a restart, and can make the replay of
+   * a flow fail.
+   */
   readonly restoresFiles: boolean;
-  /** Without this, traffic in an unknown protocol leaves its route untested. */
+  /** True if traffic in an unknown protocol is only reported as a gap. Otherwise its route also counts as untested. */
   readonly allowsOtherProtocols: boolean;
 };
 
 const POLL_US = { min: 500, max: 250_000 };
 
-/** False if the condition is still false after that time. */
+/**
+ * Polls `isTrue` at growing intervals until it returns true. Returns false if that does not happen within `withinUs`.
+ */
 export async function until(pace: Pace, isTrue: () => boolean, withinUs: number): Promise<boolean> {
   const startUs = pace.nowUs;
   while (!isTrue()) {

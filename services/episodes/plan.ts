@@ -1,4 +1,4 @@
-/** The runs of episodes: one for each write of the flows, and one for the other steps of a flow. */
+/** Plans the runs of episodes: one for each write of the flows, and one for the remaining steps of each flow. */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { isWrite } from "../definition.ts";
 import {
@@ -12,27 +12,34 @@ import {
   type Step,
 } from "../flows/flow.ts";
 
-/** The `value` of an episode's operation. Steps count from 0. */
+/** The `value` of the operation that runs one episode. Step indexes count from 0. */
 export type EpisodeValue = {
   readonly flow: string;
   readonly step: number;
-  /** For a race: the step that runs while this one is held. */
+  /** For a race: the index of the step that runs while `step` is suspended. */
   readonly with?: number;
   readonly hasOtherValues?: true;
   readonly hasOtherAccount?: true;
-  /** For a crash or an outage: it is tested even if the step has no work after its response. */
+  /** For a crash or an outage: run the test even if the step has no work after its response. */
   readonly isAlways?: true;
-  /** Another step of the flow with the same route, which this run has tested. */
+  /** The index of another step of the flow with the same route, which this run has already tested. */
   readonly like?: number;
-  /** How many more steps with this route no run tests. */
+  /** The number of further steps with this route that no run tests. */
   readonly omitted?: number;
 };
 
-/** Steps with the same route are tested separately if their bodies have other fields, up to this many. */
+/**
+ * Maximum number of steps with the same route that get a run of their own. They must differ in body fields or status.
+ */
 const FORMS_MAX = 3;
-/** Of the other steps with that route in its flow, a run tests the last ones, which are nearest to any limit. */
+/**
+ * How many further steps with the same route a run tests. It takes the last ones of the flow, which are nearest to any
+ * limit.
+ */
 const REPEATS_MAX = 2;
-/** It belongs to a session, unlike the ids in a form. */
+/**
+ * Matches references to cookies and to the CSRF tokens of forms. Unlike the ids in a form, these belong to one session.
+ */
 const FORM_TOKEN = /\{\{[\w-]+\.(?:jar\.|html\.submitted\.[^{}]*(?:token|[cx]srf|nonce))[^{}]*\}\}/gi;
 
 export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searches = false): PlannedOperation[][] {
@@ -49,7 +56,7 @@ export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searc
   const planned = new Set<Step>();
   const isLeft = (step: Step, route: unknown): boolean =>
     !planned.has(step) && isTested(step) && routeOfStep(step) === route;
-  // A longer flow has more partners for a race.
+  // Prefer steps of longer flows, which offer more requests to race with.
   for (const flow of flows.toSorted((x, y) => y.steps.length - x.steps.length)) {
     const chosen = [...flow.steps.keys()].filter((index) => isExhaustive || isNew(flow.steps[index]!));
     for (const index of chosen) planned.add(flow.steps[index]!);
@@ -71,7 +78,7 @@ export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searc
     const omitted = flows.flatMap(({ steps }) => steps).filter((step) => isLeft(step, run[0]!.key)).length;
     if (omitted > 0) run[0] = extended(run[0]!, { omitted });
   }
-  // Searches come last, so that they leave the other episodes of a run as they are.
+  // State searches come last, so that they do not affect the other episodes of a run.
   for (const run of searches ? [...writes!, ...others!] : [])
     for (const each of run.filter(({ f }, i) => i === 0 || f === "other")) {
       const { flow, step } = each.value as EpisodeValue;
@@ -84,7 +91,10 @@ function extended(operation: PlannedOperation, more: Partial<EpisodeValue>): Pla
   return { ...operation, value: { ...(operation.value as EpisodeValue), ...more } };
 }
 
-/** The steps that can be sent in place of this one: one for each request, the nearest first. */
+/**
+ * Returns the indexes of the other steps that can be sent at the position `index`, nearest first. Steps with identical
+ * requests are listed once.
+ */
 export function partnersOf({ steps }: Flow, index: number): number[] {
   const names = steps.slice(0, index).map(({ name }) => name);
   const formOf = ({ request, as, headers, body }: Step): string => JSON.stringify([request, as, headers, body]);
@@ -95,7 +105,10 @@ export function partnersOf({ steps }: Flow, index: number): number[] {
     .filter((i) => !forms.has(formOf(steps[i]!)) && forms.add(formOf(steps[i]!)));
 }
 
-/** The step with the cookies, and the references in its headers, of another account that has logged in before it. */
+/**
+ * Returns the step as sent by another account that has logged in earlier, with that account's cookies and header
+ * values. Undefined if that is not possible.
+ */
 export function asOtherAccount({ steps }: Flow, index: number): Step | undefined {
   const step = steps[index]!;
   const earlier = steps.slice(0, index);

@@ -1,4 +1,6 @@
-/** One pass through a flow without faults, to see what each step touches. */
+/**
+ * Runs a flow once without faults, and records a profile of each step: its response, messages and changes to the data.
+ */
 import { type Change, type Changed, changeOf } from "../../checkers/states/change.ts";
 import { type Flow, isExpected, isSetup, isWriteStep, routeOfStep, type Step } from "../flows/flow.ts";
 import type { HttpResponse } from "../flows/http.ts";
@@ -7,13 +9,16 @@ import { uses } from "./footprints.ts";
 import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
 import type { Message } from "./tap.ts";
 
-/** The data and the session before a step. `boots` and `madeUs` determine whether that session is still valid. */
+/**
+ * A starting point for executions: the data and the session before a step. `boots` and `madeUs` determine whether that
+ * session is still valid.
+ */
 export type Point = {
   readonly snapshots: Snapshots;
   readonly session: Session;
   readonly boots: number;
   readonly madeUs: number;
-  /** The requests that have led here, if they were replayed. */
+  /** The requests that led to this state. Present only if it was reached by a replay of the flow. */
   readonly history?: readonly Sent[];
 };
 
@@ -21,32 +26,38 @@ export type Profile = {
   readonly point: Point;
   readonly sent: Sent;
   readonly status: number | null;
-  /** It got the response that its step expects. */
+  /** True if the step got the response that it expects. */
   readonly works: boolean;
   readonly change: Change;
   readonly messages: readonly Message[];
   /** The messages of the request itself, without those of workers and timers. */
   readonly requested: readonly Message[];
-  /** Its work goes on after the programs have fallen silent. */
+  /** True if the step's background work resumes after the programs have gone quiet. */
   readonly isLate: boolean;
-  /** It ended a program, or left a transaction open. */
+  /** True if the step crashed a program, or left a transaction open. */
   readonly isHarmful: boolean;
 };
 
-/** The same in every replay of a flow, so that its values are not taken for noise. */
+/**
+ * The number behind `$id` and `$n` in episodes. It is the same in every replay of a flow, so that those values are not
+ * mistaken for noise.
+ */
 export const NUMBER = 1;
 
 export const TOO_MANY_REQUESTS = 429;
 const TOKEN_US_MIN = 20_000_000;
 
-/** Whether a step that should be accepted is refused for its credentials. */
+/** True if a step that should succeed was refused because its credentials are not valid. */
 export function isLoggedOut({ status: expected }: Step, response: HttpResponse | undefined): boolean {
-  // An application with forms redirects to its login.
+  // An application with HTML forms redirects to its login page instead of responding with 401.
   if (response !== undefined && response.status === expected && "refusal" in response) return true;
   return (response?.status === 401 || response?.status === 403) && response.status !== expected;
 }
 
-/** The keys that a request wrote at first and not `later`, although it still changed its tables. */
+/**
+ * Returns the key-value collections that a request changed in its first execution but not in the `later` one, which
+ * still changed other data. These are taken to be caches.
+ */
 export function cachesFilledBy({ change, messages }: Profile, later: Change): string[] {
   const isKeys = ({ collection }: Changed): boolean =>
     messages.some((each) => each.advice?.isKeyValue && uses(each, collection));
@@ -56,7 +67,10 @@ export function cachesFilledBy({ change, messages }: Profile, later: Change): st
   return names.filter((name) => !later.changed.some(({ collection }) => collection.name === name));
 }
 
-/** Sends the first steps of a flow. With `mindsLimits`, null if one needs a boot, as after a rate limit. */
+/**
+ * Replays the first steps of a flow, and returns the state that they reach. With `mindsLimits`, it returns null if a
+ * step fails in a way that a restart may fix, such as a rate limit.
+ */
 export async function replayed(
   lab: Lab,
   steps: readonly Step[],
@@ -68,7 +82,7 @@ export async function replayed(
   const history: Sent[] = [];
   for (const [i, step] of steps.entries()) {
     const { isHarmful, isLate, status, works } = profiles[i]!;
-    // It would end the program again, and the rest of the flow does not need it.
+    // Skip a step that crashes the program without a response. The rest of the flow does not need it.
     if (isHarmful && status === null) continue;
     history.push(lab.send(step, session));
     const response = await lab.responseOf(history.at(-1)!);
@@ -84,7 +98,7 @@ export async function replayed(
   return { snapshots: await lab.read(), session, boots: lab.boots, madeUs, history };
 }
 
-/** The data must be `initial`. */
+/** Runs the flow without faults, and returns the profile of each step. The application's data must equal `initial`. */
 export async function profilesOf(
   lab: Lab,
   flow: Flow,
@@ -102,7 +116,7 @@ export async function profilesOf(
     let sent = lab.send(step, session);
     let response = await lab.responseOf(sent);
     if (isLoggedOut(step, response) && lab.nowUs - madeUs > TOKEN_US_MIN) {
-      // Its token may have expired while this pass waited after each step.
+      // The session's token may have expired during the waits after each step, so replay the flow without them.
       await lab.restore(initial, await lab.needsBoot(initial), "to replay");
       point = (await replayed(lab, flow.steps.slice(0, i), profiles, false))!;
       ({ session, madeUs } = point);
@@ -122,7 +136,8 @@ export async function profilesOf(
     const { activity, version } = tap;
     await lab.observe(!isWriteStep(step));
     const { messages } = tap;
-    // In a program that never rests, what follows the response may be the work of a timer.
+    // If the program kept sending messages, those after the response may come from a timer, so they are not attributed
+    // to the request.
     const requested = (tap.activity === activity ? tap.messages : answered).filter(({ from }) =>
       tap.listening.has(from),
     );
@@ -146,7 +161,7 @@ export async function profilesOf(
     session = session.after(step, response);
   }
   await lab.counters.moveTo("highest");
-  // A step may have changed the schema.
+  // Read the catalogues again, since a step may have changed the schema.
   await lab.readCatalogs();
   for (const each of profiles.flatMap(({ messages }) => messages)) each.statement = tap.resolve(each.statement);
   return profiles;

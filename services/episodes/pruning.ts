@@ -1,4 +1,7 @@
-/** Decides at which of its messages A is held in a race, and what that leaves out. It only computes. */
+/**
+ * Decides at which of its messages request A is suspended in a race, and which gaps the skipped ones leave. These
+ * functions have no side effects.
+ */
 import type { Gap } from "../gaps.ts";
 import { type Execution, messagesOf } from "./execution.ts";
 import { footprintOf, isWriting } from "./footprints.ts";
@@ -7,33 +10,35 @@ import type { Held, Message } from "./tap.ts";
 
 export type Candidates = {
   readonly route: string;
-  /** A alone. */
+  /** The execution of request A without a concurrent request. */
   readonly solo: Execution;
   readonly holdsMax: number;
   readonly isExhaustive: boolean;
 };
 
 export type Pairing = Candidates & {
-  /** B alone. */
+  /** The execution of request B without a concurrent request. */
   readonly alone: Execution;
-  /** B is a request to A's route that succeeds. It runs the same code, and so shares A's variables. */
+  /**
+   * True if B is a successful request to the same route as A. It then runs the same code, and may share A's variables.
+   */
   readonly isRival: boolean;
-  /** The requests are known to affect each other without any message. */
+  /** True if the two requests are known to affect each other through the program's memory, without any message. */
   readonly sharesMemory: boolean;
-  /** Why A is too slow to be held everywhere; null if it is not. */
+  /** Why request A is too costly to suspend at every message, or null if it is not. */
   readonly cost: Cost | null;
-  /** For a confirmation, the holds that have failed. */
+  /** During a confirmation: the numbers of the messages at which a suspension produced a finding. */
   readonly suspects: readonly number[];
 };
 
 export type Cost = "boots" | "messages";
 
-/** `hasWaited`: B could not finish while A was held. */
+/** The result of one race. `hasWaited` is true if request B could not finish while request A was suspended. */
 export type Raced = { readonly execution: Execution; readonly held: Held | null; readonly hasWaited: boolean };
 
 export type Holds = { readonly holds: readonly number[]; readonly gaps: readonly Gap[] };
 
-/** A cache may have shifted the number of a hold. */
+/** Offsets to try around a suspension's message number, since a cache hit or miss may shift the numbering. */
 export const SHIFTS: readonly number[] = [0, 1, -1, 2, -2];
 
 const WHY_SKIPPED: { readonly [cost in Cost]: string } = {
@@ -41,7 +46,7 @@ const WHY_SKIPPED: { readonly [cost in Cost]: string } = {
   messages: "it sends many statements",
 };
 
-/** The numbers of the messages of A that can be held. */
+/** Returns the numbers of the messages at which request A can be suspended, and a gap if there are over `holdsMax`. */
 export function holdsIn({ route, solo, holdsMax, isExhaustive }: Candidates): Holds {
   const holds = messagesOf(solo).flatMap(({ embedded }, i) => (embedded?.isSynchronous ? [] : [i]));
   if (isExhaustive || holds.length <= holdsMax) return { holds, gaps: [] };
@@ -50,8 +55,9 @@ export function holdsIn({ route, solo, holdsMax, isExhaustive }: Candidates): Ho
 }
 
 /**
- * The holds that are left to run after `races`, and the gaps so far. A race can show that the next holds equal it, so
- * ask again after each. With `isIndependent`, no schedule of the pair can differ from a serial order.
+ * Returns the suspensions that remain to be tested after `races`, and the gaps so far. A race can show that the next
+ * suspensions are equivalent to it, so call this again after each race. `isIndependent` means that no schedule of the
+ * pair can differ from a serial order.
  */
 export function prune(
   pairing: Pairing,
@@ -61,20 +67,24 @@ export function prune(
   const maySkip = !isExhaustive && !sharesMemory && (cost !== null || !isRival) && areTransparent(solo, alone);
   const messages = messagesOf(solo);
   const all = holdsIn(pairing);
-  // Messages do not show what rivals share in memory, so a skipped hold can hide their race.
+  // Messages do not show what two requests to one route share in memory, so a skipped suspension can hide their race.
   const reason = cost && `suspensions that can differ only in memory were skipped, because ${WHY_SKIPPED[cost]}`;
   const skipped: Gap[] = isRival && reason ? [{ subject: route, kind: "memory", reason }] : [];
   if (maySkip && areIndependent(solo, alone)) return { holds: [], gaps: skipped, isIndependent: true };
   const near = new Set(SHIFTS.flatMap((by) => all.holds.filter((at) => suspects.includes(at - by))));
   const holds: number[] = [];
   let hasSkipped = false;
-  /** What B has sent at the previous hold; null if that says nothing about the next. */
+  /**
+   * The messages that request B sent during the previous suspension. Null if they allow no conclusion about the next
+   * one.
+   */
   let rivals: readonly Message[] | null = null;
   for (const at of near.size > 0 ? near : all.holds) {
     const race = races.get(at);
     if (race !== undefined) rivals = maySkip ? rivalsAfter(pairing, at, race) : null;
     else if (near.size === 0 && rivals !== null && equalsPreviousHold(messages, at, rivals)) hasSkipped = true;
-    // Before A's only pending message, a B that writes nothing runs as it does alone.
+    // Skip the suspension before A's first message if A awaits its reply and B writes nothing: B would run as it does
+    // alone.
     else if (maySkip && at === 0 && isAwaited(messages, 0) && !messagesOf(alone).some(isWriting))
       [rivals, hasSkipped] = [messagesOf(alone), true];
     else {
@@ -90,7 +100,7 @@ function rivalsAfter({ solo, alone, cost }: Pairing, at: number, race: Raced): r
   if (held === null || footprintOf(held.message) !== footprintOf(messagesOf(solo)[at]!)) return null;
   if (!hasWaited) return [...messagesOf(alone), ...rivalsIn(execution, solo)];
   if (cost === null || !held.message.isInTransaction) return null;
-  // While A's transaction goes on, B gets no further than this.
+  // As long as A's transaction stays open, B is blocked after the messages that it sent during this suspension.
   const log = messagesOf(execution);
   return log.slice(0, log.indexOf(held.message)).filter(({ who }) => who === "B");
 }

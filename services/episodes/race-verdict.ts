@@ -1,4 +1,4 @@
-/** Compares one race with the serial orders: `as-if-serial` and `no-new-errors`. */
+/** Checks `as-if-serial` and `no-new-errors`, by comparing one race with the serial orders of its two requests. */
 import { isSameRequest, namesOf, type Step } from "../flows/flow.ts";
 import { isJob } from "../jobs/job-steps.ts";
 import { anomalyOf } from "./anomalies.ts";
@@ -20,7 +20,7 @@ export type Pair = {
 
 const NOTHING: Reference = { key: "", label: "neither", script: async () => [] };
 
-/** The same for both orders. */
+/** Returns a name for the routes of these steps that does not depend on their order. */
 export function routesOf(...steps: readonly Step[]): string {
   return [...new Set(steps.flatMap(namesOf))].sort((x, y) => (x < y ? -1 : 1)).join(" and ");
 }
@@ -28,8 +28,8 @@ export function routesOf(...steps: readonly Step[]): string {
 export async function judge(context: Context, pair: Pair, execution: Execution): Promise<void> {
   const { bench } = context;
   const [hasA, hasB] = execution.sent.map(hasSucceeded);
-  // A request that failed may also have had no effect.
-  // That is no excuse if the refusal is what A does alone: a wrong password has to be counted.
+  // A request that failed may have had no effect, so executions without it are valid references too. The exception is a
+  // request that is also refused when it runs alone: a wrong password must still be counted.
   const [countsA, countsB] = execution.sent.map(
     (each) =>
       hasSucceeded(each) ||
@@ -47,7 +47,8 @@ export async function judge(context: Context, pair: Pair, execution: Execution):
   const [own, other] = [bench.step, pair.other].map((step) => namesOf(step).join(", "));
   const routes = own === other ? `${own} ${again}` : `${own} and ${other}`;
   if (mismatch !== null) {
-    // An earlier episode may have emptied the pool, for example. `race` then repeats them with a boot for each.
+    // Report nothing if request A alone now behaves differently, for example because an earlier episode emptied the
+    // pool. `race` then repeats the races, with a restart for each.
     if (!bench.alwaysBoots && !bench.isAsUsual(await bench.execute(bench.once.script))) return;
     const serial: Execution[] = [];
     for (const each of pair.serial) serial.push(await bench.reference(each));
@@ -113,7 +114,10 @@ export async function judge(context: Context, pair: Pair, execution: Execution):
     );
 }
 
-/** A run that finds a lock taken may do nothing. A request that has succeeded must not end up as if a job had ruled it out. */
+/**
+ * Returns the references for a race with a job. If both are job runs, one may do nothing because it finds a lock taken.
+ * If both sides succeeded, only the serial orders in which both succeed count, provided that there are any.
+ */
 async function ordersWithJob({ bench }: Context, { serial }: Pair, { sent }: Execution): Promise<readonly Reference[]> {
   if (sent.every(isJob)) return [...serial, bench.once];
   const fitting: Reference[] = [];

@@ -1,4 +1,4 @@
-/** Holds A at each of its messages while B runs. */
+/** Races two requests: suspends request A at each of its messages in turn, while request B runs. */
 import { isSameRequest, methodOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { type Context, candidatesOf, costOf, holdsOf } from "./episode.ts";
 import { withHistory } from "./evidence.ts";
@@ -9,12 +9,21 @@ import { type Pairing, prune, type Raced, SHIFTS } from "./pruning.ts";
 import { judge, type Pair } from "./race-verdict.ts";
 import type { Held } from "./tap.ts";
 
-/** B: a step of the flow. With `hasOtherValues`, it is A with another `$id` and `$n` in its body. `asOther` is A from another account. */
+/**
+ * Selects request B of a race, as the index of a step in the flow. With `hasOtherValues`, B is request A with a
+ * different `$id` and `$n`. If `asOther` is set, B is that step: A as sent by another account.
+ */
 export type Partner = { readonly index: number; readonly hasOtherValues: boolean; readonly asOther?: Step | undefined };
 
-/** The number of A's message. Without one, both requests are sent at once. */
+/**
+ * Where request A is suspended. `at` is the number of its message, or null to send both requests at once. With
+ * `instead`, the message is sent, and its reply or its implicit commit is delayed.
+ */
 type Hold = { readonly at: number | null; readonly instead?: "reply" | "commit" };
-/** `timeout`: the gap, if nothing showed that B waited for A. */
+/**
+ * The result of a race. `timeout` describes the gap if request B neither finished nor was seen to wait for A, and is
+ * otherwise null.
+ */
 type Race = Raced & { readonly timeout: string | null };
 type Counts = { raced: number; unreached: number };
 
@@ -48,14 +57,17 @@ export async function race(context: Context, partner: Partner): Promise<void> {
     );
 }
 
-/** B may change what the programs keep in memory, such as a session. The races are then repeated with a boot for each. */
+/**
+ * Runs all races of a pair. If request B has changed state in the programs' memory, such as a session, it repeats them
+ * with a restart for each.
+ */
 async function raceUnspoiled(context: Context, pair: Pair): Promise<Counts> {
   const { bench } = context;
   const counts = await raceAll(context, pair, false);
   const mayBeSpoiled = counts.unreached > 0 || methodOf(pair.other) !== "GET";
   if (bench.alwaysBoots || context.isDone() || !mayBeSpoiled) return counts;
   if (bench.isAsUsual(await bench.execute(bench.once.script))) return counts;
-  // A B without messages, such as a logout, is not worth a boot for each hold.
+  // A request B that sends no messages, such as a logout, is not worth a restart for each suspension.
   const isSilent = counts.raced + counts.unreached === 0 && messagesOf(await bench.reference(pair.alone)).length === 0;
   bench.forgetReferences();
   if (isSilent)
@@ -79,7 +91,7 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
   const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
   const check = async (hold: Hold, isRepeated = false): Promise<Race> => {
     let outcome = await interleave(context, pair, hold);
-    // A mutex blocks B again; a stall of the machine does not.
+    // Retry the first timeout. A mutex would block request B again, whereas a stall of the machine would not.
     if (outcome.timeout !== null && timeouts === 0) outcome = await interleave(context, pair, hold);
     if (outcome.execution.sent.length === 2) {
       if (outcome.timeout === null) counts.raced++;
@@ -88,7 +100,7 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
       let isDoubtful = false;
       const onFinding: Context["onFinding"] = (finding) => {
         const name = `${bench.route} ${finding.accept ?? finding.cause}`;
-        // Where executions vary, the same difference has to show twice.
+        // With real processes, executions vary, so a finding is confirmed only if the same difference appears twice.
         isDoubtful = bench.isConfirming && suspects?.has(name) === false;
         suspects?.add(name).add(keyOf(hold.at));
         if (!isDoubtful) context.onFinding(context.searched ? withHistory(finding, bench, history) : finding);
@@ -97,7 +109,8 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
       if (isDoubtful) bench.forgetReferences();
       if (isDoubtful && !isRepeated) return check(hold, true);
     }
-    // Otherwise A has done its work with fewer messages, or a timer had sent this one.
+    // Request A never sent that message. This is harmless if it still had its usual effect: it needed fewer messages,
+    // or a timer had sent this one.
     else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
     return outcome;
   };
@@ -119,7 +132,8 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
     if (at === undefined) break;
     if (timeouts >= TIMEOUTS_MAX || context.isDone()) return counts;
     const { held, hasWaited } = races.set(at, await check({ at })).get(at)!;
-    // B cannot overtake A on a connection that they share. It can while A waits for a slow reply on another.
+    // Request B cannot overtake A on a shared connection. So also try delaying A's previous reply, if that arrives on
+    // another connection.
     const before = messages[at - 1];
     if (before === undefined || !(hasWaited || context.isExhaustive)) continue;
     if (before.connection === null) {
@@ -135,13 +149,17 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
   const isReadOnly = !messagesOf(alone).some(isWriting);
   for (const at of isReadOnly && !context.isExhaustive ? [] : implicitCommitsOf(context))
     if (!context.isDone()) await check({ at, instead: "commit" });
-  // Between two synchronous statements A may wait for something that is no message, such as a password hash.
+  // Also send both requests at once if request A has no messages, or synchronous ones. It may still yield at something
+  // that is not a message, such as hashing a password.
   const hasGaps = messages.length === 0 || messages.some(({ embedded }) => embedded?.isSynchronous);
   if (hasGaps && !context.isDone()) await check({ at: null });
   return counts;
 }
 
-/** The statements outside of a transaction that may both check and write. B does not see their work until they commit. */
+/**
+ * Returns the numbers of the statements outside of a transaction that may both check and write. A concurrent request
+ * does not see their work until their implicit commit.
+ */
 function implicitCommitsOf(context: Context): number[] {
   const { bench, solo } = context;
   const messages = messagesOf(solo);
@@ -185,7 +203,9 @@ function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner)
   return { other, bodyNumber, isSame, serial: isSame ? [first] : [first, second], alone };
 }
 
-/** The execution has only A if that has no such message. */
+/**
+ * Runs one race: suspends request A as specified, and sends request B. If A never sends that message, B is not sent.
+ */
 async function interleave(
   { bench, solo }: Context,
   { other, bodyNumber, alone }: Pair,
@@ -203,7 +223,7 @@ async function interleave(
     ({ held } = tap);
     if (at !== null && held === null) return [a];
     tap.isAtOnce = at === null;
-    // Statements at the same instant would count as those of one request.
+    // Send B slightly later, because statements at the same instant would be attributed to one request.
     if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
     tap.running = ["B"];
     const b = lab.send(other, session, { replica: 1, bodyNumber });

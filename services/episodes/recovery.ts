@@ -1,4 +1,4 @@
-/** How long to wait after a kill before the data is compared. */
+/** Decides how long to wait after a kill before the data is compared. */
 import type { Collection } from "../../checkers/states/state.ts";
 import type { Bench } from "./bench.ts";
 import { stateOf } from "./lab.ts";
@@ -6,8 +6,8 @@ import { stateOf } from "./lab.ts";
 const EXTRA_WAITS = 8;
 
 /**
- * A queue can take several of its timeouts to repeat the job of a killed worker. While more jobs are unfinished than in
- * the `usual` state, this waits longer.
+ * Waits for the application to recover from a kill. A queue can take several of its timeouts to retry the job of a
+ * killed worker, so this waits longer while more jobs are unfinished than in the `usual` state.
  */
 export async function untilRecovered(
   { lab, recoveryUs }: Bench,

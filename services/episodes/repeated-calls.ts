@@ -1,4 +1,4 @@
-/** Recognizes a call to an outside service that was made more often than the data accounts for. */
+/** Recognizes a call to an outside service that was made more often than the stored data justifies. */
 import type { Effect } from "../../checkers/states/effect.ts";
 import { isKeyed, methodOf, type Step } from "../flows/flow.ts";
 import type { Mismatch } from "./execution.ts";
@@ -7,8 +7,9 @@ export const CALL_REMEDY =
   "send an idempotency key that every retry repeats, such as the id of the order or the client's own key.";
 
 /**
- * The route of that call. The first reference is one execution of the step. A plain POST may take effect twice, if it
- * also has its rows twice. A call that only this execution makes, such as a refund, may undo the other.
+ * Returns the route of an outside call that was wrongly repeated, or undefined. The first reference must be a single
+ * execution of the step. A POST without an idempotency key may repeat a call if it also repeats its rows. Nothing is
+ * reported if this execution makes an additional kind of call, such as a refund, which may undo the repetition.
  */
 export function repeatedCallIn({ found, references }: Mismatch, step: Step): string | undefined {
   const once = references[0]!.effect;

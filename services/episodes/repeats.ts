@@ -1,4 +1,7 @@
-/** `safe-to-retry`: a request that clients and proxies repeat has the same effect when it is sent twice. */
+/**
+ * Checks `safe-to-retry`: a request that clients and proxies may repeat must have the same effect when it is sent
+ * twice.
+ */
 import { isKeyed, isRedelivered, methodOf } from "../flows/flow.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
@@ -8,7 +11,7 @@ export async function repeat(context: Context): Promise<void> {
   const { bench } = context;
   const { step, route } = bench;
   if (!["PUT", "DELETE"].includes(methodOf(step)) && !isKeyed(step) && !isRedelivered(step)) return;
-  // The second is sent as if the first response had been lost: without its cookies.
+  // The second request is sent as if the first response had been lost, so without the cookies that it set.
   const execution = await bench.execute(bench.twice.script);
   context.onSchedule("safe-to-retry");
   const mismatch = await bench.mismatchOf(execution, [bench.once], comparisonAfter("a repeated request", context));

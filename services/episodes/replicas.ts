@@ -1,4 +1,4 @@
-/** Races of a job with itself, and races that need a second replica which the application does not declare. */
+/** Tests races of a job with itself, and races that need a second replica which the application does not declare. */
 import { isJob } from "../jobs/job-steps.ts";
 import type { Bench } from "./bench.ts";
 import { messagesOf, type Reference } from "./execution.ts";
@@ -11,7 +11,7 @@ import type { Step } from "../flows/flow.ts";
 import type { Lab } from "./lab.ts";
 
 const HOUR_MS = 3_600_000;
-/** A job that still has work after so many runs keeps no record of it. */
+/** A job that still changes data after this many runs is assumed to redo its work in every run. */
 const RUNS = 6;
 const QUEUED = "B waits for the connection";
 const CLAIM =
@@ -19,7 +19,7 @@ const CLAIM =
 
 export async function raceJob(context: Context, index: number): Promise<void> {
   const { lab, step } = context.bench;
-  const jobSteps = lab.jobSteps!; // the run is that of a job
+  const jobSteps = lab.jobSteps!; // it exists in every run that tests a job
   const { jobs, active } = jobSteps;
   const nodes = lab.deployment.replicasOf(step);
   const scheduled = jobs.scheduled.get(nodes[0]!)?.get(active!.name);
@@ -47,7 +47,10 @@ export async function raceJob(context: Context, index: number): Promise<void> {
   if (nodes.length === 1 && !isFound) await withSpare(context, onTwo);
 }
 
-/** Repeats a race of a route with itself on two replicas, if only something in the process keeps B from writing. */
+/**
+ * Runs a race. If a route races with itself and only something inside the process, such as a mutex, keeps the second
+ * request from writing, it repeats the race on two replicas.
+ */
 export async function raceOnReplicas(context: Context, partner: Partner): Promise<void> {
   const { bench, solo } = context;
   const { lab, step } = bench;
@@ -77,7 +80,7 @@ export async function raceOnReplicas(context: Context, partner: Partner): Promis
 
 async function withSpare(context: Context, task: (context: Context) => Promise<void>): Promise<void> {
   const { lab, step } = context.bench;
-  // Replicas share no files.
+  // Skip requests that use files or an embedded database, since replicas do not share those.
   if (lab.deployment.setSpare === undefined || messagesOf(context.solo).some(({ connection }) => connection === null))
     return;
   if (await setSpare(lab, step))
@@ -93,13 +96,16 @@ async function withSpare(context: Context, task: (context: Context) => Promise<v
 
 function warning(context: Context, label: string): Context {
   const onFinding: Context["onFinding"] = ({ title }) => context.onNote(`${label}: ${title}`);
-  // What could only have shown a warning prevents no pass.
+  // These tests can only produce warnings, so their gaps get the kind "limit", which does not prevent a pass.
   const onGap: Context["onGap"] = (gap) => context.onGap({ ...gap, kind: "limit" });
   const onUntested: Context["onUntested"] = (kind, reason) => onGap({ subject: context.bench.route, kind, reason });
   return { ...context, onFinding, onNote: () => {}, onGap, onUntested };
 }
 
-/** Two runs in turn are no reference for a job that does all of its work in every run, such as a daily digest. */
+/**
+ * Checks a job that redoes all of its work in every run, such as a daily digest. Two serial runs are no valid reference
+ * for it: on two replicas it must have the effect of one run.
+ */
 async function repeatOnReplicas(context: Context): Promise<void> {
   const { bench } = context;
   const { lab, step, route, profiles } = bench;
@@ -114,7 +120,7 @@ async function repeatOnReplicas(context: Context): Promise<void> {
     (await bench.mismatchOf(await bench.reference(runsOf(bench, RUNS + 1)), [runsOf(bench, RUNS)], comparison)) === null
   )
     return;
-  // A lock is held halfway through the run.
+  // Suspend the job halfway through its run, when it would hold any lock that it takes.
   const holds = holdsOf(context);
   const execution = await bench.execute(async (session) => {
     const a = await bench.sendHeld(session, holds[holds.length >> 1] ?? 0);
@@ -125,7 +131,7 @@ async function repeatOnReplicas(context: Context): Promise<void> {
     return [a, b];
   });
   const mismatch = await bench.mismatchOf(execution, [{ ...bench.once, label: "on one replica" }], comparison);
-  // A poller may take the next piece of a long queue, and leaves a mark on it.
+  // A difference that updates or deletes rows is no bug: a polling job may have taken the next item of a long queue.
   if (mismatch === null || mismatch.references[0]!.difference.extra.some(({ isAdded }) => !isAdded)) return;
   context.onFinding({
     check: "as-if-serial",
@@ -140,7 +146,10 @@ function runsOf(bench: Bench, count: number): Reference {
   return { key: `${count} runs`, label: "", script: (session) => bench.inTurn(session, Array(count).fill(bench.step)) };
 }
 
-/** Starts a second replica of the step's program, or with null ends it. False if it does not come up. */
+/**
+ * Starts a second replica of the step's program, or stops it if `step` is null. Returns false if a program is not up
+ * afterwards.
+ */
 async function setSpare(lab: Lab, step: Step | null): Promise<boolean> {
   lab.deployment.setSpare!(step);
   await lab.sleep(lab.settleUs);

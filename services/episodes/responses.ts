@@ -1,4 +1,4 @@
-/** Races that leave the data of a serial order, and show only in what the two clients are told. */
+/** Detects races whose data matches a serial order, and that show only in the responses to the two clients. */
 import type { Finding } from "../../run/episodes/episodes.ts";
 import { type Execution, hasSucceeded, messagesOf, type Reference } from "./execution.ts";
 import { remedyOf } from "./causes.ts";
@@ -8,12 +8,18 @@ import { evidenceOf, placesOf } from "./evidence.ts";
 
 type Anomaly = Pick<Finding, "cause" | "remedy" | "requests" | "steps" | "rows">;
 
-/** After these, the first request may only have renamed the resource or ended the session. */
+/**
+ * Statuses that do not prove a conflict, because the first request may only have renamed the resource or ended the
+ * session.
+ */
 const NO_CONFLICT = [401, 403, 404];
-/** A shorter value can be in a response by chance. */
+/** Minimum length of a stored value to look for in responses. A shorter one can appear there by chance. */
 const TOKEN_LENGTH_MIN = 8;
 
-/** Two requests exclude each other and store different data. Both have succeeded, and the data of one is gone. */
+/**
+ * Detects a race with two winners: each serial order refuses the second request, but here both succeeded, and the data
+ * of one was overwritten. Returns null otherwise.
+ */
 export async function overwrittenWinner(
   context: Context,
   execution: Execution,
@@ -21,7 +27,7 @@ export async function overwrittenWinner(
   alone: Reference,
 ): Promise<Anomaly | null> {
   const { bench } = context;
-  // A is second in the second order.
+  // `sent` always lists request A before B. In serial order `i`, the request at index `i` ran first.
   const refusesSecond = ({ sent }: Execution, i: number): boolean => {
     const status = sent[1 - i]!.response!.status ?? 500;
     return hasSucceeded(sent[i]!) && !hasSucceeded(sent[1 - i]!) && status < 500 && !NO_CONFLICT.includes(status);
@@ -39,7 +45,10 @@ export async function overwrittenWinner(
   return null;
 }
 
-/** In turn, both requests get the one generated value that is stored. At once, one of them gets another. */
+/**
+ * Detects a response with a generated value that was not stored. Run serially, both requests get the one stored value,
+ * but in the race one of them gets another. Returns null otherwise.
+ */
 export function overwrittenValue(context: Context, execution: Execution, serial: Execution): Anomaly | null {
   const { noise, route } = context.bench;
   const { isIgnored } = comparisonAfter("a race", context);
@@ -52,7 +61,7 @@ export function overwrittenValue(context: Context, execution: Execution, serial:
         .map(([field]) => `${collection.name}.${field}`),
     );
   const [a, b] = textsOf(execution);
-  // A response of another form may say that the work is in progress.
+  // Responses of different lengths are not compared, since one may just say that the work is in progress.
   if (a!.length !== b!.length) return null;
   const place = placesToldTo(1, execution).find((at) => noise.values.has(at) && placesToldTo(2, serial).includes(at));
   if (place === undefined) return null;
@@ -63,7 +72,10 @@ export function overwrittenValue(context: Context, execution: Execution, serial:
   };
 }
 
-/** In turn, the state gives each request its own response, such as a ticket number. At once, both get the same. */
+/**
+ * True if both requests got the same response in the race, although serially each gets its own, such as a ticket
+ * number.
+ */
 export function isResponseShared({ solo }: Context, execution: Execution, serial: Execution): boolean {
   const [a, b] = textsOf(execution);
   const [first, second] = textsOf(serial);

@@ -1,4 +1,7 @@
-/** The client of a run of episodes. It carries out each operation, and repeats it in a fresh boot if it finds something. */
+/**
+ * The client of a run of episodes. It executes each operation, and confirms any finding by repeating the episode after
+ * a restart of the programs.
+ */
 import type { EpisodeReport, Finding } from "../../run/episodes/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
@@ -33,13 +36,13 @@ export type Rules = {
   readonly ignore: readonly string[];
   readonly compare: readonly string[];
   readonly accept: readonly string[];
-  /** The routes that are known not to work. */
+  /** The routes whose steps may fail without faults, without being reported as `missed`. */
   readonly skipped: readonly string[];
   readonly isExhaustive?: boolean;
   readonly searchesStates?: boolean;
 };
 
-/** A bench, and where its findings go. */
+/** The setup for testing one step: its bench, its execution without a concurrent request, and its findings so far. */
 type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
 
 const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
@@ -58,7 +61,8 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
   leak,
   crash: (context, { isAlways }) => crash(context, isAlways === true),
   outage: (context, { isAlways }) => outage(context, isAlways === true),
-  // A read that changes something, such as a cache, a counter or a session.
+  // Races a step that is not a tested write, such as a GET, if it changes something like a cache, a counter or a
+  // session.
   other: async (context, { step }) => {
     if (context.solo.change.changed.length === 0 && !context.isExhaustive && !context.searchesStates) return;
     for (const index of [step, ...partnersOf(context.bench.flow, step)])
@@ -68,19 +72,22 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
 };
 
 export class Runner {
-  /** How many schedules each check has seen. */
+  /** The number of schedules tested so far, for each check. */
   readonly schedules: Map<CheckName, number> = new Map();
-  /** Why the run cannot go on. */
+  /** The error that stopped the run, or null if there is none. */
   trouble: string | null = null;
-  /** Why its write was not tested. */
+  /** Why the run's write could not be tested, or null if it could. */
   untested: string | null = null;
   readonly tally: Tally = new Tally();
   readonly #rules: Rules;
   readonly #findings: Finding[] = [];
   readonly #missed: string[] = [];
-  /** What has been through a confirmation. */
+  /**
+   * The keys of the findings that need no further confirmation, because they were already confirmed, refuted or
+   * accepted.
+   */
   readonly #judged: Set<string> = new Set();
-  /** The pairs of routes with a race. */
+  /** The pairs of routes for which an `as-if-serial` violation has been found. */
   readonly #racing: Set<string> = new Set();
   readonly #baseline: Baseline;
   #station: Station | null = null;
@@ -171,7 +178,8 @@ export class Runner {
   ): Promise<void> {
     const value = { flow: flow.name, step: index, with: index + 1 };
     this.#baseline.profiles.set(flow, profiles);
-    // The search is a sample of the states, so one that it has to leave out is one of its limits.
+    // The search only samples states, so one that cannot be tested is a gap of the kind "limit", which does not prevent
+    // a pass.
     const onUntested = (_kind: GapKind, reason: string): void =>
       this.tally.onGap({ subject: operation.key ?? "", kind: "limit", reason: `in another state, ${reason}` });
     await this.#check(await this.#open(lab, flow, index, false), value, operation, async (context) => {
@@ -181,7 +189,7 @@ export class Runner {
     this.#baseline.profiles.delete(flow);
   }
 
-  /** Runs the episode, and confirms what it finds. */
+  /** Runs the episode, and then confirms its new findings by running it again after a restart of the programs. */
   async #check(
     station: Station,
     value: EpisodeValue,
@@ -210,7 +218,7 @@ export class Runner {
     const fresh = await this.#open(lab, flow, value.step, true);
     await episode(this.#contextOf(fresh, open));
     lab.tap.wantsSites = false;
-    // What it leaves in memory must not show in later episodes.
+    // Restart if necessary, so that state which the confirmation left in memory does not affect later episodes.
     if (hasCostlyBoots(fresh.bench)) bench.reboot();
     else if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
     const acceptedAgain = acceptedIn(fresh.found, this.#rules.accept);
@@ -269,7 +277,10 @@ export class Runner {
     return { bench, solo, found };
   }
 
-  /** `wanted`: for a confirmation, the findings that it looks for. Its schedules are not counted again. */
+  /**
+   * Creates the context of an episode. For a confirmation, `wanted` lists the findings to reproduce, and schedules are
+   * not counted again. Otherwise it is null.
+   */
   #contextOf({ bench, solo, found }: Station, wanted: readonly string[] | null): Context {
     const { ignore, compare, searchesStates = false } = this.#rules;
     return {

@@ -1,4 +1,6 @@
-/** The runs of episodes of an application, as scenarios without random faults (docs/services/episodes.md). */
+/**
+ * Builds the scenarios for an application's runs of episodes, which have no random faults (docs/services/episodes.md).
+ */
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
 import { unknownVerdict, validVerdict } from "../../run/checks.ts";
@@ -22,7 +24,7 @@ import type { Program } from "../../sim/host.ts";
 
 export type EpisodeParts = Rules &
   Pick<SimulatedParts, "settleUs" | "timeoutUs"> & {
-    /** The scenario with random faults. */
+    /** The application's ordinary scenario, with random faults. Its name, settings and node names are reused. */
     readonly random: Scenario;
     readonly layout: Layout;
     readonly jobs?: readonly Job[];
@@ -38,7 +40,7 @@ type RunState = {
   control?: Control;
 };
 
-/** A run ends with its last episode, long before this. */
+/** The virtual time limit of a run. A run ends with its last episode, long before this. */
 const RUN_US_MAX = 500_000_000_000;
 const EVENTS_MAX = 20_000_000;
 export const WALK = "flow";
@@ -49,7 +51,7 @@ export function episodeRuns(parts: EpisodeParts): EpisodeRuns {
   return { ...runsOf(parts), exhaustive: () => (exhaustive ??= runsOf({ ...parts, isExhaustive: true })) };
 }
 
-/** One run that sends each of these flows once. */
+/** Returns a scenario whose single run sends each of the named flows once, without faults. */
 export function walkOf(parts: EpisodeParts, names: readonly string[]): Scenario {
   return runsOf(parts, [names.map((key) => ({ process: 0, afterUs: 1_000, f: WALK, key, value: null }))]).scenarioOf(1);
 }

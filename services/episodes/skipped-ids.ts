@@ -1,4 +1,4 @@
-/** A counter in a key-value store that supplies ids may skip one, as a sequence of SQL does. */
+/** Tolerates an id that a kill makes a counter in a key-value store skip, as an SQL sequence may skip one. */
 import { differenceOf } from "../../checkers/states/effect.ts";
 import { comparisonAfter } from "./comparison.ts";
 import type { Context } from "./episode.ts";
@@ -6,7 +6,9 @@ import type { Execution, Reference } from "./execution.ts";
 
 const INCREMENT = /^(?:INCR \S+|INCRBY \S+ 1|HINCRBY \S+ \S+ 1)$/;
 
-/** Whether the execution has the effect of A after one of its counters has skipped an id. */
+/**
+ * True if the execution has the effect that the request has when one of its counters was first incremented once more.
+ */
 export async function isOfSkippedId(context: Context, execution: Execution): Promise<boolean> {
   const { bench } = context;
   const comparison = comparisonAfter("a fault", context);
@@ -15,7 +17,7 @@ export async function isOfSkippedId(context: Context, execution: Execution): Pro
   for (const { to, text } of bench.profile.requested.filter((each) => INCREMENT.test(each.text))) {
     const script: Reference["script"] = (session) => bench.lab.repeat(to, text).then(() => bench.once.script(session));
     const skipping = { key: `${text}, and A`, label: "", script };
-    // A mere count changes only itself. An id also changes the rows that get it.
+    // A plain counter changes only its own row. A counter that supplies ids also changes the rows that get the id.
     const { extra = [] } = differenceOf(await effectOf(skipping), await effectOf(bench.once)) ?? {};
     const isId = extra.filter(({ isAdded }) => isAdded).length > 1;
     if (isId && (await bench.mismatchOf(execution, [skipping], comparison)) === null) return true;

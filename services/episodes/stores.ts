@@ -1,4 +1,7 @@
-/** The stores of an application: one for each server, and two for each program: its files and its embedded database. */
+/**
+ * Creates the stores through which episodes read and restore an application's data: one for each server, and two for
+ * each program, for its files and its embedded database.
+ */
 import { uniquelyNamed } from "../../checkers/states/state.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { SERVERS } from "../../servers/kinds.ts";
@@ -35,7 +38,9 @@ export function storesOf(
   });
 }
 
-/** Two servers may have a table of the same name. */
+/**
+ * Makes the names of a store's collections unique across hosts, since two servers may have a table of the same name.
+ */
 export function withUniqueNames(store: Store, host: string, owners: Map<string, string>): Store {
   const read = store.read.bind(store);
   store.read = async () => {

@@ -1,4 +1,4 @@
-/** What a run of episodes has covered. */
+/** Accumulates what a run of episodes has tested and left untested, for its report. */
 import { type EpisodeReport, type Finding, gapText } from "../../run/episodes/episodes.ts";
 import { isWriteStep, namesOf, type Step } from "../flows/flow.ts";
 import type { Gap, GapKind } from "../gaps.ts";
@@ -19,7 +19,10 @@ export class Tally {
   episodes = 0;
   schedules = 0;
 
-  /** `reason`: why the step does not test its route; null if it does. One that expects a refusal never does. */
+  /**
+   * Records whether a step tests its route. `reason` says why not, and is null if it does. A step that expects a
+   * refusal is ignored.
+   */
   record(step: Step, reason: string | null): void {
     for (const name of (step.status ?? 200) < 400 ? namesOf(step) : [])
       if (reason === null) this.effective.add(name);
@@ -33,7 +36,8 @@ export class Tally {
     if (objection) this.onUntested(step, "data", objection);
     if (missed === undefined) return;
     const reason = `a suspension was not reached: ${shownStatement(missed.text)}`;
-    // A read comes and goes with a cache, and the holds next to it are still tested.
+    // A missed write or commit leaves the route untested. A missed read is only a gap: it depends on a cache, and the
+    // suspensions next to it are still tested.
     if (missed.statement.writes.length > 0 || missed.statement.role === "commit")
       this.onUntested(step, "suspensions", reason);
     else this.onGap({ subject: route, kind: "suspensions", reason });
@@ -45,7 +49,8 @@ export class Tally {
 
   onUntested(step: Step, kind: GapKind, reason: string): void {
     for (const name of namesOf(step)) {
-      // Accepting the last gap of a route must not hide an earlier one of another kind.
+      // Keep an earlier gap of another kind as a separate record, so that accepting the route's last gap does not hide
+      // it.
       const earlier = this.#untested.get(name);
       if (earlier !== undefined && earlier.kind !== kind) this.onGap({ subject: name, ...earlier });
       this.#untested.set(name, { kind, reason });

@@ -1,6 +1,6 @@
 /**
- * Sits between the programs and their connections and disks. It lists their outgoing messages, holds a chosen one, and
- * knows which transactions are open.
+ * The tap intercepts the programs' connections and file operations. It logs their outgoing messages, suspends a chosen
+ * one, and tracks which transactions are open. A is the request under test, and B the one that races with it.
  */
 import { eventHooks, guestCallSite } from "../../runtime/engine/event-hooks.ts";
 import type { Advice } from "../../servers/kit/advice.ts";
@@ -17,81 +17,96 @@ import { TappedEmbedded } from "./tapped-embedded.ts";
 export type Who = "A" | "B";
 
 export type Message = {
-  /** Inferred from the order of events, unless the program's own `tag` has corrected it at the `end`. */
+  /**
+   * The request that sent the message. It is inferred from the order of events. `Tap.end` corrects it from `tag`, if
+   * the program's async context provided one.
+   */
   who: Who;
   readonly tag?: Who | undefined;
-  /** The program that sent it. */
+  /** The name of the program that sent the message. */
   readonly from: string;
-  /** The host that it is for; the program's own for a file operation or an embedded database. */
+  /** The destination host. For a file operation or an embedded database, it is the program's own host. */
   readonly to: string;
   site: string | undefined;
-  /** Null for a file operation, and for an embedded database. */
+  /** The connection that carried the message. Null for a file operation, and for an embedded database. */
   readonly connection: TappedConnection | null;
-  /** For display only, as is `reply`. */
+  /** The statement or command in readable form, as findings show it. `reply` is the same for its reply. */
   text: string;
   statement: Statement;
   readonly advice?: Advice | undefined;
   reply?: string;
   error?: Response["error"];
-  /** A transaction was open before or after it. */
+  /** True if a transaction was open just before or just after this message. */
   isInTransaction?: boolean;
-  /** The tap's `activity` at those moments. */
+  /** The value of the tap's `activity` counter when the message was sent. `answeredAt` is its value at the reply. */
   readonly sentAt: number;
   answeredAt?: number;
-  /** For a statement of an embedded database. `commits`: data was changed and committed when it ended. */
+  /** Present for a statement of an embedded database. `commits` is true if changed data was committed when it ended. */
   embedded?: { readonly isSynchronous?: true; readonly commits?: boolean };
 };
 
 export type Draft = Pick<Message, "text" | "statement" | "advice" | "embedded"> &
   Partial<Pick<Message, "to" | "connection" | "site">> & { readonly who?: Who | undefined };
 
-/** What is held. `pass` lets it go on, in an event of its host. `blocksB`: a message of B is queued behind it. */
+/**
+ * A suspended message. `pass` sends it on, and must be called in an event of its host. `blocksB` is set if a message of
+ * request B is queued behind it.
+ */
 export type Held = { readonly message: Message; pass: () => void; isReleased: boolean; blocksB?: true };
 
 const POLL_US = { min: 200, max: 20_000 };
 const MESSAGES_MAX = 10_000;
 
 export class Tap {
-  /** Since `begin`, in the order in which they left. A string is a remark. */
+  /** The messages since `begin`, in the order in which they left the programs. A string is a remark for the reader. */
   log: (Message | string)[] = [];
   held: Held | null = null;
-  /** The number of the message of A to hold, from 0. */
+  /** The number of the message at which to suspend request A, counted from 0. Null for no suspension. */
   holdAt: number | null = null;
   /**
-   * What happens to that message instead: the program is killed before a synchronous one, an embedded database fails it,
-   * or it is sent and its reply or its implicit commit is held.
+   * An alternative to suspending the chosen message. "kill" kills the program before a synchronous statement, and
+   * "fail" makes an embedded database fail it. "reply" and "commit" send it, and delay its reply or its implicit
+   * commit.
    */
   instead: "kill" | "fail" | "reply" | "commit" | null = null;
-  /** Completes a statement with the catalogues of the servers. */
+  /** Completes the tables that a statement reads and writes, from the servers' schema catalogues. */
   resolve: (statement: Statement) => Statement = resolverOf([]);
-  /** The hosts with traffic since `begin` that is in no known protocol, or that has broken its decoder. */
+  /**
+   * The hosts whose traffic since `begin` could not be decoded: its protocol is "unknown", or its decoder is "broken".
+   */
   undecoded: Map<string, "unknown" | "broken"> = new Map();
   killed: Message | null = null;
   failing: Message | null = null;
-  /** In real time: the message that is to be held, as long as A has not sent it. */
+  /** With real processes: the message at which request A is to be suspended, until A has sent it. */
   missed: Message | undefined;
-  /** A and B were sent at once, and neither is held. */
+  /** True if requests A and B were sent at the same time, and neither is suspended. */
   isAtOnce = false;
-  /** The time of the present event. The clock of a host goes on while a call blocks. */
+  /** Returns the time of the current event. A host's own clock will not do, since it advances while a call blocks. */
   eventUs: () => number = () => 0;
-  /** Counts messages and replies. */
+  /** The number of requests, messages and replies so far. A change shows that the programs are still active. */
   activity = 0;
-  /** The requests that are in progress and can send. */
+  /** The requests that are in progress and not suspended, to which new messages are attributed. */
   running: readonly Who[] = ["A"];
-  /** Makes the programs that boot from now on name the lines that send messages. That is slow. */
+  /** If true, programs that boot from now on record the source line that sends each message. That is slow. */
   wantsSites = false;
-  /** Between `begin` and `end`. */
+  /** True while source lines are being recorded: between `begin` and `end`, if `wantsSites` is set. */
   #isFollowing = false;
   readonly connections: Set<TappedConnection> = new Set();
-  /** The open transactions that belong to no connection, each with its first message. */
+  /**
+   * The open transactions that belong to a session rather than a connection, each with its first message, by session
+   * id.
+   */
   readonly sessions: Map<string, Message> = new Map();
-  /** The programs whose present boot listens on a port. */
+  /** The names of the programs that have listened on their port since they last booted. */
   readonly listening: Set<string> = new Set();
   readonly files: Map<string, FileSystem> = new Map();
   readonly #sites: Map<string, string> = new Map();
   readonly #embedded: Map<string, TappedEmbedded> = new Map();
   #count = 0;
-  /** The requests that have had a reply and not sent since. The next message is most likely theirs. */
+  /**
+   * The requests that have received a reply and sent nothing since. The next message most likely comes from one of
+   * them.
+   */
   #answered: Who[] = [];
   #addresses = 0;
 
@@ -106,34 +121,42 @@ export class Tap {
     this.#answered = [];
   }
 
-  /** Returns the log without the requests that were never completed. */
+  /** Ends an execution, and returns its log. Messages that were only partly written are omitted. */
   end(): Tap["log"] {
     for (const each of this.messages) each.statement = this.resolve(each.statement);
     this.#isFollowing = false;
-    // The first statement on a new connection has no stack of its caller, but the same statement elsewhere has.
+    // The first statement on a new connection has no caller on its stack, so take the source line from the same
+    // statement elsewhere.
     const shapeOf = ({ text }: Message): string => text.replace(/'(?:[^']|'')*'|\S*\d\S*/g, "");
     const messages = this.wantsSites ? this.messages : [];
     for (const each of messages) if (each.site !== undefined) this.#sites.set(shapeOf(each), each.site);
     for (const each of messages) each.site ??= this.#sites.get(shapeOf(each));
     for (const [i, each] of messages.entries()) {
-      // The first statement on a new connection belongs to the request that goes on with it.
+      // An untagged BEGIN, such as the first statement on a new connection, belongs to the request that uses that
+      // connection next.
       const next = messages.slice(i + 1).find(({ connection }) => connection === each.connection);
       each.who = each.tag ?? (each.statement.role === "begin" ? next?.tag : undefined) ?? each.who;
     }
     return this.log.filter((each) => typeof each === "string" || each.text !== "");
   }
 
-  /** Changes whenever the data may have. */
+  /** A counter that changes whenever the application's data may have changed. */
   get version(): number {
     return this.activity;
   }
 
-  /** Whether a request of a program is no message. An empty `text` stands for one that is not complete yet. */
+  /**
+   * True if a statement should not count as a message, such as a driver's housekeeping. An empty `text` means that the
+   * statement is not complete yet.
+   */
   ignores(_connection: TappedConnection, _text: string, { role }: Statement): boolean {
     return role === "housekeeping";
   }
 
-  /** Holds the message with this number among those that A sends alone. */
+  /**
+   * Arranges to suspend request A at message number `holdAt`. `usual` lists the messages that A sends when it runs
+   * alone.
+   */
   aim(holdAt: number, _usual: readonly Message[]): void {
     this.holdAt = holdAt;
   }
@@ -146,7 +169,7 @@ export class Tap {
     return this.log.filter((each) => typeof each !== "string");
   }
 
-  /** The message that began each. */
+  /** The first message of each open transaction. */
   get transactions(): Message[] {
     const embedded = [...this.#embedded.values()].flatMap(({ transactions }) => transactions);
     return [
@@ -156,7 +179,10 @@ export class Tap {
     ];
   }
 
-  /** Releases the held message, and holds the next one that A sends. Those that it sent meanwhile go on. */
+  /**
+   * Releases the suspended message, and suspends request A at the next message that it sends. Messages that A sent in
+   * the meantime are not suspended.
+   */
   step(): void {
     this.holdAt = this.#count;
     this.release();
@@ -171,7 +197,7 @@ export class Tap {
     this.#answered = [];
   }
 
-  /** Call it when a program has ended. */
+  /** Discards the connections, transactions and suspended message of a program. Call it when the program has ended. */
   forget(name: string): void {
     this.#isFollowing = false;
     this.listening.delete(name);
@@ -182,7 +208,10 @@ export class Tap {
     for (const [id, { from }] of this.sessions) if (from === name) this.sessions.delete(id);
   }
 
-  /** Call it at the boot of a program with this port. */
+  /**
+   * Returns a host whose connections and file operations pass through the tap. Call it when a program boots. `port` is
+   * the port on which that program serves requests, if any.
+   */
   watched(host: Host, port: number | null): Host {
     const calls = systemCallsOf(host.disk);
     calls.fileSystem.readPaths ??= new Set();
@@ -227,7 +256,10 @@ export class Tap {
     return hostWith(host, { net: { ...host.net, connect, listen }, disk });
   }
 
-  /** Records a message. If that is `held` afterwards, `pass` is called at its release. Without `pass` it cannot be held. */
+  /**
+   * Records an outgoing message. If it is the one to suspend, it becomes `held`, and `pass` is called at its release. A
+   * null `pass` means that the message cannot be suspended.
+   */
   send(host: Host, draft: Draft, pass: (() => void) | null): Message {
     const { to = host.name, connection = null } = draft;
     const who = draft.who ?? (this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B"));
@@ -255,12 +287,15 @@ export class Tap {
     return message;
   }
 
-  /** Called once for each message of A. */
+  /** Returns true if this is the message to suspend. Called once for each message of request A. */
   protected isWanted(_message: Message): boolean {
     return this.#count++ === this.holdAt;
   }
 
-  /** Only an event of the program's own host may use its connections. */
+  /**
+   * Polls on the program's host until the message is released, and then sends it on. Only an event of that host may use
+   * its connections.
+   */
   protected passAtRelease(host: Host, held: Held): void {
     const poll = (afterUs: number): void =>
       void host.timers.after(afterUs, () => (held.isReleased ? held.pass() : poll(Math.min(POLL_US.max, 2 * afterUs))));
@@ -278,7 +313,10 @@ export class Tap {
   }
 }
 
-/** Each request comes from a client address of its own, so that a rate limiter does not add up the episodes. */
+/**
+ * Gives a client's connection a new source address, so that a rate limiter does not add up the requests of all
+ * episodes.
+ */
 export function fromNewAddress<T extends Parameters<Parameters<Net["listen"]>[1]>[0]>(connection: T, count: number): T {
   const { remote } = connection;
   return /^c\d+$/.test(remote.host)

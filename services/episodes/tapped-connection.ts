@@ -1,4 +1,7 @@
-/** One outgoing connection of a program under the tap: cuts its bytes into messages, and matches their replies. */
+/**
+ * Intercepts one outgoing connection of a program. It splits the bytes into messages for the tap, and matches each with
+ * its reply.
+ */
 import { type Failure, type Protocol, Reader, type Request, type Response } from "../../servers/kit/reader.ts";
 import { endsTransaction, type Statement, UNKNOWN } from "../../servers/kit/statement.ts";
 import { HelloFilter, isHandshake } from "../../servers/kit/tls.ts";
@@ -7,7 +10,7 @@ import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import type { Message, Tap } from "./tap.ts";
 
 type Decoder = Protocol & { readonly requests: Reader<Request>; readonly responses: Reader<Response> };
-/** `message` is null for housekeeping. */
+/** A request that awaits its reply. `message` is null if the tap ignores the request, as it does housekeeping. */
 type Pending = { readonly message: Message | null; readonly session: string | undefined };
 
 const MESSAGE_BYTES_MAX = 64 << 20;
@@ -15,21 +18,23 @@ const MESSAGE_BYTES_MAX = 64 << 20;
 export class TappedConnection {
   readonly from: string;
   readonly to: string;
-  /** The message that began the transaction that is open. */
+  /** The first message of the connection's open transaction, or null if there is none. */
   transaction: Message | null = null;
   readonly #tap: Tap;
   readonly #host: Host;
   readonly #connection: Connection;
   #decoder: Decoder | null = null;
-  /** The requests without a reply. */
+  /** The requests that have not received a reply yet, oldest first. */
   readonly #waiting: Pending[] = [];
-  /** The message whose last bytes are still to come. */
+  /** The message that the program has only partly written, if any. */
   #partial: Message | null = null;
-  /** What the program has done on the connection since its message was held. */
+  /**
+   * The writes and closes that are deferred while a message on this connection is suspended. Null if none is suspended.
+   */
   #queue: (() => void)[] | null = null;
-  /** What has arrived since a reply was held. */
+  /** The incoming events that are deferred while a reply is delayed. Null if no reply is delayed. */
   #arrivals: (() => unknown)[] | null = null;
-  /** Null unless the client has begun a TLS handshake. */
+  /** Skips the server's part of a TLS handshake before replies are decoded. Null unless the client has begun one. */
   #hello: HelloFilter | null = null;
   #rewrite: { readonly reply: Failure["reply"]; received: Buffer } | null = null;
 
@@ -82,19 +87,26 @@ export class TappedConnection {
     };
   }
 
-  /** Makes the held message fail at its release. False if it is not one whole statement, alone on the connection. */
+  /**
+   * Makes the suspended message fail when it is released. Returns false if that is not possible: it must be one
+   * complete statement, and the only pending one on the connection.
+   */
   failHeld(): boolean {
     const failure = this.#decoder?.failure;
     const [first, ...others] = this.#waiting;
     if (failure === undefined || this.#partial !== null || others.length > 0 || !first?.message) return false;
-    // A COMMIT that fails would have ended its transaction.
+    // Never fail a COMMIT or ROLLBACK. A real failure would end the transaction, whereas the injected one would leave
+    // it open.
     if (endsTransaction(first.message.statement)) return false;
     this.#rewrite = { reply: failure.reply, received: Buffer.alloc(0) };
     this.#queue = [() => this.#connection.write(failure.request), ...(failure.isPrefix ? this.#queue! : [])];
     return true;
   }
 
-  /** Lets the held statement run, once it is whole and if it is alone on the connection, and holds its commit instead. */
+  /**
+   * Runs the suspended statement inside an explicit transaction, and suspends the commit instead. Does nothing unless
+   * the statement is complete and the only pending one on the connection.
+   */
   #holdCommit(): void {
     const wrapping = this.#decoder?.wrapping;
     const message = this.#tap.held?.message;
@@ -158,7 +170,10 @@ export class TappedConnection {
     return message;
   }
 
-  /** Undefined while a reply is kept back. */
+  /**
+   * Decodes incoming bytes, and returns those to pass to the program. Returns undefined while a reply that must be
+   * rewritten is incomplete.
+   */
   #onRead(read: Uint8Array): Uint8Array | undefined {
     let bytes: Uint8Array | undefined = read;
     if (this.#rewrite !== null) {
@@ -173,7 +188,7 @@ export class TappedConnection {
       const request = response.isPushed ? undefined : this.#waiting.shift();
       if (request !== undefined) this.#onResponse(request, response);
     }
-    // The state of transactions is lost with the replies.
+    // Once replies cannot be decoded, the tap no longer knows which transactions are open.
     if (this.#decoder.responses.isBroken && this.#decoder.failure !== undefined)
       this.#tap.undecoded.set(this.to, "broken");
     return bytes;

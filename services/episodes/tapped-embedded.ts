@@ -1,6 +1,7 @@
 /**
- * The statements of one boot to its embedded database. One that waits for a thread can be held like any message. A
- * synchronous one cannot, since nothing else runs meanwhile, but the program can be killed before it.
+ * Reports to the tap the statements that a program sends to its embedded database during one boot. An asynchronous
+ * statement, which runs on another thread, can be suspended like any message. A synchronous one cannot, since nothing
+ * else runs meanwhile, but the program can be killed before it.
  */
 import { GuestExit } from "../../runtime/guests/errors.ts";
 import {
@@ -18,13 +19,13 @@ import { EPISODE_KILL } from "../../run/verdict/tested.ts";
 import type { Draft, Message, Tap, Who } from "./tap.ts";
 
 export class TappedEmbedded implements Watcher<Message, Who | undefined> {
-  /** Call it when the boot has ended. */
+  /** Stops watching the database. Call it when the program has ended. */
   readonly close: () => void;
   readonly #tap: Tap;
   readonly #host: Host;
-  /** The message that began each open transaction. */
+  /** The first message of each connection's open transaction. */
   readonly #begun: Map<Connection, Message> = new Map();
-  /** Of each connection, at its last commit. */
+  /** Each connection's `totalChanges` when its last transaction ended. */
   readonly #changes: WeakMap<Connection, number> = new WeakMap();
   #resumed: { readonly atUs: number; readonly who: Who | undefined } | null = null;
   #last: { readonly atUs: number; readonly message: Message } | null = null;
@@ -43,7 +44,10 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
     return this.#tap.isFollowing;
   }
 
-  /** What the program does in the event of a result belongs to the request that has waited for it. */
+  /**
+   * Returns the request that the running code belongs to, if known. Code that runs in the event that delivers a result
+   * belongs to the request that awaited that result.
+   */
   caller(): Who | undefined {
     const { running } = this.#tap;
     if (this.#resumed?.atUs === this.#tap.eventUs()) return this.#resumed.who;
@@ -100,7 +104,8 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
     const host = this.#host;
     const atUs = tap.eventUs();
     const earlier = this.#last !== null && tap.log.includes(this.#last.message) ? this.#last : null;
-    // The statements of one event belong to one request. Two requests that were sent at once take turns.
+    // The statements of one event belong to one request. If two requests were sent at once, events are assumed to
+    // alternate between them.
     const inTurn: Who = earlier?.message.who === "A" ? "B" : "A";
     const who = earlier?.atUs === atUs ? earlier.message.who : tap.isAtOnce ? inTurn : undefined;
     const message = tap.send(host, { ...draft, embedded: { isSynchronous: true }, who }, null);
@@ -111,7 +116,7 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
   }
 }
 
-/** Undefined for housekeeping. */
+/** Describes an SQL statement as a message for the tap. Returns undefined for housekeeping, which the tap ignores. */
 function draftOf(sql: string): Draft | undefined {
   const statement = embeddedStatement(sql);
   return statement.role === "housekeeping" ? undefined : { text: oneLine(sql), statement, advice: EMBEDDED_ADVICE };

@@ -1,4 +1,7 @@
-/** The client of `seedbed flows`. It sends each flow once, as episodes do first, and reports what each step did. */
+/**
+ * The client of `seedbed flows`. It sends each flow once without faults, as episodes do first, and reports what each
+ * step did.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { type Change, changeOf } from "../../checkers/states/change.ts";
 import type { Row } from "../../checkers/states/state.ts";
@@ -12,24 +15,27 @@ import type { Rules } from "./runner.ts";
 
 export type StepReport = {
   readonly name: string | null;
-  /** As the file has it. */
+  /** The step's request or SQL statement, as written in the file of flows. */
   readonly step: string;
-  /** The routes that it is meant to test. */
+  /** The routes that the step is meant to test. */
   readonly routes: readonly string[];
-  /** Why it does not test them; null if it does. */
+  /** Why the step does not test its routes, or null if it does. */
   readonly gap: string | null;
   readonly request: HttpRequest | { readonly sql: string; readonly params: readonly unknown[] } | null;
   readonly response: Answered | null;
-  /** Null if the step worked. */
+  /** Why the step failed, or null if it worked. */
   readonly error: string | null;
-  /** A row that was updated is both removed and added. */
+  /** The rows that the step changed, for each collection. An updated row appears as both removed and added. */
   readonly changes: readonly { name: string; key: readonly string[]; added: readonly Row[]; removed: readonly Row[] }[];
   readonly warnings: readonly string[];
-  /** What the programs printed, and the errors of their servers. */
+  /** What the programs printed during the step, and the errors that their servers returned. */
   readonly log: readonly string[];
 };
 
-/** The key of an operation names the flow, and its result lists the steps. `takeLog` returns the new lines of output. */
+/**
+ * Returns the client that runs flows. An operation's key names the flow, and its result is a JSON list of `StepReport`.
+ * `takeLog` returns the output lines since its last call.
+ */
 export function walker(lab: Lab, { flows, ignore }: Rules, takeLog: () => string[]): Client {
   let initial: Snapshots | undefined;
   let idle: Change;

@@ -1,4 +1,4 @@
-/** Finds a value in a response of any type by the text around it. */
+/** Extracts a value from a response of any content type, by the text that surrounds it. */
 import { type Capture, decoded } from "./flow.ts";
 import { unescaped } from "./html.ts";
 
@@ -10,14 +10,14 @@ const PLACES_MAX = 2_000;
 const JSON_STRING = /^(?:[^"\\\p{Cc}]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})+(?=")/u;
 const END_OF_ROW = /<\/(?:li|tr|option|article)>|\},\s*\{/i;
 
-/** Undefined if the text has no such value. */
+/** Returns the value that a capture selects in a text, or undefined if there is none. */
 export function captured(text: string, capture: Capture): string | number | undefined {
   const matches = matchesIn(text, capture);
   const value = nearest(text, matches, capture.near ?? "") ?? matches[capture.index ?? 0]?.value;
   return value !== undefined && capture.type === "number" ? Number(value) : value;
 }
 
-/** The values are without the escapes of HTML, JSON and URLs. */
+/** Returns every value that follows the text `after`. HTML, JSON and URL escapes in the values are decoded. */
 export function matchesIn(text: string, { after, type }: Capture): Match[] {
   const opening = /(?:\\*["'`]|&quot;|>)$/.exec(after)?.[0];
   return placesOf(text, after).flatMap((place) => {
@@ -38,7 +38,10 @@ export function distinct(matches: readonly Pick<Match, "value">[]): string[] {
   return [...new Set(matches.map(({ value }) => value))];
 }
 
-/** The value closest to `label` in one row of a list. Undefined if there is none, or a tie. */
+/**
+ * Returns the matched value that is closest to `label` and in the same row of a list. Undefined if there is none, or a
+ * tie.
+ */
 export function nearest(text: string, matches: readonly Match[], label: string): string | undefined {
   const pairs = placesOf(text, label).flatMap((place) =>
     [matches.findLast(({ at }) => at < place), matches.find(({ at }) => at >= place)].flatMap((match) => {

@@ -1,4 +1,7 @@
-/** Flows in a run with random faults. All clients work on the same execution of a flow, so that they meet on its rows. */
+/**
+ * Executes flows in runs with random faults. All clients work on the same execution of a flow, so that they contend for
+ * its rows.
+ */
 import type { Random } from "../../sim/random.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { isOpen, isSuccess } from "../default-client/http-request.ts";
@@ -19,20 +22,27 @@ import type { HttpResponse } from "./http.ts";
 import { Session } from "./session.ts";
 import { runSql, type SqlContext } from "./sql.ts";
 
-/** The `value` of an operation. Without `step`, it is the whole flow, after the faults. */
+/**
+ * The `value` of an operation that sends one step of a flow. Without `step`, it sends the whole flow, as a check after
+ * healing.
+ */
 export type FlowValue = { readonly flow: string; readonly step?: number; readonly n: number };
 
-/** `claimed`: the setup steps that a client has begun. */
+/** The progress of one execution of a flow. `claimed` holds the SQL setup steps that some client has begun. */
 type Progress = { session: Session; readonly claimed: Set<Step>; readonly done: Set<Step> };
 
-/** What the clients of a run share. `count` numbers the executions. */
+/**
+ * The current execution of each flow, shared by all clients of a run. `count` is the number of executions begun so far.
+ */
 export type Executions = { readonly current: Map<Flow, Progress>; count: number };
 
 const WHOLE_FLOW = "probe flow";
 const PROBED_MAX = 5;
 const ATTEMPTS = 3;
 const BACKOFF_US = 100_000;
-/** Above the numbers of operations. */
+/**
+ * Executions of flows are numbered from here, above all operation numbers, so that their `$id` and `$n` values differ.
+ */
 const FIRST_EXECUTION = 20_000;
 
 export function flowChoices(flows: readonly Flow[]): { readonly flow: Flow; readonly step: number }[] {
@@ -50,7 +60,7 @@ export function flowOperation(
   return { f: routeOfStep(chosen), key: name, value: { flow: flow.name, step, n } };
 }
 
-/** The longest flows, in which every step must get a response below 500. */
+/** Returns operations that send the longest flows in full after healing. Every step must get a status below 500. */
 export function flowProbes(flows: readonly Flow[]): Pick<PlannedOperation, "f" | "key" | "value">[] {
   const longest = flows.toSorted((x, y) => y.steps.length - x.steps.length).slice(0, PROBED_MAX);
   return longest.map(({ name }) => ({ f: WHOLE_FLOW, key: name, value: { flow: name, n: 0 } }));
@@ -115,7 +125,7 @@ export async function performFlow(
   const named = new Set(flow.steps.flatMap(referencesOf));
   for (const earlier of flow.steps.slice(0, index)) {
     if (isSetup(earlier)) {
-      // One client runs it, and the others wait.
+      // One client runs the SQL setup step, and the others wait for it.
       if (!progress.claimed.has(earlier)) {
         progress.claimed.add(earlier);
         advance(earlier, await send(earlier, progress.session));
@@ -126,14 +136,16 @@ export async function performFlow(
       if (executions.current.get(flow) === progress) executions.current.delete(flow);
       return { type: "fail", error: `first ${routeOfStep(earlier)}: it did not finish` };
     }
-    // A POST may set a cookie, or create what later steps need.
+    // First send the earlier steps that are referred to, and all POSTs, which may set a cookie or create what later
+    // steps need.
     if (progress.done.has(earlier) || (methodOf(earlier) !== "POST" && !named.has(earlier.name!))) continue;
     const response = await send(earlier, progress.session);
     advance(earlier, response);
     if (response !== null && !progress.done.has(earlier))
       return { type: "fail", error: `first ${routeOfStep(earlier)}: ${errorOf(response)}` };
   }
-  // A login must repeat the values of its sign-up.
+  // A repeated step gets new values only if it is the first or has references. Any other, such as a login, must repeat
+  // the values of its sign-up.
   const isNew = progress.done.has(step) && (index === 0 || referencesOf(step).length > 0);
   const response = await send(step, progress.session, isNew ? n : progress.session.number);
   advance(step, response);

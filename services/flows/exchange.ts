@@ -1,4 +1,7 @@
-/** Sends the request of a step: signs it, and attaches to its response what the application has sent out since. */
+/**
+ * Sends the request of a step. It signs the request if required, and gives the response access to the mails and outside
+ * calls that the application has sent since.
+ */
 import type { Address } from "../../sim/host.ts";
 import type { ProgramHost } from "../definition.ts";
 import { decoded } from "./flow.ts";
@@ -7,7 +10,7 @@ import { valuesOfMail } from "./mail.ts";
 import { signed } from "./signature.ts";
 import type { SqlContext } from "./sql.ts";
 
-/** For a worker that sends the mail. */
+/** How often to poll, and how long to wait, for a mail that a worker sends after the response. */
 const MAIL_US = { poll: 100_000, max: 3_000_000 };
 
 export function exchange(
@@ -30,7 +33,8 @@ export function exchange(
   const outgoing: Outgoing = {
     mail: () => {
       const all = mails.slice(firstMail);
-      // Other clients cause mail too, and a greeting may precede the link.
+      // Prefer mails to an address in the request, since other clients cause mail too. Take two, since a greeting may
+      // precede the link.
       const own = all.filter((mail) => decoded(request.body ?? "").includes(mail.to));
       const values = (own.length > 0 ? own : all).slice(0, 2).map(valuesOfMail);
       return values.find(({ token, code }) => token ?? code) ?? values[0] ?? null;

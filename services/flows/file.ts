@@ -1,4 +1,4 @@
-/** The file `<name>.flows.json`. */
+/** Reads, validates and writes the file of flows, `<name>.flows.json`. */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { shownPath, UsageError } from "../../runtime/command/errors.ts";
@@ -63,15 +63,15 @@ const document = z.strictObject({
   flows: z.array(z.unknown()).max(FLOWS_MAX),
 });
 
-/** Why the application has no host for a step; null if it has one. */
+/** Returns an error message if the application has no host to which a step can be sent, and otherwise null. */
 type TargetCheck = (step: Step) => string | null;
 
-/** Throws UsageError with the place of the first mistake. */
+/** Reads and validates a file of flows. Throws UsageError with the position of the first mistake. */
 export function readFlows(file: string, checkTarget?: TargetCheck): readonly Flow[] {
   return parseFlows(readTextFile(file, { bytesMax: BYTES_MAX }), shownPath(file), checkTarget);
 }
 
-/** `where` begins every message. */
+/** Parses and validates the text of a file of flows. `where` names the source at the start of every error message. */
 export function parseFlows(json: string, where: string, checkTarget?: TargetCheck): readonly Flow[] {
   const problem = findJsonProblem(json, LEVELS_MAX, true);
   if (problem !== null)
@@ -84,7 +84,7 @@ export function parseFlows(json: string, where: string, checkTarget?: TargetChec
   const value: unknown = JSON.parse(json);
   const demand = (schema: z.ZodObject, place: readonly PropertyKey[]): void => {
     const issues = schema.safeParse(valueAt(value, place)).error?.issues ?? [];
-    // A misspelt field also causes a missing one.
+    // Report unknown fields first, because a misspelt field is also reported as a missing one.
     for (const key of issues.flatMap((issue) =>
       issue.code === "unrecognized_keys" && issue.path.length === 0 ? issue.keys : [],
     )) {
@@ -140,7 +140,10 @@ function setupStepOf({ name, sql, params, to }: Step & { readonly params?: Step[
   return { ...(name && { name }), request: "SQL /", sql: sql!, ...(params ? { body: params } : {}), ...(to && { to }) };
 }
 
-/** Other files keep format 1, which older versions read. */
+/**
+ * True if a step uses a feature of file format 2. Files without such steps keep format 1, which older releases can
+ * read.
+ */
 function needsFormat2(each: Step): boolean {
   const json = JSON.stringify(each);
   const isList = Array.isArray(each.body) && /form/.test(each.headers?.["content-type"] ?? "");
@@ -148,7 +151,10 @@ function needsFormat2(each: Step): boolean {
   return isList || hasReference || json.includes(OWN_HOST) || (each.redirect ?? each.captures) !== undefined;
 }
 
-/** One line for each field of a step. `generated` says which command wrote the file. */
+/**
+ * Formats flows as the text of their file, with one line for each field of a step. `generated` names the command that
+ * wrote it.
+ */
 export function flowsText(flows: readonly Flow[], generated?: string): string {
   const fieldsOf = (value: object, indent: string): string =>
     Object.entries(value)

@@ -1,4 +1,7 @@
-/** The bodies of forms. A body is an object of fields, or a list of such objects, which keeps their order. */
+/**
+ * Encodes and decodes the bodies of HTML forms. A body is an object of fields, or a list of such objects, which
+ * preserves the order of the fields.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 
 type Upload = { readonly filename?: string; readonly type?: string; readonly base64?: string };
@@ -26,7 +29,7 @@ export function multipartOf(body: PlainJson): Buffer {
   return Buffer.concat([...parts, Buffer.from(`--${BOUNDARY}--\r\n`)]);
 }
 
-/** The inverse of `multipartOf`, for any boundary. */
+/** Parses a multipart body into its fields. This is the inverse of `multipartOf`, but accepts any boundary. */
 export function fieldsOfMultipart(bytes: Buffer): { [name: string]: string | Required<Upload> }[] {
   const text = `\r\n${bytes.toString("latin1")}`;
   return text.split(`\r\n${/--\S+/.exec(text)?.[0]}`).flatMap((part) => {

@@ -4,16 +4,19 @@ import { entriesOf } from "./form.ts";
 
 export type Form = { readonly action: string; readonly hidden: [name: string, value: string][] };
 
-/** The values of an HTML page that a flow can refer to. Of several with one name, the first counts. */
+/** The values in an HTML page that a flow can refer to. If several have the same name, the first is used. */
 export type PageValues = Record<"input" | "meta" | "link" | "form", { [name: string]: string }>;
 
 type Node = DefaultTreeAdapterTypes.Node;
 type Element = DefaultTreeAdapterTypes.Element;
 
-/** Those that template engines write when they escape a value. */
+/** The named HTML entities that template engines write when they escape a value. */
 const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00a0" };
 
-/** Links and the actions of forms become paths. `path` is the page's own. `passwords` are the names of such inputs. */
+/**
+ * Extracts the inputs, meta tags, links and forms of an HTML page. Links and form actions are resolved against the
+ * page's own `path`. `passwords` lists the names of the password inputs.
+ */
 export function valuesIn(
   html: string,
   path: string,
@@ -67,7 +70,10 @@ export function valuesIn(
   return { input, meta, link, form, forms: [...forms.values()], passwords };
 }
 
-/** `ownerOf` gives an input's form owner, as HTML defines it, unless a browser would not submit that input. */
+/**
+ * Parses a page into its elements. `ownerOf` returns an input's form owner as HTML defines it, or undefined if a
+ * browser would not submit that input.
+ */
 function parsePage(html: string): { elements: Element[]; ownerOf: (input: Element) => Element | undefined } {
   // A form inside a table has no children, but owns the inputs that the parser meets before its end tag.
   const openForms = new Map<Element, Element | null>();
@@ -84,7 +90,7 @@ function parsePage(html: string): { elements: Element[]; ownerOf: (input: Elemen
     if (lineage.some((each, i) => withholds(each, lineage[i - 1]))) return undefined;
     const id = attributeOf(input, "form");
     if (id === undefined) return openForms.get(input) ?? lineage.find(({ tagName }) => tagName === "form");
-    // The content of a template is a tree of its own.
+    // The content of a `<template>` is a separate tree, so look for the form only in the input's own tree.
     const root = lineage.at(-1)!.parentNode;
     return elements.find(
       (each) => id !== "" && attributeOf(each, "id") === id && lineageOf(each).at(-1)!.parentNode === root,
@@ -93,7 +99,10 @@ function parsePage(html: string): { elements: Element[]; ownerOf: (input: Elemen
   return { elements, ownerOf };
 }
 
-/** Whether an input, or its ancestor, keeps it from being submitted. `child` leads from the ancestor to the input. */
+/**
+ * True if `element`, which is an input or one of its ancestors, keeps that input from being submitted. `child` is the
+ * next element on the path down to the input, or undefined for the input itself.
+ */
 function withholds(element: Element, child: Element | undefined): boolean {
   if (element.tagName === "datalist") return true;
   if (attributeOf(element, "disabled") === undefined) return false;
@@ -101,7 +110,7 @@ function withholds(element: Element, child: Element | undefined): boolean {
   return child !== element.childNodes.find(({ nodeName }) => nodeName === "legend");
 }
 
-/** An element and its ancestors, the nearest first. */
+/** Returns an element and its ancestors, the nearest first. */
 function lineageOf(element: Element): Element[] {
   const lineage: Element[] = [];
   for (let node: Node | null = element; node !== null && "tagName" in node; node = node.parentNode) lineage.push(node);
@@ -112,7 +121,7 @@ function attributeOf({ attrs }: Element, name: string): string | undefined {
   return attrs.find((each) => each.name === name)?.value;
 }
 
-/** In the order of the document, and without recursion, since a page may nest deeply. */
+/** Yields all nodes in document order. It does not recurse, since a page may nest deeply. */
 function* nodesIn(root: Node): Generator<Node> {
   const pending = [root];
   for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
@@ -122,7 +131,10 @@ function* nodesIn(root: Node): Generator<Node> {
   }
 }
 
-/** The hidden inputs of the form with this action that fits `body` best. An input with several values is left out. */
+/**
+ * Returns the hidden inputs of the form that posts to `path` and fits `body` best. An input with conflicting values is
+ * omitted.
+ */
 export function submittedAmong(forms: readonly Form[], path: string, body: PlainJson | undefined): PageValues["input"] {
   const sent = new Set(entriesOf(body).map(String));
   const names = new Set(entriesOf(body).map(([name]) => name));

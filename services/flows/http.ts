@@ -8,45 +8,56 @@ import type { MailValues } from "./mail.ts";
 
 export type HttpRequest = {
   readonly method: string;
-  /** URL-encoded. */
+  /** The path and query, URL-encoded. */
   readonly path: string;
-  /** The names are in lower case. */
+  /** The request headers, with names in lower case. */
   readonly headers: { readonly [name: string]: string };
   readonly body?: string;
-  /** Each character of the body is one byte. */
+  /** Set if `body` is binary, with one character for each byte (latin1). */
   readonly isBinary?: true;
-  /** As in its step. */
+  /** The path to which a successful response must redirect, copied from the flow's step. */
   readonly redirect?: string;
-  /** `exchange` applies it. */
+  /** How to sign the request. The sender, such as `exchange`, applies it just before sending. */
   readonly sign?: Signature;
 };
 
-/** What the application has sent out since a request: its first mail, and the responses to its outside calls. */
+/**
+ * Gives access to what the application has sent out since a request: its mail, and the responses to its outside calls.
+ */
 export type Outgoing = { mail(): MailValues | null; calls(): PlainJson[]; untilMail(): Promise<void> };
 
 export type Answered = {
   readonly status: number;
-  /** The names are in lower case. */
+  /** The response headers, with names in lower case. */
   readonly headers: readonly (readonly [name: string, value: string])[];
   readonly text: string;
-  /** A GraphQL operation failed, or a form did not redirect as expected, whatever the status. */
+  /**
+   * Set if the request failed regardless of its status: a GraphQL operation returned only errors, or a form did not
+   * redirect as expected.
+   */
   readonly hasOnlyErrors?: true;
-  /** For a form: what was expected, and what was found. */
+  /** If a form did not redirect as expected: a description of the expected and the actual response. */
   readonly refusal?: string;
   readonly outgoing?: Outgoing;
 };
 
-/** `isSent` is false if no connection was made, so that the request had no effect. `isClosed`: the server ended it. */
+/**
+ * A response, or an error with a null `status`. `isSent` is false if no connection was made, so that the request had no
+ * effect. `isClosed` is set if the server closed the connection.
+ */
 export type HttpResponse =
   | Answered
   | { readonly status: null; readonly error: string; readonly isSent: boolean; readonly isClosed?: true };
 
 export type Pending = { readonly response: Promise<HttpResponse>; readonly abort: () => void };
 
-/** In a request, it stands for the host and port to which the request is sent. */
+/** A placeholder in requests, which is replaced by the host and port to which the request is sent. */
 export const OWN_HOST = "seedbed-app.invalid";
 
-/** They describe the connection or the encoding, which this client chooses. */
+/**
+ * Headers that are dropped from a request, because they describe the connection or the encoding, which this client
+ * chooses.
+ */
 const OWN_HEADERS = ["connection", "content-length", "transfer-encoding", "accept-encoding", "expect"];
 
 export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutUs: number): Pending {
@@ -108,13 +119,16 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
   return { response, abort: () => fail("the client gave up") };
 }
 
-/** Marks a response that is a failure although its status is below 400. */
+/**
+ * Returns the response, marked with `hasOnlyErrors` if it is a failure despite its status: a GraphQL error or a wrong
+ * redirect.
+ */
 export function checked({ path, body, redirect }: HttpRequest, response: Answered): Answered {
   if (hasOnlyErrors(path, body, response.text)) return { ...response, hasOnlyErrors: true };
   if (redirect === undefined || response.status >= 400) return response;
   const found = redirectOf(response, path)?.split("?")[0];
   const wanted = redirect.split("/");
-  // "/users/*" must not accept "/users/sign_in".
+  // A `*` does not match a login or "new" page. For example, "/users/*" must not accept "/users/sign_in".
   const shape = found
     ?.split("/")
     .map((part, i) => (wanted[i] === "*" && !/^(?:|new|(?:log|sign)[_-]?in)$/i.test(part) ? "*" : part));
@@ -123,7 +137,9 @@ export function checked({ path, body, redirect }: HttpRequest, response: Answere
   return { ...response, hasOnlyErrors: true, refusal };
 }
 
-/** The path and query in Location, or in a header by which scripts redirect, such as HX-Redirect. */
+/**
+ * Returns the path and query to which a response redirects, by Location or by a header for scripts such as HX-Redirect.
+ */
 export function redirectOf({ headers }: Pick<Answered, "headers">, path: string): string | undefined {
   const target = headers.find(([name]) => /^(?!content-|x-accel-)(?:.*-)?(?:location|redirect)$/.test(name))?.[1];
   if (target === undefined || !URL.canParse(target, `http://localhost${path}`)) return undefined;
@@ -131,7 +147,10 @@ export function redirectOf({ headers }: Pick<Answered, "headers">, path: string)
   return (pathname + search).split(";")[0];
 }
 
-/** Undefined while it is incomplete, and a reason if it is malformed. `hasEnded`: no more bytes follow. */
+/**
+ * Parses an HTTP response. Returns undefined while it is incomplete, and an error message if it is malformed.
+ * `hasEnded` means that no more bytes will follow.
+ */
 export function parseResponse(bytes: Buffer, method: string, hasEnded: boolean): Answered | string | undefined {
   const head = headOf(bytes);
   if (head === undefined) return undefined;

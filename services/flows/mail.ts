@@ -1,4 +1,7 @@
-/** The mails and outside calls of a run, and the values in them to which steps refer (docs/services/mail-webhooks.md). */
+/**
+ * Records the mails and outside calls of a run, and extracts the links, tokens and codes to which steps refer
+ * (docs/services/mail-webhooks.md).
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Row } from "../../checkers/states/state.ts";
 import type { ServerOptions } from "../../servers/kind.ts";
@@ -19,7 +22,7 @@ export type MailValues = Mail & {
 
 const LINK = /(?:\b[a-z]+:\/\/|(?<=href=["']))[^\s"'<>]*[^\s"'<>.,;:!)\]]/g;
 const TOKEN_PARAMETER = /token|code|key|otp/i;
-/** The best first: after its label, on a line of its own, and anywhere. */
+/** Patterns for a one-time code in a mail, most reliable first: after its label, on a line of its own, and anywhere. */
 const CODES = [
   /(?<=(?:[CcKk][oó]d(?:e|igo)?|CODE|OTP|PIN)\b[^\d.!]{1,40})\b(?=[A-Z-]*\d)[A-Z\d][A-Z\d-]{3,11}\b/,
   /(?<=^\s{0,80})\d{4,8}(?=\s*$)/m,
@@ -27,12 +30,17 @@ const CODES = [
   /(?<=(?:[Cc]ode|OTP|PIN)\b[^\d]{1,30})\b[A-Z\d][A-Z\d-]{3,11}\b/,
   /\b\d{4,8}\b/,
 ];
-/** Numbers that are labelled as something else, amounts, and parts of dates and phone numbers. */
+/**
+ * Matches numbers that are not one-time codes: those with another label, amounts, and parts of dates and phone numbers.
+ */
 const NO_CODE =
   /(?:\b(?:order|invoice|ticket|booking|customer|reference|copyright|(?:postal|zip|promo|discount|coupon) code)(?: (?:no\.|number|id))?(?: is)?|[#©$€£])[\s:#]{0,8}[A-Z-]*\d[\w-]*|\b\d+(?:[./-]\d+){2,}/gi;
 
 export class Outbox {
-  /** These only grow, so that a response keeps its mail when episodes restore the data. */
+  /**
+   * All mails so far. This list and `calls` only grow, so that a response keeps its mail when episodes restore the
+   * data.
+   */
   readonly mails: Mail[] = [];
   readonly calls: OutsideCall[] = [];
   readonly #rows: Map<string, readonly Row[]> = new Map();
@@ -42,7 +50,9 @@ export class Outbox {
     this.#rows.set(server, [...(this.#rows.get(server) ?? []), { to: mail.to, subject: mail.subject }]);
   }
 
-  /** A call is also a mail, or a text message, if its body names a recipient. */
+  /**
+   * Records a call to an outside service. If its body names a recipient, it is also recorded as a mail or text message.
+   */
   onCall(call: OutsideCall): void {
     this.calls.push(call);
     const all = textsIn(call.body, "");
@@ -54,7 +64,7 @@ export class Outbox {
     this.mails.push({ to, subject, text: content.map(([, text]) => text).join("\n") });
   }
 
-  /** The recipients and subjects of what an SMTP server has received. */
+  /** Returns a store whose rows are the recipients and subjects of the mails that this SMTP server has received. */
   storeOf(name: string): Store {
     return {
       read: async () => ({ state: [{ name, isMail: true, rows: this.#rows.get(name) ?? [] }] }),
@@ -84,14 +94,17 @@ export function valuesOfMail(mail: Mail): MailValues {
   return { ...mail, links, query: queryOf(link ?? ""), ...found };
 }
 
-/** A front end may take its parameters from the fragment. */
+/** Returns the parameters of a link. Those in the fragment are included, since a front end may read them from there. */
 function queryOf(link: string): MailValues["query"] {
   return Object.fromEntries(
     [...link.matchAll(/[?#&]([\w-]+)=([^&#]*)/g)].map(([, name, text]) => [name, decoded(text!)]),
   );
 }
 
-/** Of the links with a token, one to the application itself is best, then one whose token is named or random. */
+/**
+ * Scores how likely a link is the one that a mail wants its reader to follow. A link without a token scores 0. Links to
+ * the application itself score highest, then those whose token is named as such or looks random.
+ */
 function rankOf(link: string): number {
   const token = tokenIn(link);
   if (token === undefined || /unsubscribe|opt-?out/i.test(link)) return 0;

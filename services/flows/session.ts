@@ -1,4 +1,7 @@
-/** One execution of a flow: the responses so far and their cookies, with which it turns steps into requests. */
+/**
+ * A session is one execution of a flow. It holds the responses and cookies so far, and uses them to turn steps into
+ * requests.
+ */
 import { isUtf8 } from "node:buffer";
 import type { PlainJson } from "../../checkers/history.ts";
 import { current } from "../../runtime/guards/kit.ts";
@@ -20,17 +23,20 @@ type Parts = Partial<Outgoing> & {
   readonly jar: (use: Use) => Texts;
   readonly captures: () => PlainJson;
 };
-/** The request that has the reference, and the cookies at its time. */
+/** The request in which a reference is being resolved: its path and body, and each account's cookies at that time. */
 type Use = { path: string; readonly body: Step["body"]; readonly jars: ReadonlyMap<string, Texts> };
 
-/** A reference has no value. `why` says what the response has instead. */
+/**
+ * Describes a reference that has no value. `missing` is the reference, and `why` says what the response contains
+ * instead.
+ */
 export type Unresolved = { readonly missing: string; readonly why: string };
 
 const SHOWN_MAX = 300;
 const REFERENCE_OR_SECRET = new RegExp(`${REFERENCE.source}|${SECRET.source}`, "g");
 
 export class Session {
-  /** Stands for `$n`, and its word for `$id`. */
+  /** The value of the placeholder `$n` in this session. `$id` is derived from it too. */
   readonly number: number;
   readonly #responses: ReadonlyMap<string, Parts>;
   readonly #jars: ReadonlyMap<string, Texts>;
@@ -45,7 +51,10 @@ export class Session {
     this.#jars = jars;
   }
 
-  /** `bodyNumber` replaces the session's number in the body and the headers. */
+  /**
+   * Builds a step's request by resolving its placeholders and references. `bodyNumber` replaces the session's number
+   * for `$id` and `$n` in the body and the headers.
+   */
   requestOf(step: Step, bodyNumber: number = this.number): HttpRequest | Unresolved {
     let unresolved: Unresolved | undefined;
     const use: Use = { path: "", body: step.body, jars: this.#jars };
@@ -69,7 +78,8 @@ export class Session {
       const [first] = value.matchAll(REFERENCE);
       return first?.[0] === value ? referred(value, first[1]!, first[2]!, first[3]!) : inText(value);
     };
-    // A reference at the start is a link, such as a Location header.
+    // A reference at the start of the path is a link, such as a Location header, so strip its origin and do not encode
+    // it.
     const path = inText(String(filled(pathOf(step), this.number)), (value, at) =>
       at === 0 ? value.replace(/^https?:\/\/[^/]*/, "") : urlEncoded(value),
     ).replace(/[^!-~]+/g, (text) => urlEncoded(text));
@@ -105,7 +115,7 @@ export class Session {
     return unresolved ?? { ...request, body };
   }
 
-  /** The session after this response. This one stays as it is. */
+  /** Returns a new session that includes this response and its cookies. The current session is not changed. */
   after(step: Step, response: HttpResponse): Session {
     if (response.status === null) return this;
     const set = cookiesOf(response);
@@ -167,10 +177,10 @@ function lookUp(
   return { value };
 }
 
-/** A cookie that the response removes has the empty value. */
+/** Returns the cookies that a response sets. A cookie that it removes has the empty string as its value. */
 export function cookiesOf({ headers }: Answered): Texts {
   const lines = headers.filter(([name]) => name === "set-cookie").map(([, line]) => line);
-  // The server's own time, since its clock may be simulated.
+  // Compare expiry dates with the server's own time, since its clock may be simulated.
   const nowMs = Date.parse(headers.find(([name]) => name === "date")?.[1] ?? "") || Date.parse("2001-01-01");
   return Object.fromEntries(
     lines.flatMap((line) => {
@@ -201,7 +211,7 @@ function formOf(fields: PlainJson): string {
   return new URLSearchParams(pairs).toString();
 }
 
-/** Half of a surrogate pair would make the encoder throw. */
+/** URL-encodes a text. The detour through a Buffer replaces lone surrogates, on which `encodeURIComponent` throws. */
 function urlEncoded(text: string): string {
   return encodeURIComponent(Buffer.from(text).toString());
 }

@@ -8,7 +8,10 @@ export function hmacOf({ algorithm = "sha256", key }: Signature, secret: string,
   return createHmac(algorithm, bytes).update(payload).digest();
 }
 
-/** Replaces `$signature`, `$secret`, `$time` and `$millis` in its headers, and `$secret` in its path. */
+/**
+ * Returns the signed request. It replaces `$signature`, `$secret`, `$time` and `$millis` in the headers, and `$secret`
+ * in the path.
+ */
 export function signed(request: HttpRequest, sign: Signature, secret: string, nowMs: number): HttpRequest {
   const timed = (text: string): string =>
     text.replace(/\$(time|millis)\b/g, (_, unit) => String(Math.floor(unit === "time" ? nowMs / 1000 : nowMs)));

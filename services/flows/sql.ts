@@ -1,4 +1,7 @@
-/** Runs a setup step. The result has the form of a response: 200 with the rows as JSON, or 400 with the database's error. */
+/**
+ * Runs the SQL setup steps of flows. The result has the form of an HTTP response: 200 with the rows as JSON, or 400
+ * with the database's error.
+ */
 import { SERVERS } from "../../servers/kinds.ts";
 import type { Executed, Parameter } from "../../servers/query.ts";
 import { runOnSqlite } from "../../servers/sqlite/query.ts";
@@ -23,7 +26,7 @@ export function databaseOf(layout: Layout, to: string | undefined): Node | undef
   return layout.nodes.find(({ group }) => group === name && group === (to ?? name));
 }
 
-/** `request` is what the session has made of the step. */
+/** Runs an SQL setup step. `request` is the step as the session has resolved it, with the parameters in its body. */
 export function runSql(
   { host, layout, supervisor, timeoutUs }: SqlContext,
   { sql, to }: Step,

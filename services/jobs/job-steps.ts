@@ -1,4 +1,6 @@
-/** Jobs as steps of episodes: the flows and runs that race them, and how the lab sends such a step. */
+/**
+ * Turns scheduled jobs into steps of episodes. It plans the flows and runs that race a job, and executes such a step.
+ */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { Job } from "../definition.ts";
 import type { Sent } from "../episodes/lab.ts";
@@ -18,7 +20,10 @@ export function isJob({ route }: Pick<Step, "route">): boolean {
   return route?.startsWith("JOB ") === true;
 }
 
-/** One run holds the job, and another one holds each write from there on. */
+/**
+ * Plans up to two runs for a job. One suspends the job while other requests run. The other suspends each write from the
+ * job's position in the flow onwards, while the job runs.
+ */
 export function jobRunsOf(job: Job, flows: readonly Flow[]): JobRun[] {
   const { steps } = flows.find(({ name }) => name === job.flow) ?? flows[0]!;
   const route = routeOfJob(job);
@@ -50,17 +55,20 @@ export function jobRunsOf(job: Job, flows: readonly Flow[]): JobRun[] {
 
 export class JobSteps {
   readonly jobs: Jobs;
-  /** The job of this run. */
+  /** The job that the current run tests, or undefined if it tests none. */
   active: Job | undefined;
-  /** Both runs of the job are in one process. */
+  /** True while a race sends both runs of the job to the same process, rather than to two replicas. */
   isOverlap = false;
-  /** While the application recovers from a fault, its jobs run by themselves. */
+  /** True while the application recovers from a fault. Its infrequent jobs then run on their own schedule. */
   isRecovering = false;
   readonly #parts: SimulatedParts;
   #clock: Job["clock"];
   #request: Pick<Pending, "response"> | undefined;
 
-  /** A rare job would otherwise change the data in the middle of some other episode. */
+  /**
+   * Mutes the job under test, and listed jobs with long periods, which would otherwise change data in the middle of an
+   * unrelated episode.
+   */
   constructor(parts: SimulatedParts) {
     this.#parts = parts;
     this.jobs = parts.jobs;
@@ -69,7 +77,7 @@ export class JobSteps {
       (periodMs > parts.settleUs / 1000 && !this.isRecovering && parts.jobNames.includes(name));
   }
 
-  /** How far the programs' clocks may be ahead. */
+  /** How far the programs' clocks may be moved ahead for the active job, in milliseconds. */
   get aheadMs(): number {
     return aheadMs(this.#parts.host, this.active?.clock);
   }
@@ -84,7 +92,10 @@ export class JobSteps {
     return { response, abort: () => {} };
   }
 
-  /** A request sees the present, in which its token is valid and its deadline has not passed. Default: the last one. */
+  /**
+   * Moves the clocks back to the present until `request` has its response, so that its token is valid and its deadline
+   * has not passed. `request` defaults to the latest one.
+   */
   during(request: Pick<Pending, "response"> | undefined = this.#request): void {
     this.#request = request;
     const { control, host } = this.#parts;
@@ -98,7 +109,10 @@ export class JobSteps {
     this.jobs.moveClocks(this.#parts.control, this.#parts.host, clock);
   }
 
-  /** A job may leave what a request has locked or added to its next run. Returns whether there was such a run. */
+  /**
+   * After a race between a job and a request, runs the job once more, since it may leave rows that the request locked
+   * or added to its next run. Returns true if it ran the job.
+   */
   async catchUp(sent: readonly Sent[]): Promise<boolean> {
     if (sent.length !== 2 || sent.filter(isJob).length !== 1) return false;
     const { layout } = this.#parts;

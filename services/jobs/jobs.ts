@@ -1,4 +1,7 @@
-/** Runs the scheduled jobs of programs on request, and moves the clocks to where their work is due (docs/services/jobs.md). */
+/**
+ * Runs the scheduled jobs of programs on demand, and moves the clocks to the time at which their work is due
+ * (docs/services/jobs.md).
+ */
 import { parseDuration } from "../../runtime/text/duration.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -8,28 +11,37 @@ import type { Layout } from "../layout.ts";
 import { type Scheduled, TIMEOUT_MS_MIN, watchTimers } from "./timers.ts";
 
 export const ABSENT = "not scheduled";
-/** Only an event of a program's host may run its code, so each boot takes these requests on a port. */
+/**
+ * The port on which each program accepts requests to run a job. Only an event of the program's own host may run its
+ * code.
+ */
 const PORT = 9;
-/** The name of no job. */
+/** A job name that matches no job. A request for it only stops the program's cron schedulers. */
 const HALT = "-";
-/** For a callback that returns no promise, and for one whose promise never settles. */
+/**
+ * Bounds on the wait for a job. `min` is added for a callback that returns no promise, and `max` applies to a promise
+ * that never settles.
+ */
 const RUN_US = { min: 150_000, max: 20_000_000 };
 
 export class Jobs {
-  /** Of the latest boot of each host. */
+  /** The scheduled jobs of each host's latest boot, by host name and then by job name. */
   readonly scheduled: Map<string, ReadonlyMap<string, Scheduled>> = new Map();
-  /** Whether a job must not run by itself now. */
+  /** Returns true if a job's own timer must not run it now. */
   isMuted: (name: string, periodMs: number) => boolean = () => false;
   readonly #layout: Layout;
   #undo: (() => void)[] = [];
-  /** The scheduled time of the latest run. Each replica gets it once. */
+  /**
+   * The scheduled time of the latest job run, and the replicas that have run it. A replica that runs again starts a new
+   * slot.
+   */
   #slot = { ms: 0, nodes: new Set<string>() };
 
   constructor(layout: Layout) {
     this.#layout = layout;
   }
 
-  /** Call it at the boot of a program. */
+  /** Starts tracking a program's timers, and listens for requests to run them. Call it when the program boots. */
   watch(host: Host): void {
     const all = watchTimers((name, periodMs) => this.isMuted(name, periodMs));
     this.scheduled.set(host.name, all);
@@ -53,7 +65,7 @@ export class Jobs {
     });
   }
 
-  /** Any such request also halts the cron schedulers of that boot. */
+  /** Runs the named job on a node. Any such request also stops that node's cron schedulers until its next boot. */
   run(client: Host, node: string, name: string): Pending {
     if (name !== HALT && (this.#slot.ms === 0 || this.#slot.nodes.has(node)))
       this.#slot = {
@@ -65,29 +77,37 @@ export class Jobs {
     return sendHttp(client, { host: node, port: PORT }, request, 2 * RUN_US.max);
   }
 
-  /** The period of each job that is scheduled on any host, by its name. */
+  /** Returns the period in milliseconds of each job that is scheduled on any host, keyed by the job's name. */
   pending(): Map<string, number> {
     const all = [...this.scheduled.values()].flatMap((ofHost) => [...ofHost]);
     return new Map(all.flatMap(([name, { isLive, periodMs }]) => (isLive() ? [[name, periodMs] as const] : [])));
   }
 
-  /** Waits for the new timeouts of at most `usMax`. The `earlier` jobs are muted meanwhile. */
+  /**
+   * Waits until the timeouts that are not in `earlier` have fired, except those longer than `usMax`. The `earlier` jobs
+   * are muted meanwhile.
+   */
   async awaitNewTimeouts(client: Host, earlier: ReadonlyMap<string, number>, usMax: number): Promise<void> {
     const { isMuted } = this;
     const isAwaited = (name: string, ms: number): boolean => !earlier.has(name) && ms * 1000 <= usMax;
     const periodsMs = [...this.pending()].flatMap(([name, ms]) => (isAwaited(name, ms) ? ms : []));
     this.isMuted = (name, periodMs) => earlier.has(name) || isMuted(name, periodMs);
-    // Shorter timeouts are not listed.
+    // Wait at least `TIMEOUT_MS_MIN`, because shorter timeouts are not tracked.
     await client.timers.sleep(1000 * Math.max(TIMEOUT_MS_MIN, ...periodsMs) + RUN_US.min);
     this.isMuted = isMuted;
   }
 
-  /** Call it before the clocks move. */
+  /**
+   * Stops the cron schedulers of all programs. Call it before the clocks move, or they would catch up on skipped runs.
+   */
   async halt(client: Host): Promise<void> {
     for (const node of this.scheduled.keys()) await this.run(client, node, HALT).response;
   }
 
-  /** Redis keeps its time, so that the step does not expire a lock that is in use. */
+  /**
+   * Moves the wall clocks of programs and servers to `clock`, or back to the present if it is undefined. Redis keeps
+   * its time, so that the jump does not expire a lock that is in use.
+   */
   moveClocks(control: Control, client: Host, clock: Job["clock"]): void {
     for (const undo of this.#undo.splice(0)) undo();
     if (clock === undefined) return;

@@ -1,4 +1,7 @@
-/** How close together a cron schedule fires. Libraries differ in their next-run functions, and some have none. */
+/**
+ * Estimates the shortest interval of a cron schedule from its pattern. The libraries' own next-run functions differ,
+ * and some have none.
+ */
 
 type Unit = number | { readonly start: number; readonly end: number; readonly step: number };
 type Rule = { readonly [name in "second" | "minute" | "hour"]?: Unit | readonly Unit[] | null };
@@ -7,8 +10,9 @@ const DAY_MS = 86_400_000;
 const NAMED: { readonly [name: string]: number } = { "@secondly": 1_000, "@minutely": 60_000, "@hourly": 60_000 };
 
 /**
- * The order of magnitude of the shortest time between two runs: a second, a minute for up to an hour, or else a day.
- * `schedule` is a pattern of five to seven fields, or a rule of node-schedule.
+ * Returns the order of magnitude of the shortest interval between two runs, in milliseconds: one second, one minute
+ * (for intervals of up to an hour), or one day. `schedule` is a cron pattern of five to seven fields, or a rule of
+ * node-schedule.
  */
 export function periodOf(schedule: string | Rule): number {
   const fields = (typeof schedule === "string" ? schedule : patternOf(schedule)).trim().split(/\s+/);

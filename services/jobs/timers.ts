@@ -1,4 +1,7 @@
-/** The scheduled callbacks of one boot: its own timers, and the tasks of cron libraries. Each can be muted, and run at will. */
+/**
+ * Tracks the scheduled callbacks of a program during one boot: its own timers, and the tasks of cron libraries. Each
+ * can be muted, and run on demand.
+ */
 import { formatDuration } from "../../runtime/text/duration.ts";
 import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
@@ -6,29 +9,32 @@ import { afterCall, type Foreign } from "../discovery/frameworks/framework.ts";
 import { periodOf } from "./period.ts";
 
 export type Scheduled = {
-  /** For cron, only its order of magnitude. */
+  /** The job's period. For a cron task, this is only its order of magnitude. */
   readonly periodMs: number;
-  /** The next run does not wait for the end of this one. */
+  /** True if the scheduler starts the next run without waiting for the previous one to end. */
   readonly canOverlap: boolean;
   readonly isLive: () => boolean;
-  /** Replicas that get the same `slotMs` take it for the same scheduled run. */
+  /** Runs the job now. `slotMs` is its scheduled time: replicas that get the same value treat it as the same run. */
   readonly run: (slotMs: number) => unknown;
-  /** Stops a scheduler that would catch up on the runs that a step of the clock skips. */
+  /** Stops the job's scheduler, which would otherwise catch up on the runs that a clock jump skips. */
   readonly halt?: () => void;
 };
 
 type Task = {
-  /** `owner[key]` is the callback. */
+  /** The library object that holds the task's callback, as `owner[key]`. */
   readonly owner: Foreign;
   readonly key: string;
   readonly schedule: Parameters<typeof periodOf>[0] | null | undefined;
-  /** The arguments that the library gives it. Default: the time. */
+  /** Returns the arguments that the library passes to the callback. Default: the current time. */
   readonly argsOf?: (slot: Date) => unknown[];
   readonly preventsOverlap?: unknown;
   readonly periodMsMin?: number;
 };
 
-/** By package: the method that starts a task, and the parts of that task. */
+/**
+ * For each supported cron package: the method that starts a task, and a function that locates the task's callback and
+ * schedule.
+ */
 const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: Foreign) => Task] } = {
   "node-cron": [
     "start",
@@ -65,12 +71,15 @@ const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: 
     }),
   ],
 };
-/** Shorter timeouts are delays within a piece of work. */
+/** Minimum duration of a timeout that counts as a job. Shorter ones are taken to be delays within other work. */
 export const TIMEOUT_MS_MIN = 200;
-/** A program may start a timer in each request. */
+/** Maximum number of timer names to track, since a program may start a timer in every request. */
 const NAMES_MAX = 64;
 
-/** Call it in the first event of the boot. Names have no line numbers, so that they survive a fix. */
+/**
+ * Hooks a program's timers and cron libraries, and returns the live map of its jobs by name. Call it in the first event
+ * of a boot. Names contain no line numbers, so that they stay valid when the code is edited.
+ */
 export function watchTimers(isMuted: (name: string, periodMs: number) => boolean): ReadonlyMap<string, Scheduled> {
   const all = new Map<string, Scheduled>();
   const freeName = (stem: string): string => {
@@ -126,7 +135,7 @@ export function watchTimers(isMuted: (name: string, periodMs: number) => boolean
     const callback = owner?.[key];
     if (typeof callback !== "function" || seen.has(task) || !given) return;
     seen.add(task);
-    // Version 3 of node-cron has expanded each star into a list.
+    // Restore the stars of the pattern, which version 3 of node-cron expands into lists.
     const pattern = typeof given === "string" ? given.replace(/\b(?:0,)?1,2,3,4,5,6[\d,]*/g, "*") : "rule";
     const periodMs = Math.max(periodOf(given), periodMsMin);
     const name = freeName(`cron ${pattern}`);
@@ -157,7 +166,10 @@ export function watchTimers(isMuted: (name: string, periodMs: number) => boolean
   return all;
 }
 
-/** Undefined if a package has called it, unless that only passes on the intervals of the program. */
+/**
+ * Returns the call site of `callee` if it is in the program's own code, and otherwise undefined. Packages that only
+ * forward the program's intervals, such as @nestjs/schedule, count as its own code.
+ */
 function ownCallerOf(callee: (...args: never[]) => unknown): NodeJS.CallSite | undefined {
   const { stackTraceLimit, prepareStackTrace } = Error;
   const holder: { stack?: NodeJS.CallSite[] } = {};

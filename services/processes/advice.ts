@@ -1,4 +1,7 @@
-/** The error for a command of the project that fails: its output, its variables, and the next step. */
+/**
+ * Builds the error message for a project command that fails: its output, its environment variables, and advice on what
+ * to do next.
+ */
 import { UsageError } from "../../runtime/command/errors.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import type { Stack } from "./stack.ts";
@@ -28,7 +31,10 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
 ];
 const OTHERWISE = "check these variables, and that the command works in this folder.";
 
-/** The variables that a command got from Seedbed, which hide the application's own settings, and how to change them. */
+/**
+ * Returns lines of an error message that list the variables which Seedbed set for a command, and say how to change
+ * them. These variables override the application's own settings.
+ */
 export function variableLines(stack: Stack, name: string): string[] {
   const { env = {} } = stack.launch;
   const own = Object.entries(stack.variablesOf(name)).filter(([key]) => !Object.hasOwn(env, key));
@@ -45,7 +51,10 @@ export function variableLines(stack: Stack, name: string): string[] {
   ];
 }
 
-/** `next` is the next step unless the output suggests one. */
+/**
+ * Returns the error for a failed command. It advises `next`, if given, and adds any hint that matches the command's
+ * output.
+ */
 export function commandError(
   stack: Stack,
   { name, command }: { readonly name: string; readonly command: string },

@@ -1,6 +1,7 @@
 /**
- * The first process of a sandbox. It starts and kills the programs, and hands the sockets of its network to Seedbed.
- * The sandbox has no other file of Seedbed, so this one imports only from Node, and has no object spread to compile.
+ * The first process of a sandbox. It starts and kills the programs, and passes sockets of the sandbox's network to
+ * Seedbed. No other file of Seedbed is available there, so this file imports only from Node, and avoids object spread,
+ * which the build would compile.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -12,25 +13,28 @@ import { setTimeout as sleep } from "node:timers/promises";
 export type Verbs = {
   start(name: string, argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv): void;
   signal(name: string, signal: NodeJS.Signals): void;
-  /** Returns when all of its processes are gone. False if one outlasts the limit, as in disk I/O. */
+  /**
+   * Kills all processes of a program, and resolves once they are gone. Returns false if one outlasts `KILL_MS_MAX`, as
+   * in disk I/O.
+   */
   kill(name: string): Promise<boolean>;
-  /** On a port of loopback, or a Unix socket. Returns the port. */
+  /** Listens on a loopback port or a Unix socket path, and reports each connection under `label`. Returns the port. */
   listen(label: string, at: number | string): Promise<number>;
   connect(port: number): Promise<net.Socket>;
-  /** The TCP ports on which it listens. */
+  /** Returns the TCP ports on which the named program listens. */
   ports(name: string): number[];
-  /** Those of them to which it has a connection itself. */
+  /** Returns the program's listening ports to which the program itself has a connection. */
   selfCalls(name: string): number[];
-  /** Whether any thread of a program runs, or waits for a processor or the disk. */
+  /** True if any thread of a program is running, or waiting for a processor or the disk. */
   isBusy(): boolean;
-  /** How many of the sandbox's processes wait for a file lock. Zero without isolation. */
+  /** Returns how many of the sandbox's processes wait for a file lock. Always zero without isolation. */
   fileLockWaits(): number;
 };
 
 export type AgentEvent =
   | { readonly type: "output"; readonly name: string; readonly text: string }
   | { readonly type: "exit"; readonly name: string; readonly end: number | string }
-  /** `name` is the program that has connected, if that is known. */
+  /** A program has connected to a listening socket. `name` is that program, if it is known. */
   | { readonly type: "connection"; readonly label: string; readonly name: string | undefined };
 
 export type AgentMessage =
@@ -47,7 +51,7 @@ const programs = new Map<string, Program>();
 
 const verbs: Verbs = {
   start: (name, [command, ...args], cwd, env) => {
-    // A file, since a program cannot open /dev/stdout if that is a socket.
+    // Send output to a file rather than a pipe, since a program cannot open /dev/stdout if that is a socket.
     const file = path.join(logFolder, `output-${process.pid}`);
     const log = fs.openSync(file, "a+");
     fs.unlinkSync(file);
@@ -64,7 +68,7 @@ const verbs: Verbs = {
     const { child } = program;
     const isRunning = (): boolean => child.pid !== undefined && child.exitCode === null && child.signalCode === null;
     child.removeAllListeners("exit");
-    // In a PID namespace, a daemon that belongs to no other program is taken to be this one's.
+    // In a PID namespace, a daemon that belongs to no other program is assumed to belong to the one being killed.
     const own = (): number[] => [...owners()].flatMap(([pid, of = name]) => (of === name ? [pid] : []));
     const endMs = performance.now() + KILL_MS_MAX;
     let pids = own();
@@ -92,7 +96,7 @@ const verbs: Verbs = {
       return listening({ path: at });
     }
     const port = await listening({ host: "127.0.0.1", port: at });
-    return listening({ host: "::1", port }).catch(() => port); // the kernel may have no IPv6
+    return listening({ host: "::1", port }).catch(() => port); // fall back to IPv4 only, since the kernel may have no IPv6
   },
   connect: (port) => {
     const connected = async (host: string): Promise<net.Socket> => {
@@ -122,7 +126,9 @@ function tell(message: AgentMessage, socket?: net.Socket): void {
   process.send!(message, socket, {}, () => {});
 }
 
-/** A process can end at any moment, and only Linux has /proc. */
+/**
+ * Returns the result of `act`, or undefined if it throws. A process can end at any moment, and only Linux has /proc.
+ */
 function attempt<T>(act: () => T): T | undefined {
   try {
     return act();
@@ -135,7 +141,10 @@ function entriesOf(folder: string): string[] {
   return attempt(() => fs.readdirSync(folder)) ?? [];
 }
 
-/** The state, the parent, the group and the session. */
+/**
+ * Returns the state, parent id, process group and session of a process or thread, from /proc. The state is "Z" if it is
+ * gone.
+ */
 function statusOf(place: number | string): string[] {
   const text = attempt(() => fs.readFileSync(`/proc/${place}/stat`, "utf8")) ?? ") Z";
   return text.slice(text.lastIndexOf(")") + 2).split(" ", 4);
@@ -147,7 +156,10 @@ function pids(): number[] {
     .filter((pid) => pid > 1 && pid !== process.pid);
 }
 
-/** The program of each living process. Those of no program are listed only in a PID namespace. */
+/**
+ * Maps each live process id to the name of its program. Processes that belong to no program are included only in a PID
+ * namespace.
+ */
 function owners(): Map<number, string | undefined> {
   const all = new Map(pids().map((pid) => [pid, statusOf(pid)]));
   const sessions = new Map([...programs].map(([name, { child }]) => [String(child.pid), name]));
@@ -183,10 +195,10 @@ function peerOf({ remotePort, localPort }: net.Socket): string | undefined {
 function sendOutput(): void {
   for (const [name, program] of programs) {
     const { size } = fs.fstatSync(program.log);
-    // The program may have truncated it.
+    // The program may have truncated its output file, in which case all of it is new.
     const bytes = Buffer.alloc(Math.min(size - (size < program.read ? 0 : program.read), OUTPUT.bytesMax));
     if (bytes.length === 0) continue;
-    // The start of the output has the first error. Later, only the end of a burst is sent.
+    // Send the start of the output, which has the first error. Of any later burst, send only the end.
     const from = program.read === 0 ? 0 : size - bytes.length;
     fs.readSync(program.log, bytes, 0, bytes.length, from);
     tell({ type: "output", name, text: bytes.toString() });
@@ -197,7 +209,7 @@ function sendOutput(): void {
   }
 }
 
-// A project's script may end all processes named node.
+// Change the process name, since a project's script may kill all processes named "node".
 process.title = "seedbed-agent";
 setInterval(sendOutput, OUTPUT.everyMs);
 process.on("message", async ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
@@ -210,7 +222,8 @@ process.on("message", async ({ id, verb, args }: { id: number; verb: keyof Verbs
   }
 });
 const leave = async (): Promise<void> => {
-  // Outside of an IPC namespace, the shared memory of a killed Postgres would remain.
+  // Without an IPC namespace, shut the server down cleanly first, or the shared memory of a killed Postgres would
+  // remain.
   const server = mode === "isolated" ? undefined : programs.get("serve")?.child;
   if (server?.kill("SIGINT")) await Promise.race([once(server, "exit"), sleep(SHUTDOWN_MS_MAX)]);
   await Promise.all([...programs.keys()].map(verbs.kill));

@@ -1,11 +1,14 @@
-/** Real time is too short for all schedules of a large application. The likeliest come first; the rest is reported. */
+/**
+ * Divides the episodes of a run into groups with time budgets, since real processes are too slow for all schedules of a
+ * large application. The episodes most likely to find a bug come first, and those that do not fit are reported.
+ */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { type EpisodeValue, isTested } from "../episodes/plan.ts";
 import type { Flow } from "../flows/flow.ts";
 
 export type Group = {
   readonly title: string;
-  /** A route counts as tested only if this group is finished. */
+  /** True if a route counts as tested only once this group of episodes has finished. */
   readonly isEssential: boolean;
   readonly budgets: number;
   readonly operations: readonly PlannedOperation[];
@@ -24,7 +27,7 @@ export function groupsOf(operations: readonly PlannedOperation[], flows: readonl
     if (like === undefined && (f === "repeat" || (f === "race" && other === step))) return 0;
     return f === "crash" ? 2 : ["race", "repeat", "other"].includes(f) ? 1 : 3;
   };
-  // Two writes can lose data; a write and a read can at most fail.
+  // Race writes with writes first: two writes can lose data, whereas a write and a read can at most fail.
   const rank = ({ f, value }: PlannedOperation): number => {
     if (f === "search") return 3;
     const { flow, step, with: other = step, like } = value as EpisodeValue;

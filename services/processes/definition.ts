@@ -1,4 +1,4 @@
-/** The scenario of an application that runs as real processes (docs/services/processes.md). */
+/** Defines and validates the scenario of an application that runs as real processes (docs/services/processes.md). */
 import { z } from "zod";
 import { parseDuration } from "../../runtime/text/duration.ts";
 import { demandDocument } from "../../runtime/files/json-document.ts";
@@ -10,15 +10,20 @@ export type Processes = Pick<
   Application,
   "name" | "title" | "ignore" | "compare" | "accept" | "routes" | "needsEvidence" | "acceptGaps"
 > & {
-  /** Shell commands that stay in the foreground. The first one serves HTTP; a copy of it is a replica. */
+  /**
+   * Shell commands that start the application and stay in the foreground. The first one serves HTTP. Repeat it to start
+   * a replica.
+   */
   readonly start: readonly string[];
   /** Shell commands to run once, in order, against the empty servers. */
   readonly prepare?: readonly string[];
-  /** Such as "postgres", or "mysql@db:3307" for one that the programs look for at that address. */
+  /**
+   * The servers to start, such as "postgres". Add the address at which the programs expect one, as in "mysql@db:3307".
+   */
   readonly servers: readonly string[];
-  /** A value may use the variables that Seedbed sets, as in "$DATABASE_URL". */
+  /** Environment variables for the commands. A value may use the variables that Seedbed sets, as in "$DATABASE_URL". */
   readonly env?: { readonly [name: string]: string };
-  /** The port of the first command, if it does not take it from `PORT`. */
+  /** The port on which the first `start` command listens, if it ignores the variable `PORT`. */
   readonly port?: number;
   /** The folder in which the commands run, relative to the scenario. Default: the scenario's. */
   readonly root?: string;
@@ -26,17 +31,20 @@ export type Processes = Pick<
   readonly files?: readonly string[];
   /** Files of flows (docs/services/flows.md). */
   readonly flows: readonly string[];
-  /** The time for each group of episodes of one write. What does not fit is listed as not covered. Default: "15s". */
+  /**
+   * The time budget for each group of episodes of one write. Episodes that do not fit are reported as not covered.
+   * Default: "15s".
+   */
   readonly budget?: Duration;
   /** How long the application may take to listen. Default: "1m". */
   readonly startup?: Duration;
-  /** How long it may work after a response. Default: "1s". */
+  /** How long the application may keep working after it has sent a response. Default: "1s". */
   readonly settle?: Duration;
-  /** How long it may take to finish or undo its work after a crash or an outage. Default: "30s". */
+  /** How long the application may take to finish or undo its work after a crash or an outage. Default: "30s". */
   readonly recovery?: Duration;
 };
 
-/** What it takes to start the application. Paths are absolute. */
+/** The options needed to start the application as real processes. Paths are absolute. */
 export type Launch = Pick<Processes, "start" | "prepare" | "servers" | "env" | "port" | "files" | "startup"> & {
   readonly root: string;
 };
@@ -79,7 +87,9 @@ const schema = z.strictObject({
   ...{ budget: duration.optional(), settle: duration.optional(), recovery: duration.optional() },
 });
 
-/** Throws UsageError that names the first unknown or invalid field. */
+/**
+ * Validates the definition passed to `processes()`. Throws a UsageError that names the first unknown or invalid field.
+ */
 export function requireProcesses(definition: Processes): void {
   demandDocument(schema, definition, "processes()", "See docs/services/processes.md.");
 }
@@ -88,7 +98,7 @@ export function requireLaunch(given: Launch): void {
   demandDocument(z.object(launch), given, "the flags", "");
 }
 
-/** Null if it is no entry of `servers`. */
+/** Parses an entry of `servers`, such as "mysql@db:3307". Returns null if it is not valid. */
 export function placeOf(entry: string): ServerPlace | null {
   const [, name, host = "localhost", port] = /^(\w+)(?:@([\w.-]+)(?::([1-9]\d*))?)?$/.exec(entry) ?? [];
   const kind = KINDS.find((each) => each === name || (name !== undefined && name === SERVERS[each].standalone!.alias));
@@ -102,5 +112,5 @@ export function kindsOf({ servers }: Pick<Launch, "servers">): ServerName[] {
 }
 
 export function microseconds(duration: Duration): number {
-  return Math.round(parseDuration(duration)! * 1000); // the definition is valid
+  return Math.round(parseDuration(duration)! * 1000); // the duration was validated with the definition
 }

@@ -1,4 +1,7 @@
-/** The arguments with which bubblewrap makes a sandbox: new namespaces, and a root with few of this machine's folders. */
+/**
+ * Builds the arguments with which bubblewrap creates a sandbox: new namespaces, and a root that shows only a few of
+ * this machine's folders.
+ */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -12,10 +15,10 @@ export type Mount = { readonly at: string; readonly args: readonly string[] };
 
 const NAMESPACES = ["user", "net", "pid", "ipc", "uts"].map((each) => `--unshare-${each}`);
 const BASE = [...NAMESPACES, "--die-with-parent", "--new-session", "--hostname", "localhost", "--cap-drop", "ALL"];
-/** Servers refuse to run as root, so root is an ordinary user inside. */
+/** The user inside the sandbox. Servers refuse to run as root, so root is mapped to an ordinary user. */
 const USER = { name: "seedbed", uid: process.getuid?.() || 1000, gid: process.getgid?.() || 1000 };
 
-/** Throws UsageError, with the next step, if this machine cannot make a sandbox. */
+/** Throws UsageError, with advice, if this machine cannot create a sandbox. */
 export function requireIsolation(): void {
   const why = process.platform === "linux" ? failureOf([]) : "only Linux has namespaces";
   if (why === null) return;
@@ -30,18 +33,24 @@ export function requireIsolation(): void {
   );
 }
 
-/** Needs bubblewrap 0.11 and Linux 5.11, a folder without other mounts in it, and suitable file systems. */
+/**
+ * True if a folder can be mounted as an overlay. That needs bubblewrap 0.11, Linux 5.11, suitable file systems, and no
+ * other mounts inside the folder.
+ */
 export function canOverlay(folder: string): boolean {
   const layers = ["--overlay-src", folder, "--overlay", scratchFolder(), scratchFolder(), "/tmp"];
   return fs.statSync(folder).isDirectory() && failureOf(layers) === null;
 }
 
-/** These and all that any sandbox needs. */
+/** Returns the paths to mount: `files`, plus the system folders and the Node installation that every sandbox needs. */
 export function withSystem(files: readonly string[]): string[] {
   return outermost([...SYSTEM, toolchainOf(process.execPath), ...files]).filter((each) => !isSystemLink(each));
 }
 
-/** The kernel's list lacks the sockets of containers, and those that were bound by a relative path or moved. */
+/**
+ * Searches these folders for Unix sockets. The kernel's own list lacks the sockets of containers, and those that were
+ * bound by a relative path or moved.
+ */
 export function socketsIn(files: readonly string[]): string[] {
   const folders = files.filter((each) => !SYSTEM.includes(each));
   if (folders.length === 0) return [];
@@ -54,7 +63,10 @@ export function socketsIn(files: readonly string[]): string[] {
   return stdout.split("\0");
 }
 
-/** Unlike an overlay, a read-only mount does not block a socket, so those in it are covered. */
+/**
+ * Returns the mounts that expose a path read-only. Unlike an overlay, such a mount does not block Unix sockets, so each
+ * socket in it is covered with /dev/null.
+ */
 export function readOnly(file: string, knownSockets: readonly string[] = []): Mount[] {
   const real = fs.realpathSync(file);
   const listed = fs.readFileSync("/proc/net/unix", "utf8").match(/(?<= )\/.*/g) ?? [];
@@ -69,7 +81,9 @@ export function bound(flag: "--bind" | "--ro-bind", from: string, at: string): M
   return { at, args: [flag, from, at] };
 }
 
-/** `hosts` are further names of loopback. */
+/**
+ * Returns the bubblewrap arguments for a sandbox with these mounts. `hosts` are extra names that resolve to loopback.
+ */
 export function bubblewrapArguments(mounts: readonly Mount[], hosts: readonly string[]): string[] {
   const { name, uid, gid } = USER;
   const folder = scratchFolder();
@@ -99,7 +113,7 @@ function isSystemLink(file: string): boolean {
   return SYSTEM.includes(file) && fs.lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() === true;
 }
 
-/** Null if bubblewrap can run a program with these mounts. */
+/** Tries to run a program in bubblewrap with these mounts. Returns the reason for a failure, or null on success. */
 function failureOf(mounts: readonly string[]): string | null {
   const args = [...BASE, "--ro-bind", "/", "/", "--proc", "/proc", "--dev", "/dev", ...mounts, "/bin/sh", "-c", ":"];
   const { status, error, stderr } = spawnSync("bwrap", args, { encoding: "utf8", cwd: "/", timeout: WAIT_MS_MAX });

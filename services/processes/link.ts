@@ -1,18 +1,23 @@
-/** A socket as a `Connection`, so that the simulation's clients, stores and tap can use it. */
+/**
+ * Adapts a real socket to the simulator's `Connection` interface, so that the same clients, stores and tap can use it.
+ */
 import type { Socket } from "node:net";
 import type { Handshake } from "../../servers/kit/standalone.ts";
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 
 export type Link = Connection & {
-  /** What `logIn` has returned; 0 until then. */
+  /** The server's id for this session, as `logIn` returned it. Zero until the login has finished. */
   session: number;
-  /** The other side has closed it. */
+  /** Resolves when the socket has closed. */
   readonly closed: Promise<unknown>;
 };
 
 export type Wires = Omit<Handshake, "databaseFor" | "once">;
 
-/** `logIn` gets the first bytes of both directions. If it rejects, the connection ends. */
+/**
+ * Wraps a socket as a `Link`. `logIn` handles the first bytes in both directions, and the connection ends if it
+ * rejects.
+ */
 export function linkOver(
   socket: Socket,
   remote: Address,

@@ -1,4 +1,7 @@
-/** The result of a run against real processes, in the form of a simulated one. It has no digest and no trace. */
+/**
+ * Builds the result of a run against real processes, in the same form as for a simulated run. It has no digest and no
+ * trace.
+ */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { CHECKS } from "../../run/episodes/episodes.ts";
 import type { RunOutcome } from "../../run/result.ts";
@@ -28,7 +31,7 @@ export function outcomeOf(
     )
     .map((event, index): HistoryEvent => ({ ...event, index, timeUs: -1 }));
   const ok = history.filter(({ type }) => type === "ok").length;
-  // A repro keeps only the episodes that have found something.
+  // The repro of a failing run keeps only the episodes that produced a finding.
   const failing = [...new Set(episodes.findings.map(({ operation }) => operation))];
   const workload = failing.length > 0 ? failing : [...outcomes.keys()];
   const result: RunOutcome["result"] = {

@@ -1,4 +1,4 @@
-/** Runs a project's own migrations and seeds, and keeps the data and files that they leave. */
+/** Runs a project's own migration and seed commands, and saves the data and files that they leave. */
 import type { RealTimeOptions } from "../../run/real-time/real-time.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { commandError } from "./advice.ts";
@@ -9,7 +9,7 @@ import { type Prepared, Stack } from "./stack.ts";
 import { WORK_MS_MAX } from "./time-limit.ts";
 import { workspaceOf } from "./workspace.ts";
 
-/** Rejects with UsageError. */
+/** Runs the `prepare` commands in a sandbox, and returns the resulting state. Rejects with UsageError if one fails. */
 export async function prepare(
   launch: Launch,
   { isIsolated = true, onProgress, signal }: RealTimeOptions & { readonly signal?: AbortSignal },
@@ -19,7 +19,7 @@ export async function prepare(
   const stack = new Stack(launch, { workspace, isIsolated });
   const work = async (): Promise<Prepared> => {
     await stack.renew(["prepare"]);
-    // The others start at their first connection.
+    // Start only the first server now. Each other server starts when a command first connects to it.
     await [...stack.servers.values()][0]!.start();
     for (const command of launch.prepare ?? []) {
       onProgress?.(`running ${command}`);

@@ -1,4 +1,7 @@
-/** One installed server with data of its own, in a sandbox of its own. It starts when it is first needed. */
+/**
+ * Runs a private instance of an installed server, with its own data and its own sandbox. It starts when it is first
+ * needed.
+ */
 import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
@@ -15,7 +18,7 @@ import { TimeLimitError, WAIT_MS_MAX, WORK_MS_MAX, within } from "./time-limit.t
 import { inheritedVariables, toolchainOf } from "./visible.ts";
 import { demandUnix } from "../../runtime/files/platform.ts";
 
-/** `image` is what `save` has returned. */
+/** The options of a private server. `image` is a folder of data that `save` returned, or undefined to start empty. */
 type Options = {
   readonly host: Host;
   readonly isIsolated: boolean;
@@ -35,7 +38,7 @@ export class PrivateServer {
   readonly #options: Options;
   readonly #folder: string = scratchFolder();
   readonly #statements: Map<string, Promise<unknown>> = new Map();
-  /** For each database that a program has named, the one that it gets. */
+  /** Maps each database name that a program has requested to the database that it is connected to. */
   readonly #databases: Map<string, Promise<string>> = new Map();
   #sandbox: Promise<Sandbox> | undefined;
   #started: Promise<void> | undefined;
@@ -50,17 +53,20 @@ export class PrivateServer {
     this.standalone = SERVERS[kind].standalone!;
   }
 
-  /** Rejects with UsageError. */
+  /** Starts the server unless it has already been started. Rejects with UsageError if it fails to start. */
   start(): Promise<void> {
     this.#started ??= this.#start();
     return this.#started;
   }
 
-  /** `isOwn`: the client is Seedbed, which gets the application's database if it names none. */
+  /**
+   * Opens a connection to the server. `isOwn` means that the client is Seedbed itself, which gets the application's
+   * database if it names none.
+   */
   async connect(make: (link: Link) => ConnectionHandlers, isOwn: boolean): Promise<Link> {
     await this.start();
     const socket = net.connect(path.join(this.#folder, this.standalone.socket));
-    // Seedbed's own connections carry one request each, so silence means that the server hangs.
+    // Seedbed's own connections carry one request each, so a long silence means that the server hangs.
     if (isOwn)
       socket.setTimeout(WAIT_MS_MAX, () =>
         this.#options.onFailure(new TimeLimitError(`${this.#title} did not reply`, WAIT_MS_MAX)),
@@ -72,7 +78,7 @@ export class PrivateServer {
     );
   }
 
-  /** Pairs of sessions: the first waits for a lock of the second. */
+  /** Returns the server's current lock waits, as pairs of session ids: the waiter, then the holder of the lock. */
   async waits(): Promise<number[][]> {
     const { sql } = this.standalone;
     const { clock, timers } = this.#options.host;
@@ -83,7 +89,7 @@ export class PrivateServer {
     return rows.map((row) => row.map(Number));
   }
 
-  /** Shuts it down, and returns an image of its data. Undefined if it has never started. */
+  /** Shuts the server down, and returns a folder with its data. Returns undefined if the server never started. */
   async save(): Promise<string | undefined> {
     if (this.#started === undefined) return undefined;
     await this.#started;
@@ -143,7 +149,8 @@ export class PrivateServer {
     const choose = async (isFirst: boolean): Promise<string> => {
       const all = await existing();
       if (all.includes(named)) return named;
-      // The migrations have used DATABASE_URL, and the program has a name of its own in its code.
+      // Use the prepared database: the migrations filled it through DATABASE_URL, but the program's code has another
+      // name for it.
       if (isFirst && this.#options.image !== undefined && all.includes(APP)) return APP;
       for (const sql of creation(named)) await this.#ask(sql);
       return named;
@@ -153,7 +160,7 @@ export class PrivateServer {
   }
 }
 
-/** Throws UsageError if there is none. */
+/** Returns the installation of this kind of server. Throws UsageError if it is not installed. */
 export function requireInstalled(kind: ServerName): Installed {
   demandUnix("A test of real processes");
   const { title, standalone } = SERVERS[kind];

@@ -1,4 +1,7 @@
-/** Starts real processes without faults, to find their servers, their port, and the steps of their flows that work. */
+/**
+ * Starts an application as real processes without faults, to find which servers and port it uses, and which steps of
+ * its flows work.
+ */
 import type { Call } from "../discovery/caller.ts";
 import { discover, type Service, servedDocuments } from "../discovery/discover.ts";
 import { withFittingPaths } from "../discovery/fit.ts";
@@ -17,29 +20,35 @@ import type { Prepared } from "./stack.ts";
 
 export type ProbeRequest = Pick<Service, "documents"> & {
   readonly flows: readonly Flow[];
-  /** Their paths and references may be corrected. */
+  /** Flows whose paths and references the probe may correct, unlike those in `flows`. */
   readonly drafts: readonly Flow[];
-  /** The project's code, from which requests are guessed if there is no flow. */
+  /** Returns the project's source code, from which requests are guessed if there is no flow. */
   readonly sources: () => readonly string[];
   readonly onProgress: (text: string) => void;
 };
 
 export type Probed = Pick<Looked, "spoken" | "replayed" | "unreached"> &
   Pick<Launch, "servers" | "port"> & {
-    /** The routes in OpenAPI documents. */
+    /** The routes that the application's OpenAPI documents list. */
     readonly documented: readonly string[];
-    /** The bodies of the responses to the steps of flows. */
+    /** The bodies of the successful responses to the steps of flows. */
     readonly responses: readonly string[];
-    /** The output and the variables of the first program, for an error. */
+    /** The output and the environment variables of the first program, as lines for an error message. */
     readonly output: readonly string[];
   };
 
-/** Later flows share the last start. */
+/**
+ * Maximum number of times that the application is started. Each flow gets a fresh start, until the last start takes all
+ * that remain.
+ */
 const STARTS_MAX = 4;
-/** A request that takes this long may wait for a connection to the wrong place. */
+/** After a request has taken this long, check whether the application has mistakenly connected to its own port. */
 const SLOW_US = 1_000_000;
 
-/** `replayed` has `flows` and `drafts` in order, or else the discovered flow. Rejects with UsageError. */
+/**
+ * Probes the application. In the result, `replayed` has `flows` and `drafts` in order, or the discovered flow if there
+ * are none. Rejects with UsageError.
+ */
 export async function probe(launch: Launch, prepared: Prepared, request: ProbeRequest): Promise<Probed> {
   const { flows, drafts, onProgress } = request;
   loadSecrets([flows, drafts], "A flow");
@@ -64,7 +73,8 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
       const { stack } = deployment;
       const name = deployment.programs[0]!;
       for (const program of deployment.processes.all.filter((each, i) => i === 0 || !each.servesHttp)) {
-        // A runtime may connect its own processes through ports.
+        // Ports to which the program itself connects are not reported, since a runtime may link its own processes that
+        // way.
         const reached = [port, ...(await stack.sandbox.ask("selfCalls", program.name))];
         for (const other of await stack.sandbox.ask("ports", program.name))
           if (!reached.includes(other))
@@ -128,7 +138,7 @@ function callerOf(deployment: RealDeployment, step: Step = { request: "GET /" })
     const response = await deployment.send(step, request, 0).response;
     slow.cancel();
     await pace.untilQuiet(() => false);
-    // For the output, and for the restart of a program that has ended.
+    // After a failed request, wait briefly for its error output. If a program has exited, wait until it has restarted.
     for (let i = 0; i < 600 && (!deployment.isUp || (i === 0 && (response.status ?? 500) >= 500)); i++)
       await stack.host.timers.sleep(100_000);
     const errors = tap.messages.flatMap(({ error, reply }) => (error ? reply!.replace(/^ERROR \w+: /, "") : []));

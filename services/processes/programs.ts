@@ -1,4 +1,4 @@
-/** Starts and kills the `start` commands, and restarts one that ends, as a process manager would. */
+/** Starts and kills the `start` commands, and restarts any that exits, as a process manager would. */
 import { once } from "node:events";
 import * as net from "node:net";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -13,11 +13,11 @@ export type Program = {
   readonly name: string;
   readonly command: string;
   readonly servesHttp: boolean;
-  /** Its variable PORT, and where it really listens. */
+  /** The port that is passed to the program in the variable PORT. `port` is where it actually listens. */
   offered: number;
   port: number;
   state: "down" | "starting" | "up";
-  /** Counts its starts and ends. */
+  /** The number of times that the program was started or killed. Callbacks use it to detect that they are stale. */
   changes: number;
 };
 
@@ -25,9 +25,15 @@ export const STARTUP = "1m";
 
 const PORT = 3000;
 const POLL_US = 20_000;
-/** A port for metrics or debugging may open before the one that was asked for. */
+/**
+ * Number of idle polls before other ports of the program are tried. A port for metrics or debugging may open before the
+ * expected one.
+ */
 const OTHER_PORT_POLLS = 25;
-/** A worker has no port. It has started when no program has computed for this many polls. */
+/**
+ * A worker has no port, so it counts as started once no program has used the CPU for `min` polls in a row, or after
+ * `max` polls.
+ */
 const IDLE_POLLS = { min: 15, max: 500 };
 const RESTART_US = 200_000;
 
@@ -57,7 +63,7 @@ export class Programs {
     return this.all.map(({ name }) => name);
   }
 
-  /** The first start. If a program ends or does not listen, the stack fails. */
+  /** Starts the application for the first time. Rejects, and fails the stack, if a program exits or does not listen. */
   async start(onProgress: (text: string) => void): Promise<void> {
     const { launch, prepared, servers, host, failed } = this.#stack;
     onProgress(`starting ${launch.start.join(", ")}`);
@@ -67,7 +73,8 @@ export class Programs {
         : await freePort(i === 0 ? launch.env?.["PORT"] : 0);
       program.port = (i === 0 ? launch.port : undefined) ?? program.offered;
     }
-    // Otherwise the requests would go to another program of this machine.
+    // Without isolation, check that the port is free. Otherwise the requests would go to another program on this
+    // machine.
     if (!prepared.isIsolated) await freePort(this.all[0]!.port);
     const work = async (): Promise<void> => {
       await Promise.all([...servers].map(([kind, server]) => prepared.images?.get(kind) && server.start()));
@@ -124,7 +131,7 @@ export class Programs {
     const { host, sandbox, launch } = this.#stack;
     const { startup = STARTUP } = launch;
     const endUs = host.clock.monotonicUs() + microseconds(startup);
-    // Any status will do. A path that does not exist runs the least of the application.
+    // Any status shows that the program is up. A path that probably does not exist runs the least application code.
     const request = { method: "GET", path: "/favicon.ico", headers: {} };
     const answers = async (port: number, withinUs: number): Promise<boolean> =>
       (await sendHttp(host, { host: program.name, port }, request, withinUs).response).status !== null;
@@ -154,7 +161,7 @@ export class Programs {
   }
 }
 
-/** Throws UsageError if the wanted one is taken. */
+/** Returns the `wanted` port, or any free port if that is 0. Throws UsageError if the wanted port is in use. */
 async function freePort(wanted: number | string = 0): Promise<number> {
   const server = net.createServer().listen(Number(wanted) || 0, "127.0.0.1");
   await once(server, "listening").catch(() => {

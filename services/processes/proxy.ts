@@ -1,4 +1,7 @@
-/** Joins the programs' connections to the private servers, through the tap. */
+/**
+ * A proxy that forwards the programs' connections to the private servers, through the tap that records and suspends
+ * messages.
+ */
 import type { Socket } from "node:net";
 import type { Host } from "../../sim/host.ts";
 import { TappedConnection } from "../episodes/tapped-connection.ts";
@@ -8,13 +11,16 @@ import type { RealTap } from "./real-tap.ts";
 
 type Joint = { readonly client: Socket; readonly link: Link; readonly from: string };
 
-/** A session that waits for a lock does not notice that its client has gone. */
+/**
+ * Maximum wait for a server to close dropped connections. A session that waits for a lock does not notice that its
+ * client has gone.
+ */
 const ROLLBACK_US_MAX = 2_000_000;
 
 export class DatabaseProxy {
-  /** The servers that a program has connected to. */
+  /** The names of the servers that some program has connected to. */
   readonly used: Set<string> = new Set();
-  /** Those with an outage. */
+  /** The names of the servers with a simulated outage. New connections to them are closed at once. */
   readonly down: Set<string> = new Set();
   readonly links: WeakMap<TappedConnection, Link> = new WeakMap();
   readonly #joints: Set<Joint> = new Set();
@@ -31,7 +37,7 @@ export class DatabaseProxy {
     this.used.add(server.address.host);
     if (this.down.has(server.address.host)) return void client.destroy();
     const relay: Parameters<TappedConnection["wrap"]>[0] = (connection) => {
-      // Only a whole request is passed on, so that no part of a held one has run.
+      // Buffer bytes until a request is complete, so that no part of a suspended request reaches the server.
       let pending: Buffer = Buffer.alloc(0);
       client.on("close", connection.end).on("data", (bytes: Buffer) => {
         pending = Buffer.concat([pending, bytes]);
@@ -58,7 +64,10 @@ export class DatabaseProxy {
     }, false);
   }
 
-  /** Ends the connections of these programs and servers without what is held, and waits until they are rolled back. */
+  /**
+   * Closes the connections of these programs and servers, discarding suspended messages, and waits until their
+   * transactions are rolled back.
+   */
   async drop(names: readonly string[]): Promise<void> {
     const joints = [...this.#joints].filter(
       ({ from, link }) => names.includes(from) || names.includes(link.remote.host),

@@ -1,4 +1,4 @@
-/** An application of real processes, as episodes use it. */
+/** The `Deployment` through which episodes control an application that runs as real processes. */
 import type { ServerNode } from "../../servers/kind.ts";
 import { SERVERS, type ServerName } from "../../servers/kinds.ts";
 import type { Store, StoreContext } from "../../servers/store.ts";
@@ -77,9 +77,11 @@ export class RealDeployment implements Deployment {
     return this.pace.timed(routeOfStep(step), sendHttp(host, { host: name, port }, whole, REQUEST_US_MAX));
   }
 
-  /** A server goes on running, and the proxy ends its connections. */
+  /**
+   * Kills the named programs. A named server keeps running, but the proxy closes its connections and refuses new ones.
+   */
   kill(names: readonly string[]): Promise<void> {
-    // What a program sends when it starts again belongs to no step.
+    // Messages that a program sends while it restarts must not be attributed to a step.
     this.tap.sender = undefined;
     for (const name of this.servers) if (names.includes(name)) this.stack.proxy.down.add(name);
     return this.processes.kill(names);

@@ -1,8 +1,8 @@
 /**
- * Decides when real programs have finished, and whether one request waits for another.
+ * Decides when real programs have finished their work, and whether one request is blocked by another.
  *
- * B waits for A if the database names A as the holder of its lock, if it waits for a file lock, if it is refused a lock
- * three times, or if it is queued on A's connection.
+ * Request B counts as blocked by the suspended request A if the database names A as the holder of a lock that B waits
+ * for, if B waits for a file lock, if B is refused a lock three times, or if B is queued on A's connection.
  */
 import { mayWrite } from "../../servers/kit/statement.ts";
 import { ROWS_MAX } from "../../servers/store.ts";
@@ -17,17 +17,28 @@ import type { Stack } from "./stack.ts";
 export const REQUEST_US_MAX = 30_000_000;
 
 const POLL_US = 1_000;
-/** Only Linux shows whether a program computes. */
+/**
+ * Minimum silence after which the programs count as done. It is shorter on Linux, where Seedbed can also see whether
+ * they use the CPU.
+ */
 const QUIET_US = process.platform === "linux" ? 3_000 : 50_000;
-/** Work after a longer silence is late, and waited for with the scenario's `settle`. */
+/**
+ * The longest silence that is learned as a normal pause in a request's work. Work after a longer one is covered by the
+ * scenario's `settle` wait.
+ */
 const LAG_US_MAX = 150_000;
-/** A program may never rest, and a compiler's thread may go on after the work. */
+/**
+ * Maximum extra wait for programs that keep sending statements, or keep using the CPU. A program may never rest, and a
+ * JIT compiler's thread may run on after the work.
+ */
 const BUSY_US_MAX = { statements: 1_000_000, processor: 100_000 };
 const TIMEOUT = { factor: 10, usMin: 1_000_000, idlePolls: 3 };
 const PERIOD_US_MAX = 3_000_000;
 const LOCK_ROUNDS = 3;
 const FILE_LOCK_US = 50_000;
-/** Prisma ends a transaction after 5 s. */
+/**
+ * How long a transaction may stay open before it counts as leaked, in addition to `settle`. Prisma ends one after 5 s.
+ */
 const OPEN_US_MAX = 6_000_000;
 
 export class RealPace implements Pace {
@@ -47,12 +58,12 @@ export class RealPace implements Pace {
   readonly large: Set<string> = new Set();
   readonly #stack: Stack;
   readonly #tap: RealTap;
-  /** For each route: its shortest response time, and the longest silence before its work after a response. */
+  /** For each route: its shortest response time, and the longest pause before work that follows its response. */
   readonly #routes: Map<string, { fastestUs: number; lagUs: number }> = new Map();
   #last = { fastestUs: 0, lagUs: 0 };
-  /** The silence that the requests since the last quiet period may have. */
+  /** The longest expected pause in the work of the requests that were sent since the programs were last quiet. */
   #lagUs = 0;
-  /** The waits for file locks that go on without any request, such as that of a standby worker. */
+  /** The number of file lock waits that exist without any request, such as that of a standby worker. */
   #idleWaits = Number.POSITIVE_INFINITY;
 
   constructor(stack: Stack, tap: RealTap, { recovery = "30s", settle = "1s" }: Pick<Processes, "recovery" | "settle">) {
@@ -67,7 +78,7 @@ export class RealPace implements Pace {
       restartUs: microseconds(stack.launch.startup ?? STARTUP) + patienceUs,
       openUs: OPEN_US_MAX + this.settleUs,
       pollDivisor: 16,
-      // The budget limits them instead.
+      // The time budget limits the number of suspensions instead.
       holdsMax: Number.POSITIVE_INFINITY,
       cheapMessagesMax: 12,
       warmUpsMax: 2,
@@ -87,7 +98,7 @@ export class RealPace implements Pace {
     return this.sleep(Math.max(0, 1000 * sinceMs + durationUs - this.#stack.host.clock.wallUs()));
   }
 
-  /** Call it for every request. */
+  /** Measures the response time of a request, and returns the request. Call it for every request. */
   timed(route: string, { response, abort }: Pending): Pending {
     const times = this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 };
     const startUs = this.nowUs;
@@ -97,13 +108,16 @@ export class RealPace implements Pace {
     this.#lagUs = Math.max(this.#lagUs, times.lagUs);
     void response.then(({ status }) => {
       if (status !== null && status < 400) times.fastestUs = Math.min(times.fastestUs, this.nowUs - startUs);
-      // The handler goes on without its client.
+      // The handler keeps running after its client has gone, so allow for the route's usual response time.
       else if (status === null) this.#lagUs = Math.max(this.#lagUs, times.fastestUs % REQUEST_US_MAX);
     });
     return { response, abort };
   }
 
-  /** Also learns what the programs do after the last response or, before the first one, by themselves. */
+  /**
+   * Waits for background work. It also learns the pauses in the last route's work or, before the first request, what
+   * the programs do on their own.
+   */
   async observe(isAfterRead: boolean): Promise<void> {
     const durationUs = isAfterRead ? this.settleUs >> 2 : this.settleUs;
     const silenceUs = this.#silence();
@@ -143,7 +157,7 @@ export class RealPace implements Pace {
     const silenceUs = this.#silence();
     const startUs = this.nowUs;
     const limitUs = Math.max(TIMEOUT.usMin, TIMEOUT.factor * (this.#last.fastestUs % REQUEST_US_MAX));
-    // A is held meanwhile, and must not reach its own timeout.
+    // Request A stays suspended during this loop, so stop well before A's own timeout.
     for (let askUs = QUIET_US, idle = 0; this.nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
       if (isDone() || tap.held === null || tap.held.blocksB) return true;
       if (silenceUs() === 0) askUs = QUIET_US;
@@ -154,7 +168,8 @@ export class RealPace implements Pace {
         askUs *= 2;
         if (await (pending.length > 0 ? this.#waitsForA(pending) : this.#waitsForFile())) return true;
       }
-      // A program is also idle just after it has sent something, which the next poll shows.
+      // Require several idle polls in a row: a program is also idle just after it has sent a message, which only the
+      // next poll shows.
       idle = pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.ask("isBusy")) ? idle + 1 : 0;
       if (idle === TIMEOUT.idlePolls) break;
     }
@@ -188,7 +203,9 @@ export class RealPace implements Pace {
     return messages.filter(({ answeredAt, connection }) => answeredAt === undefined && connections.has(connection!));
   }
 
-  /** Whether B keeps asking for a lock, and gets the same refusal. */
+  /**
+   * True if request B keeps retrying a lock and gets the same refusal, more often than when it runs alone (`usual`).
+   */
   #polls(usual: readonly Message[]): boolean {
     const tap = this.#tap;
     const own = tap.messages.filter(({ who, reply }) => who === "B" && reply !== undefined);
@@ -199,7 +216,10 @@ export class RealPace implements Pace {
     return countIn(own) >= countIn(usual) + LOCK_ROUNDS;
   }
 
-  /** PHP locks the file of a session for the whole request. A short wait may be for another holder than A. */
+  /**
+   * True if a process keeps waiting for a file lock, as PHP does for a session file that another request holds. It
+   * checks twice, since a short wait may be for a holder other than the suspended request.
+   */
   async #waitsForFile(): Promise<boolean> {
     const waits = async (): Promise<boolean> => (await this.#stack.sandbox.ask("fileLockWaits")) > this.#idleWaits;
     if (!(await waits())) return false;

@@ -1,6 +1,7 @@
 /**
- * The tap for real processes. Their statements do not repeat exactly, so a hold is addressed by the statement without
- * its values, and by its occurrence. Statements that programs keep sending by themselves are no messages.
+ * The tap for real processes. Their statements do not repeat exactly, so a suspension point is identified by a
+ * statement's shape (its text without values) and its occurrence number. Statements that programs keep sending on their
+ * own, by polling, are not treated as messages.
  */
 import { SERVERS, type ServerName } from "../../servers/kinds.ts";
 import { mayWrite, type Statement } from "../../servers/kit/statement.ts";
@@ -9,30 +10,42 @@ import { type Draft, type Message, Tap } from "../episodes/tap.ts";
 import type { TappedConnection } from "../episodes/tapped-connection.ts";
 import type { Step } from "../flows/flow.ts";
 
-/** A statement from before the first request belongs to a poller if it recurs this much later, while no request runs. */
+/**
+ * A statement seen before the first request counts as polling if it recurs at least this much later, while no request
+ * runs.
+ */
 const POLL_MS_MIN = 100;
 
 export class RealTap extends Tap {
-  /** The text of a poller's statement, by its shape. */
+  /** The statements that programs send by polling, with one example for each shape (text without values). */
   readonly background: Map<string, Pick<Message, "from" | "to" | "text">> = new Map();
-  /** The longest time between two rounds of a poller. */
+  /** The longest interval seen between two rounds of a polling statement. */
   periodMs = 0;
   hasHadRequest = false;
-  /** No request is in progress, or has just ended. */
+  /** True while no request is in progress or has only just ended. */
   isIdle = false;
-  /** The shapes from before the first request, and when each was last sent. */
+  /** The shapes of the statements seen before the first request, each with the time at which it was last sent. */
   readonly #unasked: Map<string, number> = new Map();
-  /** The unusual writes that A has sent in place of one that was to be held. A retry must not hide them. */
+  /**
+   * Unusual writes that the request sent instead of the write at which it was to be suspended. They are kept so that a
+   * retry does not hide them.
+   */
   readonly detours: Message[] = [];
-  /** That of the latest request. */
+  /** The step of the latest request, to which new writes are attributed. */
   sender: Step | undefined;
-  /** By their shapes: the writes that have followed each step, and the statements that holds can address. */
+  /**
+   * The writes seen after each step's request, by their shapes. `#addressable` has the shapes at which a request can be
+   * suspended.
+   */
   readonly #writes: WeakMap<Step, Map<string, Message>> = new WeakMap();
   readonly #addressable: Set<string> = new Set();
   #traffic = 0;
   #addresses: readonly string[] = [];
   #takesAny = false;
-  /** The programs that poll in transactions. A transaction of theirs begins with its first other statement. */
+  /**
+   * The pairs "program server" that poll inside transactions. For them, BEGIN and COMMIT alone are ignored, and a
+   * transaction counts from its first statement that is not polling.
+   */
   readonly #pollers: Set<string> = new Set();
   readonly #shapes: WeakMap<Message, string> = new WeakMap();
 
@@ -61,12 +74,13 @@ export class RealTap extends Tap {
     const shape = shapeOf({ from, to, text });
     const nowMs = performance.now();
     const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
-    // Once a program has had a request, this may be its late work.
+    // Learn polling only from programs that have not had a request. In any other, this statement may be a request's
+    // late work.
     if (this.isIdle && !this.listening.has(from) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
       this.background.set(shape, { from, to, text });
       this.periodMs = Math.max(this.periodMs, apartMs);
     }
-    // A fast poller keeps the time of an earlier round.
+    // Update the time only after `POLL_MS_MIN`, so that the intervals of a fast poller add up to that threshold.
     if (apartMs > POLL_MS_MIN || (apartMs === 0 && !this.hasHadRequest)) this.#unasked.set(shape, nowMs);
     if (this.background.has(shape) && transaction !== null) this.#pollers.add(`${from} ${to}`);
     return this.background.has(shape);
@@ -91,7 +105,10 @@ export class RealTap extends Tap {
     held?.pass();
   }
 
-  /** A transaction keeps its owner, unless its connection is shared and the owner is held. */
+  /**
+   * Records a message, and attributes it to the request that began its transaction. The exception is a shared
+   * connection on which that request is suspended.
+   */
   override send(host: Host, draft: Draft, pass: (() => void) | null): Message {
     const { transaction, isHeld } = draft.connection!;
     const isOwned = transaction !== null && !isHeld && this.running.length > 1 && this.log.includes(transaction);
@@ -102,7 +119,10 @@ export class RealTap extends Tap {
     return message;
   }
 
-  /** The writes that a step sends only sometimes. Empty if it had no holds at all. */
+  /**
+   * Returns the writes that a step sends only sometimes, and that were never suspended. Empty if none of its writes
+   * could be.
+   */
   unusualWritesOf(step: Step): Message[] {
     const all = [...(this.#writes.get(step)?.values() ?? [])];
     const unusual = all.filter((each) => !this.#addressable.has(this.shapeOf(each)));
@@ -122,7 +142,7 @@ export class RealTap extends Tap {
     return true;
   }
 
-  /** `release` does that. */
+  /** Does nothing, because with real processes `release` sends the message on directly. */
   protected override passAtRelease(): void {}
 
   #addressOf(message: Message, earlier: readonly Message[]): string {
@@ -131,10 +151,13 @@ export class RealTap extends Tap {
   }
 }
 
-/** The words of a statement without its values. Their order does not count, since some languages shuffle columns. */
+/**
+ * Returns a statement's shape: its sender, its server, and its words without values. The words are sorted, since some
+ * languages shuffle columns.
+ */
 export function shapeOf({ from, to, text }: Pick<Message, "from" | "to" | "text">): string {
   const isSql = SERVERS[to as ServerName].standalone!.sql !== undefined;
-  // Of a command, only the name and the keys with a prefix are no values.
+  // In a command that is not SQL, keep only its name and the prefixes of its keys. The rest is treated as values.
   const code = isSql
     ? text.replace(/'(?:[^'\\]|\\.)*(?:'|\\?$)|\/\*.*?\*\/|\S*…$/g, " ")
     : (

@@ -1,4 +1,4 @@
-/** One running copy of an application with its servers, which executes runs of episodes one after the other. */
+/** A rig is one running copy of an application with its servers. It executes runs of episodes one after another. */
 import { EPISODES_TIME_FACTOR, episodeNumber, episodeSeed } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
@@ -50,12 +50,17 @@ export class Rig {
     });
   }
 
-  /** After such a run, its state is unknown. */
+  /**
+   * True if the last run stopped with an error. The application's state is then unknown, so the rig must not be reused.
+   */
   get isBroken(): boolean {
     return this.#runner.trouble !== null;
   }
 
-  /** A given workload has no budget. Rejects with UsageError if the application does not start. */
+  /**
+   * Executes one run. No time budget applies if the input lists its own workload. Rejects with UsageError if the
+   * application does not start.
+   */
   async execute(input: RunInput, runMsMax?: number): Promise<RunOutcome> {
     const { operations, isExhaustive } = planOf(this.#subject, input);
     const outcomes = new Map<PlannedOperation, Outcome>();
@@ -95,7 +100,9 @@ export class Rig {
     }
   }
 
-  /** Before any budget begins. */
+  /**
+   * Records the fault-free profile of the run's flow in advance, so that this does not count against any time budget.
+   */
   async #profile([first]: readonly PlannedOperation[]): Promise<void> {
     const flow = this.#subject.rules.flows.find(({ name }) => name === Object(first?.value).flow);
     if (flow === undefined || this.#baseline.profiles.has(flow)) return;
@@ -117,13 +124,14 @@ export class Rig {
       const route = step === undefined ? (operation.key ?? "") : namesOf(step).join(", ");
       lab.isOverdue = () => {
         if (isUnlimited || spentUs() < endUs) return false;
-        // A route with a finding has its verdict, and the confirmation may have used up the time.
+        // A route with a finding counts as tested even so, since the confirmation may have used up the time.
         if (group.isEssential && runner.report.findings.length === 0)
           runner.tally.onUntested(step!, "budget", `its ${group.title} did not finish within the budget`);
         else
           runner.tally.onGap({
             subject: route,
-            // The search for states has no natural end.
+            // The state search has no natural end, so running out of time there is a "limit", which does not prevent a
+            // pass.
             kind: operation.f === "search" ? "limit" : "budget",
             reason: `${operation.f === "search" ? "other states" : group.title} beyond the budget of ${budget}`,
           });
@@ -150,7 +158,7 @@ export class Rig {
   #reportLimits(): void {
     const { tally } = this.#runner;
     const { tap, stack } = this.deployment;
-    // A poller of Redis is usually the upkeep of a queue, whose jobs the episodes do follow.
+    // Polling of Redis is only a "limit": it is usually the upkeep of a queue, whose jobs the episodes do test.
     for (const { from, to, text } of tap.background.values())
       tally.onGap({
         subject: from,
@@ -164,7 +172,10 @@ export class Rig {
   }
 }
 
-/** Throws UsageError for a seed that names no run. */
+/**
+ * Returns the operations of the run that a seed names, or the input's own workload. Throws UsageError if there is no
+ * such run.
+ */
 export function planOf(
   { definition, rules }: Subject,
   { seed, workload }: RunInput,

@@ -1,4 +1,7 @@
-/** A set of namespaces with programs in it, seen from outside. All of them end with this process. */
+/**
+ * Controls a sandbox, which is a set of Linux namespaces with programs in it, from outside. All its programs end with
+ * this process.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import type { Socket } from "node:net";
@@ -11,10 +14,10 @@ import { scratchFolder } from "./scratch.ts";
 import { WAIT_MS_MAX, within } from "./time-limit.ts";
 
 export type SandboxOptions = {
-  /** Null for no isolation. */
+  /** The file system mounts of the sandbox, or null to run without isolation. */
   readonly mounts: readonly Mount[] | null;
   readonly hosts?: readonly string[];
-  /** Without isolation: the user who runs the programs. */
+  /** Without isolation: the id of the user that runs the programs. */
   readonly uid?: number | undefined;
   readonly onEvent?: (event: AgentEvent, socket: Socket | undefined) => void;
 };
@@ -45,7 +48,7 @@ export class Sandbox {
       ? ["bwrap", ...isolating, process.execPath, AGENT, "isolated", "/run"]
       : [process.execPath, agent, "plain", path.dirname(agent), ...(uid === undefined ? [] : [`${uid}`])];
     const env = { PATH: process.env["PATH"] };
-    // Detached, so that Ctrl-C reaches only this process.
+    // Detach the child, so that Ctrl-C reaches only Seedbed's own process.
     const child = spawn(command!, args, { env, cwd: "/", stdio: ["ignore", "ignore", "pipe", "ipc"], detached: true });
     this.#child = child;
     living.add(child);
@@ -53,7 +56,7 @@ export class Sandbox {
     child.stderr!.on("data", (bytes) => {
       errors += bytes;
     });
-    // The last process of the sandbox closes it.
+    // Wait for stderr to close, which happens only when the last process of the sandbox has ended.
     this.#exited = new Promise((resolve) => child.on("error", resolve).stderr!.on("close", resolve)).then(() => {
       living.delete(child);
       this.#failure = new UsageError(`The sandbox has ended: ${errors.trim() || "its first process was killed."}`);
@@ -81,7 +84,7 @@ export class Sandbox {
     });
   }
 
-  /** Rejects with TimeLimitError if there is no reply. */
+  /** Calls a command of the agent inside the sandbox. Rejects with TimeLimitError if there is no reply. */
   ask<V extends keyof Verbs>(verb: V, ...args: Parameters<Verbs[V]>): Promise<Awaited<ReturnType<Verbs[V]>>> {
     const reply = new Promise<never>((resolve, reject) => {
       if (this.#failure !== undefined) return reject(this.#failure);
@@ -91,7 +94,9 @@ export class Sandbox {
     return within(WAIT_MS_MAX, `The sandbox did not reply to "${verb}"`, reply);
   }
 
-  /** Resolves to the exit code or the signal if the program ends by itself, and never after a `kill`. */
+  /**
+   * Starts a program. Resolves to its exit code or signal when it ends by itself, and stays pending if `kill` ends it.
+   */
   run(...args: Parameters<Verbs["start"]>): Promise<number | string> {
     this.#outputs.delete(args[0]);
     const end = new Promise<number | string>((resolve) => this.#ends.set(args[0], resolve));
@@ -102,7 +107,7 @@ export class Sandbox {
     return this.#outputs.get(name) ?? "";
   }
 
-  /** For an error message: its first error, and its last lines. */
+  /** Returns lines for an error message that quote a program's first error and its last output. */
   lastOutputOf(name: string, who: string = "It"): string[] {
     const lines = excerptOf([this.outputOf(name)], OUTPUT.lines).map((line) => `  ${line}`);
     return lines.length === 0 ? [`${who} printed nothing.`] : [`${who} printed:`, ...lines];
@@ -111,7 +116,8 @@ export class Sandbox {
   async close(): Promise<void> {
     if (this.#child.connected) this.#child.disconnect();
     await within(WAIT_MS_MAX, "The sandbox did not end", this.#exited).catch(() => {
-      // Nothing more can be done about a process that outlasts this.
+      // The sandbox did not end in time. Kill and abandon it, since nothing more can be done about a process that
+      // survives SIGKILL.
       this.#child.kill("SIGKILL");
       this.#child.stderr!.destroy();
       this.#child.unref();
@@ -128,7 +134,7 @@ async function writeAgent(): Promise<string> {
   const text = fs.readFileSync(new URL(isSource ? "agent.ts" : "agent.js", import.meta.url), "utf8");
   const file = path.join(scratchFolder(), "agent.mjs");
   fs.writeFileSync(file, isSource ? (await (await import("esbuild")).transform(text, { loader: "ts" })).code : text);
-  // Before the scratch folder is removed.
+  // Prepend the listener, so that the sandboxes are killed before the scratch folder is removed.
   process.prependOnceListener("exit", () => {
     for (const child of living) child.kill();
   });

@@ -1,4 +1,4 @@
-/** Makes the definition of real processes into a scenario that campaigns can run. */
+/** Implements `processes()`, which turns the definition of real processes into a scenario that campaigns can run. */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import type { EpisodeRuns } from "../../run/episodes/episodes.ts";
@@ -78,7 +78,7 @@ export function processes(given: Processes): Scenario {
   );
 }
 
-/** Of flows with the same name, that of the earlier file counts. */
+/** Reads the flows in these files. If two flows have the same name, the one in the earlier file is used. */
 export function flowsIn(files: readonly string[]): Flow[] {
   const all = files.flatMap((file) => {
     const flows = readFlows(file, (step) =>
@@ -90,7 +90,10 @@ export function flowsIn(files: readonly string[]): Flow[] {
   return all.filter(({ name }, i) => all.findIndex((other) => other.name === name) === i);
 }
 
-/** Runs that overlap get a copy of the application each, unless they would share its files. */
+/**
+ * Returns the session that executes runs. Concurrent runs each get a copy of the application. If the copies would share
+ * its files, the runs are queued instead.
+ */
 function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<RunInput>): RealTimeSession {
   const all = new Set<Rig>();
   const idle = [] as Rig[];

@@ -1,4 +1,4 @@
-/** The one temporary folder of this process's sandboxes. It is removed however the process ends. */
+/** Manages the single temporary folder for all sandboxes of this process. It is removed however the process ends. */
 import { execFile, spawn, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import type { Socket } from "node:net";
@@ -7,11 +7,20 @@ import * as path from "node:path";
 import { promisify } from "node:util";
 import { WAIT_MS_MAX, WORK_MS_MAX, within } from "./time-limit.ts";
 
-/** Overlays leave folders without any permission, and a dying server may still create a file. */
+/**
+ * The shell command that removes a folder. It resets permissions, because overlays leave folders without any, and
+ * retries, because a dying server may still create a file.
+ */
 const REMOVAL = 'for i in 1 2 3 4 5 6 7 8; do chmod -R u+rwX "$0"; rm -rf "$0" && break; sleep 0.2; done';
-/** It holds Unix sockets, whose paths have at most 103 bytes, and overlays, whose options have separators. */
+/**
+ * Matches a usable temporary directory. It must be short, since Unix socket paths have at most 103 bytes, and free of
+ * the separators in overlay options.
+ */
 const USABLE = /^\/[\w./-]{1,40}$/;
-/** Such as the volume of a container, whose files belong to another user, and come and go. */
+/**
+ * Matches the errors of `cp` that are ignored. They occur, for example, in a container's volume, whose files belong to
+ * another user and may vanish.
+ */
 const LEFT_OUT = /: (?:Permission denied|Operation not permitted|No such file or directory)$/;
 
 let root: string | undefined;
@@ -23,7 +32,7 @@ export function scratchParent(): string {
 export function scratchFolder(): string {
   if (root === undefined) {
     const folder = fs.mkdtempSync(path.join(scratchParent(), "seedbed-real-"));
-    // Without isolation, root runs the servers as another user.
+    // Let other users enter the folder: without isolation, a root process runs the servers as another user.
     fs.chmodSync(folder, 0o711);
     const janitor = spawn("/bin/sh", ["-c", `read -r _; ${REMOVAL}`, folder], {
       cwd: "/",
@@ -40,13 +49,16 @@ export function scratchFolder(): string {
   return fs.mkdtempSync(`${root}/`);
 }
 
-/** What it leaves is removed at the end of this process. */
+/** Removes a scratch folder, and ignores failures. Anything left is removed when this process ends. */
 export async function remove(folder: string): Promise<void> {
   const removal = promisify(execFile)("/bin/sh", ["-c", REMOVAL, folder], { timeout: WAIT_MS_MAX });
   await within(WAIT_MS_MAX, `${folder} was not removed`, removal).catch(() => {});
 }
 
-/** Copies the contents of a folder into another. Links stay links. It leaves out what this user cannot read or create. */
+/**
+ * Copies the contents of a folder into another, preserving symbolic links. Files that this user cannot read or create
+ * are skipped.
+ */
 export async function copy(from: string, to: string): Promise<void> {
   const options = { env: { PATH: process.env["PATH"], LC_ALL: "C" }, maxBuffer: Number.POSITIVE_INFINITY };
   const copying = promisify(execFile)("cp", ["-a", `${from}/.`, to], { ...options, timeout: WORK_MS_MAX }).catch(

@@ -1,4 +1,7 @@
-/** The surroundings of a project's commands: private servers, the proxy before them, and a sandbox that reaches it. */
+/**
+ * The stack is the environment in which a project's commands run: private servers, the proxy in front of them, and a
+ * sandbox that reaches the proxy.
+ */
 import type { Socket } from "node:net";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -17,13 +20,15 @@ import { Sandbox } from "./sandbox.ts";
 import { inheritedVariables } from "./visible.ts";
 import type { Workspace } from "./workspace.ts";
 
-/** A project after its `prepare` commands. */
+/** The state of a project after its `prepare` commands have run. */
 export type Prepared = {
   readonly workspace: Workspace;
   readonly isIsolated: boolean;
-  /** The data of each server. Absent while it is being prepared. */
+  /**
+   * The folder with each server's saved data, by server name. Absent while the `prepare` commands are still running.
+   */
   readonly images?: ReadonlyMap<string, string | undefined>;
-  /** The servers that those commands have connected to. */
+  /** The servers that the `prepare` commands connected to. */
   readonly used?: ReadonlySet<string>;
 };
 
@@ -32,22 +37,31 @@ const LINES_MAX = 200;
 export class Stack {
   readonly launch: Launch;
   readonly prepared: Prepared;
-  /** It has a clock and timers, and connects to the servers by their names and to the programs by their ports. */
+  /**
+   * A minimal real-time host for Seedbed's own clients. It has a clock and timers, and connects to servers by name and
+   * to programs by port.
+   */
   readonly host: Host;
   readonly servers: ReadonlyMap<string, PrivateServer>;
   readonly proxy: DatabaseProxy;
-  /** Rejects when it cannot go on. All waits then stop for good, so callers race them with this. */
+  /**
+   * Rejects when the stack fails or is closed. Its timers then stop for good, so callers must race their waits with
+   * this promise.
+   */
   readonly failed: Promise<never>;
   /** The last lines that the programs have printed. */
   readonly lines: string[] = [];
   readonly gaps: Map<string, Gap> = new Map();
-  /** The ports of the programs to which they had connected themselves while a request waited. */
+  /**
+   * The programs' own ports to which they had connected while a request was waiting. This suggests a wrong server
+   * address.
+   */
   readonly selfCalls: Set<number> = new Set();
   sandbox!: Sandbox;
   readonly #life: Life;
   readonly #timers: RealTimers;
   #opening: Promise<Sandbox> | undefined;
-  /** Those that lead each program to the proxy. */
+  /** For each program, the environment variables that point it at the proxy, such as DATABASE_URL. */
   readonly #variables: Map<string, Variables> = new Map();
 
   constructor(launch: Launch, prepared: Prepared, tap?: RealTap) {
@@ -89,7 +103,7 @@ export class Stack {
       onEvent: (event, socket) => this.#onEvent(event, socket),
     });
     this.sandbox = await this.#opening;
-    // The first server comes last, so that DATABASE_URL is its own.
+    // Process the servers in reverse, so that the first server's variables, such as DATABASE_URL, take precedence.
     for (const [kind, { standalone, address }] of [...this.servers].reverse()) {
       const listen = (name: string, at: number | string): Promise<number> =>
         this.sandbox.ask("listen", `${kind} ${name}`, at).catch((error) => {
@@ -105,12 +119,12 @@ export class Stack {
     }
   }
 
-  /** What Seedbed sets for a program, before `env`. */
+  /** Returns the server variables that Seedbed sets for a program. The scenario's `env` can override them. */
   variablesOf(name: string): Variables {
     return this.#variables.get(name) ?? {};
   }
 
-  /** Resolves if the command ends by itself. */
+  /** Runs a shell command in the sandbox. Resolves to its exit code or signal if it ends by itself. */
   run(name: string, command: string, port: number): Promise<number | string> {
     const { cwd, variables } = this.prepared.workspace;
     const own: Variables = { ...inheritedVariables(), ...variables, ...this.#variables.get(name), PORT: `${port}` };

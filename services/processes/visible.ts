@@ -1,4 +1,4 @@
-/** What a project's commands see of this machine: which folders, and which variables. */
+/** Decides which of this machine's folders and environment variables a project's commands can see. */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -8,12 +8,14 @@ import type { Variables } from "../../servers/kind.ts";
 import type { Launch } from "./definition.ts";
 import { scratchParent } from "./scratch.ts";
 
-/** Some of them are links into /usr. */
+/** The system folders that every sandbox can see. Some of them may be symbolic links into /usr. */
 export const SYSTEM: readonly string[] = [
   ...["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/opt", "/nix/store"],
   "/var/lib/gems",
 ];
-/** Where package managers keep a user's packages and their own programs. Their credentials lie elsewhere. */
+/**
+ * Folders in the home directory where package managers keep packages and their own programs. They hold no credentials.
+ */
 const IN_HOME = [
   ...[".local/lib", ".local/share/gem", ".local/share/virtualenvs", ".local/share/uv", ".gem", ".m2/repository"],
   ...[".cache/pypoetry/virtualenvs", ".cache/node/corepack", ".cache/deno", ".nuget/packages", ".rustup", "go/pkg"],
@@ -46,7 +48,10 @@ const IN_HOME = [
   ],
 ];
 const STATE = ["/var/lib", "/var/cache", "/var/log", "/var/spool", "/var/opt"];
-/** These locate a toolchain. Any other variable may name a real server, or hold a secret. */
+/**
+ * Matches the environment variables that commands inherit, which locate a toolchain. Any other variable may name a real
+ * server, or hold a secret.
+ */
 const TOOLCHAIN =
   /^(?:(?:|GEM_|BUNDLE_|NODE_|PYTHON|GO|LD_LIBRARY_)PATH|(?:GEM|JAVA|CARGO|RUSTUP|VOLTA|PNPM|COREPACK)_HOME|(?:PYENV_|RBENV_|DOTNET_|GO)ROOT|(?:PYENV|RBENV)_VERSION|ASDF_DATA_DIR|VIRTUAL_ENV|CONDA_PREFIX)$/;
 const PRIVATE = /^\/(?:proc|sys|dev|run)(?:\/|$)|^\/(?:home|var|var\/lib|var\/tmp|mnt)$/;
@@ -59,7 +64,10 @@ export function inheritedVariables(): Variables {
 
 let stateFolders: readonly string[] | undefined;
 
-/** Where a program of this user may keep its state, as PHP does its sessions. A sandbox gets them empty. */
+/**
+ * Returns the folders in /var where this user's programs may keep state, such as PHP sessions. A sandbox gets empty
+ * ones.
+ */
 export function writableStateFolders(): readonly string[] {
   const own = process.getuid?.() === 0 ? [] : ["-o", "-writable"];
   const tests = ["-maxdepth", "2", "-type", "d", "(", "-perm", "-o+w", "-o", "-path", "/var/lib/php*", ...own, ")"];
@@ -75,18 +83,26 @@ export function isWithin(file: string, folder: string): boolean {
   return `${file}/`.startsWith(folder === "/" ? "/" : `${folder}/`);
 }
 
-/** Whether a folder holds more than a project or a toolchain, as a home directory does. */
+/**
+ * True if a folder must not be exposed, because it holds more than a project or a toolchain, as a home directory does.
+ */
 export function isTooWide(folder: string): boolean {
   return PRIVATE.test(folder) || [os.homedir(), scratchParent(), "/tmp"].some((each) => isWithin(each, folder));
 }
 
-/** The installation that a program or a folder of programs belongs to, as `~/.rbenv` for `~/.rbenv/shims`. */
+/**
+ * Returns the installation folder to which a program or a folder of programs belongs, such as `~/.rbenv` for
+ * `~/.rbenv/shims`. Returns `file` itself if there is none.
+ */
 export function toolchainOf(file: string): string {
   const prefix = /^(.+)\/(?:s?bin|shims|\.bin)(?:\/[^/]*)?$/.exec(file)?.[1];
   return prefix === undefined || isTooWide(prefix) || prefix.endsWith("/.local") ? file : prefix;
 }
 
-/** The project with its repository, its toolchains, and what its links and `files` lead to. */
+/**
+ * Returns the paths that a project's commands need: the project with its repository, its toolchains, the targets of its
+ * links, and `files`.
+ */
 export function visibleTo({ root, start, prepare = [], env = {}, files = [] }: Launch): string[] {
   const above = ancestorsOf(root).filter((folder) => !isTooWide(folder));
   const pathsIn = (text: string): string[] => text.match(/(?<![^\s"'=:])\/[^\s"':;&|)]+/g) ?? [];
@@ -99,7 +115,7 @@ export function visibleTo({ root, start, prepare = [], env = {}, files = [] }: L
     ...ancestorsOf(root).map((folder) => path.join(folder, "node_modules")),
     ...files,
     ...IN_HOME.map((each) => path.join(os.homedir(), each)),
-    // A virtual environment links to its interpreter.
+    // Follow the links in `bin` folders, because a Python virtual environment links to its interpreter.
     ...[...tools, ...tools.flatMap((each) => linksIn(each, /\/bin$/.test(each) && !isSystem(each) ? 1 : 0))].map(
       toolchainOf,
     ),
@@ -107,7 +123,10 @@ export function visibleTo({ root, start, prepare = [], env = {}, files = [] }: L
   ];
 }
 
-/** Those that exist, each also under its real name, without those that another one contains. */
+/**
+ * Returns the given paths that exist and may be exposed, each also under its real name. Paths inside another of them
+ * are omitted.
+ */
 export function outermost(files: readonly string[]): string[] {
   const existing = files.map((each) => path.resolve(each)).filter((each) => fs.existsSync(each));
   const usable = existing.filter((each) => !isTooWide(fs.realpathSync(each)) && isPlain(fs.statSync(each)));
@@ -123,7 +142,7 @@ function isSystem(file: string): boolean {
   return SYSTEM.some((folder) => isWithin(file, folder));
 }
 
-/** Where the links near the top of a folder lead, if that is outside of it. */
+/** Returns the targets outside of `root` of the symbolic links in its top `depthMax` levels. */
 function linksIn(root: string, depthMax: number): string[] {
   const targets: string[] = [];
   let folders = [root];
@@ -137,7 +156,7 @@ function linksIn(root: string, depthMax: number): string[] {
           targets.push(path.resolve(folder, fs.readlinkSync(path.join(folder, name))));
         return entries.filter((each) => each.isDirectory()).map(({ name }) => path.join(folder, name));
       } catch {
-        return []; // it is missing, or another user's
+        return []; // the folder is missing, or belongs to another user
       }
     });
   return targets.filter((each) => !isWithin(each, root));

@@ -1,4 +1,7 @@
-/** The files of a project as its commands see them. No change reaches the originals. */
+/**
+ * Provides the files of a project as its commands see them, through overlays or a copy. No change reaches the
+ * originals.
+ */
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -14,13 +17,22 @@ import { demandUnix } from "../../runtime/files/platform.ts";
 export type Workspace = {
   readonly cwd: string;
   readonly variables: Variables;
-  /** With overlays, each sandbox begins with the files that the preparing one has left. All sandboxes share a copy. */
+  /**
+   * True if all sandboxes share one copy of the project. With overlays it is false, and each sandbox begins with the
+   * files that the `prepare` commands left.
+   */
   readonly isCopy: boolean;
-  /** Null without isolation. */
+  /**
+   * Returns the mounts for a new sandbox, or null without isolation. `isPreparing` keeps the changes for later
+   * sandboxes.
+   */
   mountsFor(isPreparing: boolean): Mount[] | null;
 };
 
-/** Throws UsageError before anything is run. */
+/**
+ * Creates the workspace of a project. Throws UsageError, before any command runs, if its folders are unusable or cannot
+ * be isolated.
+ */
 export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<Workspace> {
   demandUnix("A test of real processes");
   const { root, files = [] } = launch;
@@ -35,7 +47,8 @@ export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<
   const visible = withSystem(wanted);
   const overlaid = visible.filter(canOverlay);
   const fixed = visible.filter((each) => !overlaid.includes(each));
-  // A repository may have other mounts in it, where the project itself has none.
+  // The enclosing repository may contain other mounts, which prevent an overlay. The project's own folder may still
+  // allow one.
   if (fixed.some((each) => each !== root && isWithin(root, each)) && canOverlay(root)) overlaid.push(root);
   const isCopy = !overlaid.some((each) => isWithin(root, each));
   const empty = ["/tmp", os.homedir()].filter((each) => each !== "/");
@@ -47,7 +60,7 @@ export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<
   const copies = isCopy ? empty.map((at) => bound("--bind", scratchFolder(), at)) : [];
   for (const at of isCopy ? [root, ...files].filter((each) => fs.statSync(each).isDirectory()) : [])
     copies.push(bound("--bind", await copied(at, scratchFolder()), at));
-  // A repository may lie in a system folder, which is too large to search.
+  // Search only the wanted folders for sockets. They may lie inside a system folder, which is too large to search.
   const sockets = socketsIn(outermost(wanted).filter((each) => fixed.some((folder) => isWithin(each, folder))));
   const mountsFor = (isPreparing: boolean): Mount[] => [
     ...fixed.flatMap((each) => readOnly(each, sockets)),
@@ -63,7 +76,7 @@ export async function workspaceOf(launch: Launch, isIsolated: boolean): Promise<
 async function unisolated(root: string): Promise<Workspace> {
   const parent = scratchFolder();
   const cwd = await copied(root, path.join(parent, path.basename(root)));
-  // They may name a real database.
+  // Remove the .env files from the copy, since they may name a real database.
   for (const name of fs.readdirSync(cwd))
     if (/^\.env(?:\.|$)/.test(name) && !fs.lstatSync(path.join(cwd, name)).isDirectory())
       fs.rmSync(path.join(cwd, name));

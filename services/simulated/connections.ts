@@ -1,9 +1,11 @@
-/** The outgoing connections of one boot: routes them, and notices when the other end is unreachable. */
+/**
+ * Tracks the outgoing connections of a program during one boot. It routes them, and notices when a peer is unreachable.
+ */
 import { SERVERS } from "../../servers/kinds.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
 import type { Layout } from "../layout.ts";
 
-/** A program reacts to a lost connection within this time. */
+/** A program that exits within this time after losing a connection is assumed to have exited because of that loss. */
 const REACTION_US = 1_000_000;
 /** SQLSTATEs with which Postgres ends a connection. */
 const DISCONNECTED = /^(?:57P0\d|25P03|08\w{3})$/;
@@ -11,10 +13,10 @@ const PROGRAMMING_ERRORS = ["TypeError", "ReferenceError", "SyntaxError", "Range
 
 export class Connections {
   readonly net: Net;
-  /** The other nodes that it has tried to connect to. */
+  /** The names of the other nodes that the program has tried to connect to. */
   readonly peers: Set<string> = new Set();
   readonly #host: Host;
-  /** Those that wait for a response, or to be established. */
+  /** The connections that are waiting for a response, or to be established. */
   readonly #waiting: Set<object> = new Set();
   readonly #open: Set<object> = new Set();
   #heardUs = Number.NEGATIVE_INFINITY;
@@ -42,24 +44,24 @@ export class Connections {
     this.net = { ...host.net, connect };
   }
 
-  /** Whether another node has sent anything. */
+  /** True if the program has received any data on a connection to another node. */
   get hasHeard(): boolean {
     return this.#heardUs > Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether a connection is open or being opened, and no server has sent anything for this long. */
+  /** True if a connection is open or being opened, and no server has sent anything for `durationUs`. */
   isSilentFor(durationUs: number): boolean {
     return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#heardUs >= durationUs;
   }
 
-  /** Whether it has lost a connection, and has none left. */
+  /** True if the program has lost a connection, and has none left. */
   get isCutOff(): boolean {
     return this.#open.size === 0 && this.#lostUs > Number.NEGATIVE_INFINITY;
   }
 
   /**
-   * Whether an unreachable host explains that the program ends now, with this uncaught error or none. `isKnownLost`: the
-   * caller knows of one that the connections may not show.
+   * True if an unreachable host explains why the program ends now. `error` is its uncaught error, if any. `isKnownLost`
+   * means that the caller knows of an unreachable host, which the connections may not show.
    */
   explains(isKnownLost: boolean, error?: unknown): boolean {
     const isLost = isKnownLost || this.#host.clock.monotonicUs() - this.#lostUs <= REACTION_US;
@@ -79,13 +81,17 @@ export class Connections {
   ): ConnectionHandlers {
     this.#waiting.delete(token);
     let isEnding = false;
-    /** The end of what the server has sent, or its farewell. */
+    /**
+     * The last bytes that the server has sent, in which to look for its shutdown notice (`farewell`). Once found, that
+     * notice.
+     */
     let tail = "";
     let heardUs = 0;
     const ending = (act: () => void) => (): void => {
       isEnding = true;
       this.#open.delete(token);
-      // A program that gives up on a response has timed out.
+      // If the program closes a connection while it awaits a response, it has timed out, so the connection counts as
+      // lost.
       if (this.#waiting.has(token)) this.#lose(token);
       act();
     };
@@ -97,7 +103,8 @@ export class Connections {
       },
       end: () => {
         isEnding = true;
-        // A client that misses heartbeats ends its connection.
+        // A client ends its connection when it misses the server's heartbeats, so an end after a silence counts as a
+        // loss.
         if (farewell !== undefined && this.#host.clock.monotonicUs() - heardUs > REACTION_US) this.#lose(token);
         connection.end();
       },
@@ -137,7 +144,7 @@ export class Connections {
   }
 }
 
-/** The host with some of its members replaced. */
+/** Returns a view of the host with some of its members replaced. */
 export function hostWith(host: Host, members: Partial<Host>): Host {
   return Object.create(host, Object.getOwnPropertyDescriptors(members)) as Host;
 }

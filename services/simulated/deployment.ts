@@ -1,4 +1,4 @@
-/** An application on simulated hosts, as episodes use it. */
+/** The `Deployment` through which episodes control an application on simulated hosts. */
 import type { Store } from "../../servers/store.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
@@ -20,7 +20,7 @@ export type SimulatedParts = SqlContext & {
   readonly control: Control;
   readonly jobs: Jobs;
   readonly jobNames: readonly string[];
-  /** The program of a spare replica, if the scenario allows one. */
+  /** Returns the program for a temporary second replica of a node. Null if the scenario allows no such replica. */
   readonly spareOf: ((node: Node) => Program) | null;
   readonly tap: Tap;
   readonly settleUs: number;
@@ -31,7 +31,7 @@ export class SimulatedDeployment implements Deployment {
   readonly pace: SimulatedPace;
   readonly setSpare?: (step: Step | null) => void;
   readonly #parts: SimulatedParts;
-  /** The programs, with the spare replica while it runs. */
+  /** The nodes that run programs, including the temporary second replica while it runs. */
   #nodes: readonly Node[];
 
   constructor(parts: SimulatedParts) {

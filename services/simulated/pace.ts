@@ -1,4 +1,7 @@
-/** In simulated time, waiting is free, silence shows that a program waits, and an execution can be repeated exactly. */
+/**
+ * The `Pace` of episodes in simulated time. There, waiting is free, silence shows that a program is blocked or done,
+ * and an execution can be repeated exactly.
+ */
 import type { Host } from "../../sim/host.ts";
 import { type Pace, type PaceLimits, type PaceRules, until } from "../episodes/pace.ts";
 import type { Tap } from "../episodes/tap.ts";
@@ -6,7 +9,7 @@ import type { JobSteps } from "../jobs/job-steps.ts";
 
 type Parts = { readonly host: Host; readonly tap: Tap; readonly settleUs: number; readonly timeoutUs: number };
 
-/** The programs are done when they have sent nothing for this long. */
+/** The programs count as done when they have sent nothing for this long. */
 const QUIET_US = 100_000;
 const BUSY_US_MAX = 1_000_000;
 
@@ -61,7 +64,7 @@ export class SimulatedPace implements Pace {
     }
   }
 
-  /** The waits of `confirmsSlowly` include this one. */
+  /** Does nothing: with `confirmsSlowly`, a confirmation already waits long enough for programs that poll. */
   async untilPolled(): Promise<void> {}
 
   async untilBlocked(isDone: () => boolean): Promise<boolean> {

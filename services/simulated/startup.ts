@@ -1,22 +1,29 @@
 /**
- * Many programs exit if a server does not respond while they start, and leave the retry to their process manager. Such
- * an exit is no failure. A program that cannot start for another reason exits again after the faults, and fails then.
+ * Recognizes exits that a fault caused during startup. Many programs exit if a server does not respond while they
+ * start, and leave the retry to their process manager, so such an exit is no failure. A program that cannot start for
+ * another reason exits again after the faults, and fails the run then.
  */
 import type { Control } from "../../sim/control.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { familyOf } from "../../nemesis/kinds/registry.ts";
 import type { Connections } from "./connections.ts";
 
-/** A restarted server rejects requests until it has recovered its data. */
+/**
+ * How long after its end a fault still counts as disturbing a start. A restarted server rejects requests until it has
+ * recovered its data.
+ */
 const RECOVERY_US = 2_000_000;
 
 export type StartupRules = {
   readonly control: Control;
-  /** The scenario's `startup`. */
+  /** How long a program may take to start: the scenario's `startup` option. */
   readonly durationUs: number;
 };
 
-/** Call it at the boot. The result returns whether the program is still starting, and a fault has hit what it needs. */
+/**
+ * Call it when a program boots. Returns a function that tells whether the program is still starting, and a fault has
+ * affected the network or a host that it needs.
+ */
 export function watchStartup(
   { control, durationUs }: StartupRules,
   name: string,
@@ -31,7 +38,7 @@ export function watchStartup(
     return injectedFaults(control).some(
       ({ kind, hosts, endUs }) =>
         endUs + RECOVERY_US >= bootUs &&
-        // The program's own pause makes its connect timeout expire.
+        // A pause of the program itself counts too, because it makes the program's connect timeout expire.
         (familyOf(kind) === "network" || hosts.some((host) => peers.has(host) || (host === name && kind === "pause"))),
     );
   };

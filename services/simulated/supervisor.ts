@@ -1,7 +1,7 @@
 /**
  * Runs the hosts of an application as a process manager would: servers first, then the setup, then the programs. A
- * program that ends because another host is unreachable is restarted, each time later, and so is one whose start hangs
- * on a silent server. Any other end fails the run.
+ * program is restarted with backoff if it exits because another host is unreachable, or if its start hangs on a silent
+ * server. Any other exit fails the run.
  */
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards/guards.ts";
@@ -37,39 +37,49 @@ import { Outbox } from "../flows/mail.ts";
 
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };
-/** As a startup probe would. Without it, a half-open connection blocks a program without timeouts forever. */
+/**
+ * A program whose server is silent for this long during its start is restarted, as a startup probe would do. Otherwise
+ * a half-open connection would block a program without timeouts forever.
+ */
 const START_US_MAX = 30_000_000;
 const SETUP_BYTES_MAX = 4 * MIB;
-/** Begins the part of a migration that undoes it, in the files of dbmate, goose and node-pg-migrate. */
+/**
+ * Matches the comment that begins the rollback part of a migration file, as dbmate, goose and node-pg-migrate write it.
+ */
 const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose down|\+migrate down|down migration)\b/im;
 
-/** One for each run. File names are absolute. */
+/** Starts and restarts the hosts of an application during one run. All file names must be absolute. */
 export class Supervisor {
-  /** Null where no faults are injected. */
+  /** The rules for tolerating exits that a fault causes during startup. Null in runs without random faults. */
   startup: StartupRules | null = null;
-  /** Null without a host of outside services. */
+  /** The emulator of outside HTTP services, or null if the application has no such host. */
   readonly outside: OutsideService | null;
   readonly outbox: Outbox = new Outbox();
-  /** If set, a program that ends by itself is restarted and reported here, and does not fail the run. */
+  /**
+   * If set, this is called when a program exits by itself. The program is restarted, and the exit does not fail the
+   * run.
+   */
   onEnd: ((name: string, reason: string) => void) | null = null;
-  /** Of the programs that have booted. */
+  /** The file systems of the programs that have booted, by node name. */
   readonly disks: Map<string, FileSystem> = new Map();
   readonly #layout: Layout;
   readonly #setup: readonly SetupStep[];
-  /** The nodes that have been ready. */
+  /** The nodes that have become ready. A node stays in this set when it crashes. */
   readonly #ready: Set<string> = new Set();
   readonly #backoffUs: Map<string, number> = new Map();
-  /** The nodes whose next boot waits for its backoff. */
+  /** The nodes whose next boot must first wait for their backoff. */
   readonly #backingOff: Set<string> = new Set();
   readonly #channels: readonly string[];
   readonly #programChannels: readonly string[];
   readonly #template: Template | undefined;
   #setupDone: number;
   #migrationsDone = 0;
-  /** The node that runs the next migration of an upgrade, until it boots again. */
+  /** The node that is running a migration of an upgrade, or null. It is cleared when that node boots again. */
   #migrator: string | null = null;
 
-  /** `channels`: what is observed of the servers with Seedbed's SQL engine, and of the programs. */
+  /**
+   * `channels` names the diagnostics channels to observe, on the servers with Seedbed's SQL engine and on the programs.
+   */
   constructor(
     layout: Layout,
     setup: readonly SetupStep[],
@@ -95,7 +105,7 @@ export class Supervisor {
     return this.#setupDone;
   }
 
-  /** Why the application is not ready, for a failure's message. */
+  /** Describes why the application is not ready yet, for a failure message. */
   get pending(): string {
     if (this.#setupDone < this.#setup.length)
       return `${path.basename(fileOf(this.#setup[this.#setupDone]!))} has not finished`;
@@ -105,7 +115,10 @@ export class Supervisor {
       .join(", ");
   }
 
-  /** `migrations` is given for the version to which a program is upgraded. */
+  /**
+   * Returns the program that a node runs, under supervision. `migrations` is given only for the new version in an
+   * upgrade.
+   */
   programOf(
     node: Node,
     dns: NonNullable<GuestOptions["dns"]> = this.#layout.dns,
@@ -123,7 +136,7 @@ export class Supervisor {
       };
     }
     const { entry, argv = [], files = [], preload = [], seesProject = true } = definition;
-    // A spare replica is the second one.
+    // A spare replica is not in the layout, so `findIndex` returns -1, and it gets the replica number 1.
     const index = Math.abs(this.#layout.replicasOf(node.group).findIndex((each) => each.name === name));
     const env = Object.fromEntries(
       Object.entries(definition.env ?? {}).map(([key, value]) => [key, value === "$replica" ? String(index) : value]),
@@ -146,7 +159,7 @@ export class Supervisor {
     return (host) => {
       this.disks.set(name, systemCallsOf(host.disk).fileSystem);
       if (this.#migrator === name) this.#migrator = null;
-      // The invariants wait for the new version, which may migrate the data as it starts.
+      // Make the invariants wait until the new version is ready, since it may migrate the data as it starts.
       if (migrations !== undefined) this.#ready.delete(name);
       const start = (): void | Promise<void> => {
         const step = steps[this.#setupDone];
@@ -185,7 +198,7 @@ export class Supervisor {
     }
     const [, database] = sqliteHostOf(this.#layout.hosts) ?? [];
     if (database !== undefined) return (host) => endStep(host, file, executeOnSqlite(host, database, scriptIn(file)));
-    const [name, definition] = serverFor("sql", this.#layout.hosts)!; // an .sql file needs one
+    const [name, definition] = serverFor("sql", this.#layout.hosts)!; // validation ensures that an .sql file has a server
     const sql = scriptIn(file);
     const server = this.#layout.server(name);
     const scripts = (): string[] =>
@@ -227,7 +240,7 @@ export class Supervisor {
     const probeLater = (): Timer =>
       host.timers.after(START_US_MAX, () => {
         if (connections.isSilentFor(START_US_MAX)) restartLater("it waited too long for its server while starting");
-        // One that only logs the error has nothing left to do, so under Node it would exit.
+        // A program that only logs its connection error has nothing left to do, so under real Node it would exit.
         else if (connections.isCutOff) restartLater("it could not reach its server");
         else probe = probeLater();
       });
@@ -273,8 +286,9 @@ export class Supervisor {
 }
 
 /**
- * Where `npm start` would run the program, or a script of its setup. In a workspace that is below /app, which also holds
- * the shared packages. A tool in node_modules runs where the program does, and as the program it runs in `root`.
+ * Returns the root and working directory in which `npm start` would run the program, or a setup script. In a workspace,
+ * the directory is below /app, which also holds the shared packages. A setup tool in node_modules runs where the
+ * program does. If the program itself is such a tool, it runs in `root`.
  */
 function placeOf(file: string, { entry, root }: ProgramHost): Pick<GuestOptions, "root" | "cwd"> {
   if (root !== undefined && isInPackages(entry) && isInPackages(file)) return { root, cwd: GUEST_ROOT };

@@ -1,6 +1,6 @@
 /**
- * The process that makes a template: reads a TemplateRequest as JSON on stdin. It writes no manifest if a server could
- * not serve the setup, which a run then reports.
+ * The child process that builds a template (the databases' contents after the setup). It reads a TemplateRequest as
+ * JSON on stdin. It writes no manifest if a server could not serve the setup, which a later run then reports.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -18,7 +18,9 @@ import { Layout } from "../layout.ts";
 import { Supervisor } from "./supervisor.ts";
 import { hashOfPaths, MANIFEST, type Manifest, SETUP_HOST, type TemplateRequest } from "./template.ts";
 
-/** Seeded rows lie in the past of every run. */
+/**
+ * How much earlier than a normal run the setup's clock starts, so that the timestamps of seeded rows lie in the past.
+ */
 const EARLIER_US = 3_600_000_000;
 const STEP_US = 100_000;
 const SETUP_US_MAX = 60_000_000;
@@ -28,7 +30,10 @@ const { hosts, setup, folder } = JSON.parse(fs.readFileSync(0, "utf8")) as Templ
 const layout = new Layout(hosts);
 const installed = layout.nodes.filter(({ definition }) => isReal(definition)).map(({ name }) => name);
 
-/** Runs up to `count` steps, and saves the images if all of them belong in a template. Null if a server refused. */
+/**
+ * Runs up to `count` setup steps, and saves the servers' data if all of them can be part of a template. Returns null if
+ * a server could not serve a step.
+ */
 function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> | null> {
   return withNodeEngine({}, async (engine) => {
     const clocks = { epochUs: EPOCH_US - EARLIER_US };
@@ -44,7 +49,8 @@ function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> |
     const watched =
       (program: Program): Program =>
       (host) => {
-        // Each step has a boot of its own.
+        // Each setup step runs in a boot of its own, so check here whether the previous step failed or changed anything
+        // but the installed servers.
         isOver ||=
           !isPure || control.host(SETUP_HOST).disk.usedBytes > 0 || supervisor.stepsDone < host.boot.incarnation - 1;
         if (!isOver) steps = supervisor.stepsDone;
@@ -79,7 +85,7 @@ function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> |
 }
 
 let made = await runSteps(setup.length);
-// The step after the last good one has left its traces.
+// A step that cannot be part of the template may have changed the data, so run the setup again without it.
 for (let count = setup.length; made !== null && made.steps > 0 && made.steps < count; ) {
   count = made.steps;
   made = await runSteps(count);

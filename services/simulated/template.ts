@@ -1,6 +1,6 @@
 /**
- * Templates: the data of an application's real servers after its setup. The setup runs once, in a
- * simulation of its own, so a run is the same whether it made the template or found it.
+ * A template is the data of an application's installed servers after its setup, cached on disk. The setup runs once, in
+ * a separate simulation, so a run is the same whether it built the template or found it in the cache.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -25,11 +25,14 @@ import { forgettable } from "../../runtime/user-code/reload.ts";
 import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 export type Template = {
-  /** How many of the first steps it holds. A step that fails or changes anything else runs in every run, as do later ones. */
+  /**
+   * How many of the first setup steps the template includes. A step that fails, or changes anything but the installed
+   * servers, runs in every run instead, as do all later steps.
+   */
   readonly steps: number;
-  /** Has a directory for each server. */
+  /** The template's folder, which has a directory for each server. */
   readonly folder: string;
-  /** The hashes of the steps, as `host.identify` takes them. */
+  /** The hashes of the setup steps' code by name, which runs pass to `host.identify`. */
   readonly programs: { readonly [name: string]: string };
 };
 
@@ -39,21 +42,27 @@ export type TemplateRequest = {
   readonly folder: string;
 };
 
-/** The file MANIFEST, which is written last. `hash` is that of `files`. */
+/**
+ * The contents of a template's manifest file, which is written last. `files` are the inputs of the setup, and `hash` is
+ * their hash.
+ */
 export type Manifest = Omit<Template, "folder"> & { readonly files: readonly string[]; readonly hash: string };
 
 export const MANIFEST = "template.json";
-/** Runs the steps. No host of an application can have this name. */
+/** The name of the host that runs the setup steps for a template. No host of an application can have this name. */
 export const SETUP_HOST = "the setup";
 const FORMAT = 1;
-/** A template that no process has opened for this long is removed when another is made. */
+/** A template that no process has opened for this long is removed when another template is built. */
 const UNUSED_MS_MAX = 86_400_000;
 const BUILD_MS_MAX = 300_000;
 
-/** As with the code of guests, the files are read once for the process. */
+/** Caches the templates of this process. As with the code of guest programs, their files are read only once. */
 const known = forgettable(new Map<string, Template | undefined>());
 
-/** Undefined if no step belongs in one. File names are absolute. */
+/**
+ * Returns the template for a setup, and builds it if necessary. Undefined if no step can be part of one. File names
+ * must be absolute.
+ */
 export function templateOf(layout: Layout, setup: readonly SetupStep[]): Template | undefined {
   if (setup.length === 0 || !layout.nodes.some(({ definition }) => isReal(definition))) return undefined;
   const hosts = hostsForSetup(layout);
@@ -63,7 +72,9 @@ export function templateOf(layout: Layout, setup: readonly SetupStep[]): Templat
   return known.get(key);
 }
 
-/** Of the contents of files, the names in directories, and the absence of the rest. */
+/**
+ * Returns a hash of these paths: the contents of files, the names in directories, and the absence of any missing path.
+ */
 export function hashOfPaths(files: readonly string[]): string {
   const hash = createHash("sha256");
   for (const file of files) {
@@ -79,14 +90,17 @@ export function hashOfPaths(files: readonly string[]): string {
   return hash.digest("hex");
 }
 
-/** Without what the setup cannot see, which `try` learns bit by bit. */
+/**
+ * Returns the hosts reduced to what the setup can see. `seedbed try` changes the other fields as it learns about the
+ * application, which must not invalidate the template.
+ */
 function hostsForSetup({ nodes, programs }: Layout): Application["hosts"] {
   const entries = nodes.flatMap(({ group, definition }): [string, Application["hosts"][string]][] => {
-    // A step that calls an outside service belongs in no template, whatever the response.
+    // The responses of outside services do not matter here, since a step that calls one is never part of a template.
     if (isOutside(definition)) return [[group, { server: "http", guesses: true, at: definition.at ?? [] }]];
     if (isServer(definition)) return [[group, definition]];
     const { entry, env = {}, files = [], root, at, port } = definition;
-    const address = at === undefined ? {} : { at, port: port! }; // `at` needs a port
+    const address = at === undefined ? {} : { at, port: port! }; // validation ensures that a program with `at` has a port
     if (group !== programs[0]!.group) return at === undefined ? [] : [[group, { entry, ...address }]];
     return [[SETUP_HOST, { entry, env, files, ...(root === undefined ? {} : { root }), ...address }]];
   });

@@ -1,11 +1,11 @@
-/** Summaries of what a request did. They steer the search, and decide no verdict. */
+/** Summarizes what a request did. The summaries only steer the search for conflicting states, and decide no verdict. */
 import { updatesOf } from "../../../checkers/states/change.ts";
 import { leavesOf } from "../../discovery/accounts.ts";
 import { footprintOf, isFiles, isWriting } from "../footprints.ts";
 import type { Profile } from "../profile.ts";
 import { SYMBOL } from "./rivals.ts";
 
-/** The status, the words of a refusal, and how many rows have changed. */
+/** Returns a key for a request's outcome: its status, the words of any refusal, and how many rows it changed. */
 export function outcomeOf({ sent: { response }, works, change }: Profile): string {
   const words = works || response!.status === null ? [] : response!.text.match(/(?<![\w-])[a-z_]{5,}(?![\w-])/gi);
   const counts = change.changed.map(({ collection, added, removed }) => [
@@ -16,13 +16,19 @@ export function outcomeOf({ sent: { response }, works, change }: Profile): strin
   return JSON.stringify([response!.status, words, counts]);
 }
 
-/** The outcome, and the flags and states that it has stored: a full course may put a student on a waiting list. */
+/**
+ * Returns a key for a request's outcome and the flags and enum values that it stored. These can differ with equal
+ * outcomes, as when a full course puts a student on a waiting list.
+ */
 export function behaviourOf(profile: Profile): string {
   const values = profile.change.changed.flatMap(({ added }) => leavesOf(added)).map(({ value }) => String(value));
   return outcomeOf(profile) + [...new Set(values.filter((each) => SYMBOL.test(each)))].join();
 }
 
-/** The status, the kinds of statements, and the kinds of changes. Values and the rounds of a loop do not count. */
+/**
+ * Returns a key for the code path that a request took: its status, kinds of statements, and kinds of changes. Values
+ * and the number of loop iterations are ignored.
+ */
 export function codePathOf({ status, messages, change }: Profile): string {
   const statements = messages
     .filter(({ statement }) => statement.role === "data")
@@ -34,12 +40,12 @@ export function codePathOf({ status, messages, change }: Profile): string {
   return JSON.stringify([status, [...new Set(statements)].sort((x, y) => (x < y ? -1 : 1)), changes]);
 }
 
-/** The rows that it has updated or deleted, as they were. */
+/** Returns a key for the previous contents of the rows that a request updated or deleted. */
 export function overwrittenBy({ change }: Profile): string {
   return JSON.stringify(change.changed.flatMap(({ removed }) => removed));
 }
 
-/** Whether another request can come between a check and a write. */
+/** True if the request is not atomic, so that another request could run between its check and its write. */
 export function isDivisible({ messages, change }: Profile): boolean {
   const statements = messages.map(({ statement }) => statement).filter(({ role }) => role === "data");
   return (
@@ -49,7 +55,10 @@ export function isDivisible({ messages, change }: Profile): boolean {
   );
 }
 
-/** Whether repeating it may reach a limit: it counts, adds rows or entries, or changes a number that is no time. */
+/**
+ * True if repeating the request may reach a limit: it counts rows, adds rows or entries, or changes a number that is
+ * not a timestamp.
+ */
 export function accumulates({ change, messages }: Profile): boolean {
   const numbersIn = (row: Parameters<typeof leavesOf>[0]): string =>
     leavesOf(row)
@@ -65,7 +74,7 @@ export function accumulates({ change, messages }: Profile): boolean {
   );
 }
 
-/** The replies that it got before its first write. */
+/** Returns a key for the replies that a request got to its queries before its first write. */
 export function checksOf({ messages }: Profile): string {
   return messages
     .slice(0, Math.max(0, messages.findIndex(isWriting)))

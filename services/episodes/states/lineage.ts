@@ -1,4 +1,7 @@
-/** Which earlier steps a request depends on, and how to copy or exchange the objects and accounts that they create. */
+/**
+ * Determines which earlier steps the request under test (A) depends on, and copies or swaps the objects and accounts
+ * that those steps create.
+ */
 import { isSetup, namesOf, referencesOf } from "../../flows/flow.ts";
 import { cookiesOf } from "../../flows/session.ts";
 import { isFiles, uses } from "../footprints.ts";
@@ -9,13 +12,13 @@ export class Lineage {
   readonly steps: readonly Move[];
   readonly a: Move;
   readonly profiles: readonly Profile[];
-  /** The steps that A depends on, or whose data it uses, unless they are about other objects. */
+  /** The steps that request A depends on or whose data it uses, except those about other objects of the same kind. */
   readonly relevant: readonly Move[];
-  /** For each account, its sign-up and then the steps that give it credentials. */
+  /** For each account, its sign-up step followed by the steps that give it credentials. */
   readonly accounts: readonly (readonly Move[])[];
   readonly #ancestors: Map<Move, ReadonlySet<Move>> = new Map();
 
-  /** `steps` precede A. `flow` and `profiles` are by origin. */
+  /** `steps` are the steps sent before request `a`. `flow` and `profiles` are indexed by a step's `origin`. */
   constructor(steps: readonly Move[], a: Move, flow: readonly Move[], profiles: readonly Profile[]) {
     this.steps = steps;
     this.a = a;
@@ -40,7 +43,10 @@ export class Lineage {
     this.relevant = steps.filter((each) => needed.has(each));
   }
 
-  /** A with one of its objects or accounts exchanged for another of that kind. The sender stays. */
+  /**
+   * Returns variants of `move` in which one of request A's objects or accounts is replaced by another of the same kind.
+   * The sender stays the same.
+   */
   exchanged(move: Move): Move[] {
     return this.steps
       .filter((each) => this.ancestorsOf(this.a).has(each))
@@ -51,7 +57,7 @@ export class Lineage {
       .filter((each) => formOf(each) !== formOf(move));
   }
 
-  /** The relevant steps that create something which a later one names, the latest first. */
+  /** The relevant steps that create an object to which a later step refers, latest first. Accounts are excluded. */
   get objects(): Move[] {
     const isNamed = (move: Move): boolean =>
       [...this.relevant, this.a].some((each) => each !== move && this.ancestorsOf(each).has(move));
@@ -61,7 +67,10 @@ export class Lineage {
       .reverse();
   }
 
-  /** By references, shared words and cookies. It includes the step itself. */
+  /**
+   * Returns the step itself and all earlier steps that it depends on, through references, shared identifiers or
+   * cookies.
+   */
   ancestorsOf(move: Move): ReadonlySet<Move> {
     if (!this.#ancestors.has(move)) {
       const earlier = this.#before(move);
@@ -75,13 +84,16 @@ export class Lineage {
     return this.#ancestors.get(move)!;
   }
 
-  /** The words that no earlier step has. */
+  /** Returns the identifiers in a step, such as `$id` values, that no earlier step contains. */
   ownWords(move: Move): string[] {
     const known = this.#before(move).flatMap(wordsIn);
     return wordsIn(move).filter((word) => !known.includes(word));
   }
 
-  /** Repeats `roots` with new values, and what depends on them except for `shared`. The copy of A comes last. */
+  /**
+   * Returns copies of the `roots` steps with new values, and of the steps that depend on them except for `shared`. The
+   * last element is the copy of request A.
+   */
   forked(roots: readonly Move[], shared: readonly Move[], tag: string): Move[] {
     const entries = this.accounts.flat();
     const kept = shared.flatMap((each) => [...this.ancestorsOf(each)]).filter((each) => !entries.includes(each));
@@ -102,7 +114,10 @@ export class Lineage {
     });
   }
 
-  /** The request from each other account: as it is, and with the two accounts exchanged in its path and body too. */
+  /**
+   * Returns the request as sent by each other account, in two forms: with the two accounts also swapped in its path and
+   * body, and with those unchanged.
+   */
   mirrored(move: Move): Move[] {
     const credentials = this.ancestorsOf({ ...move, request: "", body: null });
     const own = this.accounts.find(([root]) => credentials.has(root!));
@@ -123,7 +138,8 @@ export class Lineage {
   }
 
   #setsCookie({ origin }: Move): boolean {
-    // A rolling session sets its cookie again in every response.
+    // Count only cookies that the request did not send, since a rolling session sets its cookie again in every
+    // response.
     const { request } = this.profiles[origin]!.sent;
     return newCookiesOf(this.profiles[origin]!).some((value) => !request!.headers["cookie"]?.includes(value));
   }
@@ -137,7 +153,7 @@ export function areAlike(one: Move, other: Move): boolean {
   return one.route === other.route && namesOf(one).join() === namesOf(other).join();
 }
 
-/** Exchanges what the two steps of each pair have created. */
+/** Returns the renaming that swaps the names and identifiers of the two steps in each pair. */
 export function exchanging(pairs: readonly (readonly [Move, Move])[]): Renaming {
   const renaming = new Map<string, string>();
   for (const pair of pairs) {

@@ -1,22 +1,22 @@
-/** Rewrites the steps of a flow: their values, and the objects and accounts that they name. */
+/** Rewrites the steps of a flow for the state search: their values, and the objects and accounts that they refer to. */
 import type { PlainJson } from "../../../checkers/history.ts";
 import { type Leaf, leavesOf } from "../../discovery/accounts.ts";
 import { REFERRING } from "../../discovery/values.ts";
 import type { Step } from "../../flows/flow.ts";
 
-/** A step that the search sends. `origin` is the index of the step that it was made from. */
+/** A step that the state search sends. `origin` is the index of the flow's step from which it was derived. */
 export type Move = Step & { readonly name: string; readonly route: string; readonly origin: number };
 
-/** Replacements for the results of `nameOf` and `wordsIn`. */
+/** Maps the reference prefixes (`nameOf`) and identifiers (`wordsIn`) in a step to their replacements. */
 export type Renaming = ReadonlyMap<string, string>;
 
-/** A value that identifies something: a word with `$id`, or the name in a mail address. */
+/** Matches an identifier in a request: a word that ends in `$id`, or the local part of a mail address. */
 const WORD = /(?<![\w\\])(?:\w+\$id\b|\w+(?=@))|(?<=["/=-])\$id\b/g;
 const NAME_OR_WORD = new RegExp(`\\{\\{[\\w-]+\\.|${WORD.source}`, "g");
 const DATE = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d)?/;
 export const DAY_MS = 86_400_000;
 
-/** How a reference to the step begins. */
+/** Returns the prefix of references to this step, such as "{{login.". */
 export function nameOf({ name }: Move): string {
   return `{{${name}.`;
 }
@@ -31,12 +31,15 @@ export function renamed(move: Move, renaming: Renaming): Move {
   return { ...move, ...(JSON.parse(text) as Step) };
 }
 
-/** Letters, since a name may not begin with a digit. */
+/** Encodes a number in letters, to make names unique. Digits will not do, since a name may not begin with one. */
 export function tagOf(count: number): string {
   return [...count.toString(26)].map((digit) => String.fromCharCode(97 + Number.parseInt(digit, 26))).join("");
 }
 
-/** A new request and no retry: it has its own name and idempotency key, and new values for these words. */
+/**
+ * Returns a copy of a step that is a new request rather than a retry. It has its own name and idempotency key, and new
+ * values for the identifiers in `words`.
+ */
 export function renewed(move: Move, tag: string, words: readonly string[] = []): Move {
   const headers = Object.entries(move.headers ?? {}).map(([name, value]) => [
     name,
@@ -59,7 +62,10 @@ export function withFields(move: Move, fields: readonly Leaf[]): Move {
   return fields.length === 0 ? move : { ...move, body: fields.reduce(put, move.body!) };
 }
 
-/** The positive numbers of a body, also in texts. Keys are no quantities. */
+/**
+ * Returns the body's fields with positive numbers, including numeric strings. `kind` selects either quantities, or keys
+ * that refer to rows.
+ */
 export function numbersOf(move: Move, kind: "quantities" | "keys" = "quantities"): Leaf[] {
   return fieldsOf(move)
     .map((leaf) => (leaf.value === "$n" ? { ...leaf, value: 1 } : leaf))
@@ -76,7 +82,7 @@ export function withNumbers(move: Move, fields: readonly Leaf[], change: (value:
   );
 }
 
-/** Moves each date, and keeps its format. `rank` is 0 for the earliest. */
+/** Shifts each date in the body by `shiftMs`, and keeps its format. `rank` is 0 for the earliest date. */
 export function withDates(move: Move, shiftMs: (rank: number, hasTime: boolean) => number): Move {
   const dates = fieldsOf(move).filter(({ value }) => DATE.test(String(value)));
   const shifted = (text: string, rank: number): string => {
@@ -91,7 +97,9 @@ export function withDates(move: Move, shiftMs: (rank: number, hasTime: boolean) 
   return withFields(move, fields);
 }
 
-/** Another value of the same format for each field that is no reference, flag or choice. */
+/**
+ * Returns a different value of the same format for each body field that is not a reference, a flag or an enumeration.
+ */
 export function otherValuesOf(move: Move): Leaf[] {
   const later = fieldsOf(withDates(move, () => DAY_MS));
   return fieldsOf(move).flatMap(({ path, value }, i): Leaf[] => {
@@ -110,13 +118,16 @@ export function otherValuesOf(move: Move): Leaf[] {
   });
 }
 
-/** The order of a list is often that of the locks. Empty if no list has two different items. */
+/**
+ * Returns the step with the lists in its body reversed, since their order often decides the order of locks. The result
+ * is empty if that changes nothing.
+ */
 export function withListsReversed(move: Move): Move[] {
   const text = JSON.stringify(move.body, (_, value) => (Array.isArray(value) ? value.toReversed() : value));
   return text === JSON.stringify(move.body) ? [] : [{ ...move, body: JSON.parse(text) as PlainJson }];
 }
 
-/** Equal for steps that send the same request. */
+/** Returns a key that is equal for steps that send the same request. */
 export function formOf({ request, as = "", headers = {}, body, sql }: Step): string {
   return JSON.stringify([request, as, headers, body, sql]);
 }

@@ -1,4 +1,7 @@
-/** The second stage of the search: races each code path of A's route, from the first state in which it was seen. */
+/**
+ * The second stage of the state search. It races each code path of the route under test, from the first state in which
+ * that path was seen.
+ */
 import { namesOf } from "../../flows/flow.ts";
 import type { Profile } from "../profile.ts";
 import { behaviourOf, checksOf, codePathOf, overwrittenBy } from "./behaviour.ts";
@@ -17,7 +20,7 @@ type Stage = {
   readonly race: (position: Position, b: Move) => Promise<void>;
 };
 
-/** These kinds are raced even if their serial orders show no conflict. */
+/** The kinds of competing requests that are raced even if their serial orders show no conflict. */
 const ALWAYS = ["again", "choice", "reversed"];
 
 export async function racePaths(stage: Stage, start: Position): Promise<void> {
@@ -45,7 +48,8 @@ export async function racePaths(stage: Stage, start: Position): Promise<void> {
   await raceNewPaths();
   const overlaps = stage.isRacing(a, a) ? [] : await overlapsOf(tree, lineage);
   await probeAll(start, overlaps);
-  // A and one sibling are the last two that remain.
+  // Handle all sibling objects but one beforehand, so that request A's object and that sibling are the last two that
+  // remain.
   for (const siblings of siblingsOf(lineage, flow, closest[1]!.moves[0]!).filter(({ length }) => length > 0)) {
     const position = { steps: [...steps, ...siblings.slice(1).flat()], a };
     const moves = siblings[0]!;
@@ -56,7 +60,7 @@ export async function racePaths(stage: Stage, start: Position): Promise<void> {
     ];
     for (const each of rivals) await probe(stage, position, { kind: "sibling", moves: each });
   }
-  // Another route may undo A, or close what A has opened.
+  // Look for new code paths after another route has run, since that may undo request A or close what A has opened.
   const sequels = new Map<string, Rival>();
   for (const each of overlaps.filter(({ moves }) => moves.length === 1).reverse())
     sequels.set(codePathOf(await tree.last(...steps, a, ...each.moves)), each);
@@ -76,7 +80,10 @@ export async function racePaths(stage: Stage, start: Position): Promise<void> {
   }
 }
 
-/** Equal for pairs that race alike. `all` is A alone, A after B, B alone and B after A. */
+/**
+ * Returns facts that are equal for pairs of requests that race in the same way. `all` has the profiles of A alone, A
+ * after B, B alone and B after A.
+ */
 export function pairingOf(a: Move, b: Move, all: readonly Profile[]): unknown[] {
   const paths = all.map(codePathOf);
   const sides = [a, b].map((move, i) => JSON.stringify([namesOf(move), paths.slice(2 * i, 2 * i + 2)]));
@@ -94,7 +101,7 @@ async function probe(stage: Stage, from: Position, { kind, moves, a = from.a }: 
   const b = moves.at(-1)!;
   if (stage.isRacing(a, b) || !(await acts(tree, { steps, a }, a))) return;
   const actsAlone = await acts(tree, { steps, a }, b);
-  // The next transition may arrive before this one has ended.
+  // Also race a B that has an effect only after A, since the next state transition may arrive before A has ended.
   if (!actsAlone && !(kind === "choice" && (await acts(tree, { steps, a }, a, b)))) return;
   const all = await tree.orders(steps, a, b);
   const differences = [codePathOf, behaviourOf, overwrittenBy, checksOf].map((summary) =>
@@ -107,7 +114,10 @@ async function probe(stage: Stage, from: Position, { kind, moves, a = from.a }: 
   if (actsAlone && !isSymmetric) await stage.race({ steps, a: b }, a);
 }
 
-/** A as it is, with new values, and with each other choice. */
+/**
+ * Returns the competing requests most like request A: A unchanged, A with new identifiers, and each with other enum
+ * values.
+ */
 function closestOf(lineage: Lineage): Rival[] {
   const { a, profiles } = lineage;
   const both = [{ ...a }, renewed(a, "y", lineage.ownWords(a))];
@@ -117,7 +127,10 @@ function closestOf(lineage: Lineage): Rival[] {
   ];
 }
 
-/** Requests that share only some of A's values, such as a new tag that both have to find or create. */
+/**
+ * Returns competing requests that share only some of request A's values, such as a new tag that both have to find or
+ * create.
+ */
 async function overlapsOf(tree: Tree, lineage: Lineage): Promise<Rival[]> {
   const a = renewed(lineage.a, "x");
   const free: ReturnType<typeof otherValuesOf> = [];
@@ -140,7 +153,10 @@ async function overlapsOf(tree: Tree, lineage: Lineage): Promise<Rival[]> {
   ];
 }
 
-/** For each group of siblings, the steps that send this request for each other member. */
+/**
+ * For each group of sibling objects to which the request's object belongs, returns the step sequences that send the
+ * request for each other member.
+ */
 function siblingsOf(lineage: Lineage, flow: readonly Move[], move: Move): Move[][][] {
   return [...neighboursOf(move, lineage.profiles, flow), lineage.exchanged(move).map((each) => [each])];
 }

@@ -1,11 +1,16 @@
-/** The states from which the search sends A, as variations of the steps before it. */
+/**
+ * The states from which the search sends the request under test (A), expressed as variations of the steps before it.
+ */
 import type { Leaf } from "../../discovery/accounts.ts";
 import { isSetup } from "../../flows/flow.ts";
 import type { Lineage } from "./lineage.ts";
 import { type Move, withNumbers } from "./moves.ts";
 import type { Tree } from "./tree.ts";
 
-/** A, and the steps before it. With `isMistake`, A is refused and has an effect all the same. */
+/**
+ * A request `a`, and the steps that are sent before it. With `isMistake`, the request should be refused and still have
+ * an effect, as a wrong password does.
+ */
 export type Position = {
   readonly steps: readonly Move[];
   readonly a: Move;
@@ -15,7 +20,10 @@ export type Position = {
 
 const DOUBLINGS_MAX = 20;
 
-/** Whether the last of these steps has an effect. */
+/**
+ * Sends `moves` after the position's steps. Returns true if the last one changes data, with the expected success or
+ * refusal.
+ */
 export async function acts(
   tree: Tree,
   { steps, isMistake = false }: Position,
@@ -25,7 +33,10 @@ export async function acts(
   return works !== isMistake && (status ?? 500) < 500 && !isHarmful && change.changed.length > 0;
 }
 
-/** Halves and doubles a number as often as A still succeeds, by bisection. A second A is then likely to be refused. */
+/**
+ * Returns the positions in which a number in `move` is halved, or doubled, as often as request A still succeeds. They
+ * are found by bisection. A second A is then likely to be refused.
+ */
 export async function extremesOf(tree: Tree, start: Position, move: Move, field: Leaf): Promise<Position[]> {
   const positions: Position[] = [];
   const halvings = 32 - Math.clz32(Number(field.value) - 1);

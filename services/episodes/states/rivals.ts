@@ -1,4 +1,4 @@
-/** Proposes requests that may conflict with A. The search keeps those that do. */
+/** Proposes requests that may conflict with the request under test (A). The search keeps those that do. */
 import type { PlainJson } from "../../../checkers/history.ts";
 import { isObject } from "../../../checkers/states/noise.ts";
 import { leavesOf } from "../../discovery/accounts.ts";
@@ -24,20 +24,23 @@ import {
   wordsIn,
 } from "./moves.ts";
 
-/** `moves` prepare B, and end with it. `a` replaces A. Of one `kind`, only those that behave differently are raced. */
+/**
+ * A candidate for request B. `moves` are the steps that prepare B, followed by B itself. `a`, if present, replaces
+ * request A. Candidates of the same `kind` are raced only if they behave differently.
+ */
 export type Rival = { readonly kind: string; readonly moves: readonly Move[]; readonly a?: Move };
 
-/** Requests like A, counted from 1. */
+/** A sequence of requests similar to request A. Returns the one with the number `count`, starting at 1. */
 export type Series = (count: number) => Rival;
 
 const OVERLAP_MS = 15 * 60_000;
-/** A member of an enumeration, as opposed to a generated value. */
+/** Matches a value that looks like a member of an enumeration, as opposed to a generated value. */
 export const SYMBOL: RegExp = /^(?:[A-Za-z][a-z_-]{0,23}|[A-Z_]{1,24})$/;
-/** A column with more values holds no enumeration. */
+/** Maximum number of distinct values in a column that is treated as an enumeration. */
 const SYMBOLS_MAX = 8;
 const SIBLINGS_MAX = 10;
 
-/** A again, with more and more of its values changed. */
+/** Returns series that repeat request A, with progressively more of its values changed. */
 export function repetitionsOf(lineage: Lineage): Series[] {
   const { a } = lineage;
   const later = (count: number): Move => withDates(renewed(a, tagOf(count), wordsIn(a)), () => 7 * count * DAY_MS);
@@ -52,7 +55,10 @@ export function repetitionsOf(lineage: Lineage): Series[] {
   return changes.map((change, i) => (count) => ({ kind: i < 2 ? "again" : "values", moves: [change(count)] }));
 }
 
-/** A for a new object, or with a new account that shares all, one or none of the objects. */
+/**
+ * Returns series that repeat request A for a new object, or from a new account that shares all, one or none of the
+ * objects.
+ */
 export function forksOf(lineage: Lineage): Series[] {
   const { a, objects, accounts } = lineage;
   const fork =
@@ -72,7 +78,10 @@ export function forksOf(lineage: Lineage): Series[] {
   ].filter((series) => formOf(series(1).moves.at(-1)!) !== formOf(renewed(a, tagOf(1), lineage.ownWords(a))));
 }
 
-/** A among the objects and accounts that exist, and with other choices, an overlapping period or other fields. */
+/**
+ * Returns variants of request A: for other existing objects and accounts, and with other enum values, an overlapping
+ * period or other fields.
+ */
 export function variantsOf(lineage: Lineage, flow: readonly Move[]): Rival[] {
   const { profiles } = lineage;
   const a = renewed(lineage.a, "z", lineage.ownWords(lineage.a));
@@ -92,7 +101,7 @@ export function variantsOf(lineage: Lineage, flow: readonly Move[]): Rival[] {
   ];
 }
 
-/** The other writes of the flow that share data with A, aimed at A's objects. */
+/** Returns the flow's other writes that share data with request A, rewritten to refer to A's objects. */
 export function othersOf(lineage: Lineage, flow: readonly Move[]): Rival[] {
   const { a, objects, profiles } = lineage;
   const own = objects.filter((each) => lineage.ancestorsOf(a).has(each));
@@ -111,7 +120,10 @@ export function othersOf(lineage: Lineage, flow: readonly Move[]): Rival[] {
     });
 }
 
-/** The step with one flag inverted, or with another of the step's `choices` or of the values in the same column. */
+/**
+ * Returns variants of the step that each change one field: a flag is inverted, or an enum value is replaced by another
+ * from the step's `choices` or from the same column.
+ */
 export function choicesOf(move: Move, profiles: readonly Profile[]): Move[] {
   const stored = (value: PlainJson): PlainJson[] =>
     profiles[move.origin]!.change.changed.flatMap(({ collection: { name }, added }) => {
@@ -129,7 +141,7 @@ export function choicesOf(move: Move, profiles: readonly Profile[]): Move[] {
   });
 }
 
-/** A with a typing mistake in one text that it has to know, such as a password or a code. */
+/** Returns variants of request A with a typo in one text that the sender has to know, such as a password or a code. */
 export function mistakesOf({ a, steps, profiles }: Lineage): Move[] {
   const sent = leavesOf(jsonOrText(profiles[a.origin]!.sent.request?.body ?? ""));
   const known = steps.flatMap(fieldsOf).map(({ value }) => value);
@@ -140,7 +152,7 @@ export function mistakesOf({ a, steps, profiles }: Lineage): Move[] {
   });
 }
 
-/** Two updates of different fields. */
+/** Splits a PUT or PATCH into two competing updates of different fields. The result is empty for other requests. */
 function halvesOf(a: Move): Rival[] {
   if (!["PATCH", "PUT"].includes(methodOf(a)) || !isObject(a.body)) return [];
   const [first, ...rest] = Object.entries(withNumbers(a, numbersOf(a), (value) => value + 1).body!);
@@ -149,7 +161,10 @@ function halvesOf(a: Move): Rival[] {
   return [{ kind: "fields", a: { ...a, body: Object.fromEntries([first]) }, moves: [{ ...a, body }] }];
 }
 
-/** For each list with something that A names: A for each other entry, after any read of that list. This reaches seeded and implicit rows. */
+/**
+ * For each list in a response that contains an object to which request `a` refers, returns the steps that send `a` for
+ * each other entry, preceded by the read of that list if needed. This reaches seeded and implicitly created rows.
+ */
 export function neighboursOf(a: Move, profiles: readonly Profile[], flow: readonly Move[]): Move[][][] {
   const bodyOf = ({ origin }: Move): ReturnType<typeof leavesOf> => {
     const response = profiles[origin]!.sent.response!;

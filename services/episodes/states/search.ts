@@ -1,6 +1,7 @@
 /**
- * Searches for states in which A and another request conflict: each has an effect alone, and one acts differently after
- * the other. Every state is reached by requests. The search only proposes; races.ts checks (docs/services/states.md).
+ * Searches for states in which the request under test (A) conflicts with another request: each has an effect alone, and
+ * one acts differently after the other. Every state is reached by sending requests. The search only proposes pairs, and
+ * races.ts checks them (docs/services/states.md).
  *
  * A request is repeated up to 11 times until its behaviour changes, or up to 101 times if it reads its own effects.
  */
@@ -26,27 +27,36 @@ import {
 } from "./rivals.ts";
 import { BudgetError, Tree } from "./tree.ts";
 
-/** A flow in which A has this index, and B the next. The original flow follows, to show which data requests read. */
+/**
+ * A pair of requests to race, as a flow in which request A is at `index` and request B comes next. The steps of the
+ * original flow follow, to show which data requests read.
+ */
 export type Conflict = {
   readonly flow: Flow;
   readonly profiles: readonly Profile[];
   readonly index: number;
-  /** Other numbers or repetitions have led here. */
+  /**
+   * True if the state was reached by scaling numbers or repeating requests, and so is likely one request short of a
+   * limit.
+   */
   readonly isAtLimit: boolean;
 };
 
 type Parts = {
   readonly initial: Snapshots;
   readonly flows: readonly Flow[];
-  /** These routes have a finding, which another state would only show again. */
+  /** Returns true if this pair of routes already has a race finding, which another state would only show again. */
   readonly isRacing: (a: Move, b: Move) => boolean;
   readonly race: (conflict: Conflict) => Promise<void>;
 };
 
-/** The write routes share `total` in each stage. Races count too. */
+/**
+ * The request budget of each search stage, including its races. The write routes share `total`, and each gets between
+ * `min` and `max`, or `exhaustive` with that flag.
+ */
 const REQUESTS = { total: 2_000, min: 100, max: 500, exhaustive: 5_000 };
 const REPEATS = { few: 11, many: 101 };
-/** A toggle changes its behaviour forever. */
+/** Maximum number of behaviour changes to follow in one series of repetitions, since a toggle changes forever. */
 const TURNS_MAX = 3;
 
 export async function searchStates(context: Context, parts: Parts): Promise<void> {
@@ -81,11 +91,17 @@ class Search {
   readonly #tree: Tree;
   readonly #flow: readonly Move[];
   readonly #start: Position;
-  /** The pairs that were probed, and the ways of conflicting that were seen. */
+  /** Keys of the request pairs that were already probed, and of the kinds of conflict that were already seen. */
   readonly #seen: Set<string> = new Set();
-  /** Races of pairs that merely write the same rows, or that conflict as an earlier pair did. */
+  /**
+   * Races with low priority: of pairs that merely write the same rows, or that conflict in the same way as an earlier
+   * pair.
+   */
   readonly #deferred: (() => Promise<void>)[] = [];
-  /** The series in which A has seen its own effects pile up. */
+  /**
+   * The series of repetitions in which the request's reads reflect its own accumulated writes, so that it may reach a
+   * limit.
+   */
   readonly #growing: [Position, Series][] = [];
   #hasFoundLimit = false;
 
@@ -105,7 +121,10 @@ class Search {
     this.#start = { steps: this.#flow.slice(0, index).filter((each) => matters(each)), a: this.#flow[index]! };
   }
 
-  /** The likeliest conflicts come first, since the budget may end the search. */
+  /**
+   * The first stage of the search: finds and races conflicting pairs. The likeliest come first, since the budget may
+   * end it.
+   */
   async raceConflicts(): Promise<void> {
     const { profile, route } = this.#context.bench;
     const start = await this.#shortened(this.#start);
@@ -127,7 +146,8 @@ class Search {
     await this.#repeatAll(start, repetitionsOf);
     const limits = scaled.filter(({ isAtLimit }) => isAtLimit);
     const chosen = this.#choicesAt(start);
-    // The flow may have prepared another object better than the one that A names.
+    // Also try another object of the same kind, which the flow may have prepared better than the one that request A
+    // uses.
     const moved = this.#lineageOf(this.#start)
       .exchanged(start.a)
       .slice(0, 1)
@@ -135,7 +155,7 @@ class Search {
     await this.#probeAll([this.#start, ...limits, ...chosen, ...moved], variants);
     await this.#probeAll([...limits, start], forks);
     await this.#probeAll([this.#start], others);
-    // One more of what A may take from a pool.
+    // Add one more of each object that request A uses without naming it, since A may take it from a pool.
     const supplied = editableOf(lineage)
       .filter((move) => !lineage.ancestorsOf(start.a).has(move))
       .map((move) => ({ a: start.a, steps: [...start.steps, renewed(move, "zz", lineage.ownWords(move))] }));
@@ -171,7 +191,10 @@ class Search {
     return new Lineage(steps, a, this.#flow, this.#context.bench.profiles);
   }
 
-  /** Without the steps that make no difference to A, since each variation sends them again. */
+  /**
+   * Removes the earlier steps that do not affect the outcome of request A, since every variation has to send them
+   * again.
+   */
   async #shortened(position: Position): Promise<Position> {
     const { relevant, accounts } = this.#lineageOf(position);
     const steps = position.steps.filter((each) => relevant.includes(each) || accounts.flat().includes(each));
@@ -186,7 +209,10 @@ class Search {
     );
   }
 
-  /** Once a series has met no limit, those of its kind are left out. */
+  /**
+   * Repeats the request in each series, to find a limit. Once a series has met none, the others of its kind are
+   * skipped.
+   */
   async #repeatAll(position: Position, seriesOf: (lineage: Lineage) => Series[]): Promise<void> {
     if (!(await acts(this.#tree, position, position.a))) return;
     const alone = await this.#tree.last(...position.steps, position.a);
@@ -201,7 +227,10 @@ class Search {
     }
   }
 
-  /** Probes the last two requests wherever the behaviour changes. Returns whether all had an effect. */
+  /**
+   * Sends up to `countMax` requests of a series, and probes the last two for a conflict wherever the behaviour changes.
+   * Returns true if all had an effect.
+   */
   async #repeat(first: Position, series: Series, countMax: number): Promise<boolean> {
     let position = first;
     for (let count = 1, turns = 0; count <= countMax; count++) {
@@ -230,7 +259,7 @@ class Search {
       for (const rival of rivalsOf(this.#lineageOf(position))) await this.#probe(position, rival);
   }
 
-  /** Executes both serial orders, and races the pair if it conflicts in a new way. */
+  /** Executes both serial orders of a pair of requests, and races the pair if it conflicts in a new way. */
   async #probe(from: Position, { kind, moves, a = from.a }: Rival): Promise<void> {
     const steps = [...from.steps, ...moves.slice(0, -1)];
     const b = moves.at(-1)!;
@@ -246,7 +275,7 @@ class Search {
     if (!differs(behaviourOf) && !differs(overwrittenBy)) return;
     if (!this.#isNew([kind, formOf(a) === formOf(b), namesOf(b), outcomes, differs(behaviourOf)])) return;
     this.#hasFoundLimit ||= from.isAtLimit === true && all.some(({ works }) => !works);
-    // The plan has raced A with each step of the flow.
+    // The planned episodes have already raced request A with each unmodified step of the flow.
     const isPlanned =
       from.a === this.#start.a &&
       !from.isMistake &&
@@ -260,7 +289,8 @@ class Search {
       if (!isSymmetric && (isGuarded || !isPlanned)) await this.#raceFrom({ ...position, a: b }, a);
       this.#isNew(pairingOf(a, b, all));
     };
-    // Whether the flow's own pair is safe says little about another with the same outcomes.
+    // `isPlanned` is part of the key below, because a safe pair from the flow itself says little about another pair
+    // with the same outcomes.
     const isUrgent = isGuarded || from.isMistake || (from.isAtLimit && differs(behaviourOf));
     if (isUrgent && this.#isNew([namesOf(b), outcomes, isPlanned, moves.length > 1, a.as === b.as])) await race();
     else if (isUrgent) this.#deferred.unshift(race);

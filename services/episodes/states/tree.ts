@@ -1,4 +1,7 @@
-/** Executes sequences of steps without faults. Sequences with a common beginning share its execution. */
+/**
+ * Executes sequences of steps without faults, and caches the results in a tree, so that a common prefix is executed
+ * once.
+ */
 import { changeOf } from "../../../checkers/states/change.ts";
 import { Session } from "../../flows/session.ts";
 import { POINT_US_MAX } from "../bench.ts";
@@ -8,16 +11,16 @@ import { NUMBER, type Point, type Profile, TOO_MANY_REQUESTS } from "../profile.
 import { codePathOf } from "./behaviour.ts";
 import { formOf, type Move } from "./moves.ts";
 
-/** The state after a step, and the steps that were sent from there. */
+/** A node of the tree: the data after a step, and the results of the steps that were sent from that state. */
 type Node = { readonly snapshots: Snapshots; readonly next: Map<string, Node & { readonly profile: Profile }> };
 
 export class BudgetError extends Error {}
 
-/** A boot takes about as long as this many requests. */
+/** The cost of a restart in the search's budget. A restart takes about as long as this many requests. */
 const BOOT_COST = 20;
 
 export class Tree {
-  /** Where each route first had an effect on each of its code paths. */
+  /** For each route and code path, the first sequence of steps in which that path succeeded and changed data. */
   readonly paths: Map<string, { readonly path: string; readonly steps: readonly Move[]; readonly a: Move }> = new Map();
   readonly #lab: Lab;
   readonly #origins: readonly Profile[];
@@ -32,12 +35,18 @@ export class Tree {
     this.#since = { boots: lab.boots, madeUs: lab.nowUs };
   }
 
-  /** All that the lab sends from now on counts against `requestsMax`. */
+  /**
+   * Starts a new budget of `requestsMax` requests. All requests and restarts from now on count against it, including
+   * races.
+   */
   allow(requestsMax: number): void {
     this.#costMax = this.#cost + requestsMax;
   }
 
-  /** One profile for each step. Throws BudgetError once the budget is spent. */
+  /**
+   * Executes a sequence of steps, or takes it from the cache, and returns one profile for each step. Throws BudgetError
+   * once the budget is spent.
+   */
   async walk(moves: readonly Move[]): Promise<Profile[]> {
     const lab = this.#lab;
     if (this.#cost > this.#costMax || lab.isOverdue()) throw new BudgetError();
@@ -64,7 +73,7 @@ export class Tree {
     return profiles;
   }
 
-  /** A alone, A after B, B alone, and B after A. */
+  /** Returns the profiles of request A alone, A after B, B alone, and B after A, all following `steps`. */
   async orders(steps: readonly Move[], a: Move, b: Move): Promise<Profile[]> {
     const all: Profile[] = [];
     for (const order of [[a], [b, a], [b], [a, b]]) all.push(await this.last(...steps, ...order));
