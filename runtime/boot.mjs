@@ -1,5 +1,5 @@
-// Boots an entry in a process or thread of its own on every supported Node: from the bundle of the tool (build.mjs), or through
-// tsx. (Node 20 refuses --import tsx for workers; this works on 20 to 26.)
+// Runs an entry file in a new process or thread, from Seedbed's bundle (loader/build.mjs) or else through tsx. Node 20
+// refuses `--import tsx` for workers, whereas this script works on Node 20 to 26.
 import { fileURLToPath, pathToFileURL } from "node:url";
 import * as path from "node:path";
 import { buildOf, shippedOf } from "./loader/build.mjs";

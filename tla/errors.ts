@@ -1,8 +1,9 @@
 /**
- * Errors of the TLA+ engine: one class, so that callers tell a fault in the specification from a fault in this engine.
+ * Errors of the TLA+ engine. They share one class, so that callers can distinguish an error in the specification from a
+ * bug in the engine.
  *
- * A TlaError is always the user's (a specification that cannot be read, or that goes wrong while evaluated). It carries
- * the place in the source and the operator calls that led there. Anything else thrown is a bug in the engine.
+ * A TlaError is always the user's: the specification cannot be read, or its evaluation fails. It carries the source
+ * location and the operator calls that led there. Any other exception is a bug in the engine.
  */
 
 /** A range in a module's text. Lines and columns start at 1, and the end is inclusive. */
@@ -15,8 +16,8 @@ export type Span = {
 };
 
 /**
- * `syntax`: a parse error; `resolve`: a wrong name or arity; `config`: an invalid configuration; `evaluation`: a
- * runtime error.
+ * The category of a TlaError. `syntax`: a parse error; `resolve`: a wrong name or arity; `config`: an invalid
+ * configuration; `evaluation`: a runtime error.
  */
 export type TlaErrorKind = "syntax" | "resolve" | "config" | "evaluation";
 
@@ -39,7 +40,7 @@ export class TlaError extends Error {
     this.span = span;
   }
 
-  /** Records the operator call the error passed through, innermost first. */
+  /** Adds an operator call to the error's TLA+ call stack, which is built innermost first. */
   passed(name: string, span: Span): void {
     const last = this.calls.at(-1);
     if (last !== undefined && last.name === name && last.span === span)
@@ -48,7 +49,7 @@ export class TlaError extends Error {
   }
 }
 
-/** `line 3, column 5 of module M`, or `of M.cfg` for a configuration, as used in every message. */
+/** Formats a location for messages: `line 3, column 5 of module M`, or `… of M.cfg` in a configuration. */
 export function describeSpan(span: Span): string {
   const what = span.module.includes(".") ? span.module : `module ${span.module}`;
   return `line ${span.line}, column ${span.column} of ${what}`;
@@ -67,19 +68,19 @@ export function describeError(error: TlaError): string {
   return lines.join("\n");
 }
 
-/** Raises an evaluation error at a place. */
+/** Throws an evaluation error at a source location. */
 export function failAt(span: Span, message: string): never {
   throw new TlaError("evaluation", message, span);
 }
 
-/** Raises an evaluation error whose place the caller will add. */
+/** Throws an evaluation error without a source location. The enclosing expression adds its own. */
 export function fail(message: string): never {
   throw new TlaError("evaluation", message);
 }
 
 /**
- * An error on its way out of an operator: gains the call, and gets a place if it is an exhausted stack (RangeError is
- * how JavaScript reports that; in a specification it is endless recursion).
+ * Returns the error to rethrow from an operator call. A TlaError gains the call in its stack. A JavaScript stack
+ * overflow, which means endless recursion in the specification, becomes a TlaError at this call.
  */
 export function throughCall(error: unknown, name: string, span: Span): unknown {
   if (error instanceof TlaError) error.passed(name, span);

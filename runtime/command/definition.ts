@@ -6,13 +6,16 @@ type Positionals = { readonly [name: string]: Positional<unknown> };
 
 export type Command = {
   readonly name: string;
-  /** One line of `--help`. */
+  /** The command's one-line description in `--help`. */
   readonly summary: string;
-  /** In the order in which they are given. */
+  /** The positional arguments, in the order in which they appear on the command line. */
   readonly positionals?: Positionals;
   readonly flags?: Flags;
   readonly subcommands?: readonly Command[];
-  /** Returns the exit code. It imports the implementation itself, so that `--help` loads none. */
+  /**
+   * Runs the command and returns the exit code. It imports its implementation lazily, so that `--help` loads no
+   * implementation.
+   */
   readonly run?: (args: never) => Promise<number>;
 };
 
@@ -38,12 +41,12 @@ export function command<P extends Positionals = Record<never, never>, F extends 
   return definition;
 }
 
-/** The command and all commands below it. */
+/** Returns the command and all of its subcommands, at any depth. */
 export function withSubcommands(definition: Command): Command[] {
   return [definition, ...(definition.subcommands ?? []).flatMap(withSubcommands)];
 }
 
-/** For example "check <files..>". */
+/** Returns the command's name with its positional arguments, for example "check <files..>". */
 export function usageOf({ name, positionals = {} }: Command): string {
   const words = Object.entries(positionals).map(([key, { options }]) => {
     const word = options.array === true ? `${key}..` : key;

@@ -7,15 +7,15 @@ export class UsageError extends Error {
 }
 
 /**
- * What is wrong with a workload that was given; the message begins with `workload`, which its file calls by another
- * name.
+ * An error in a workload that the user supplied. The message begins with the word `workload`, so that the caller can
+ * replace it with the name that the user's file has for the workload.
  */
 export class WorkloadError extends UsageError {}
 
 /** A mistake in a scenario that only a run reveals, and that every run would repeat. It ends the command. */
 export class DefinitionError extends UsageError {}
 
-/** Exit codes, never renumbered. */
+/** The exit codes of the command line. Their numbers never change. */
 export const EXIT = {
   held: 0,
   failed: 1,
@@ -32,7 +32,7 @@ export function exitOfVerdict(verdict: "held" | "failed" | "unknown"): number {
   return EXIT[verdict];
 }
 
-/** Where several codes apply, the first of these wins. */
+/** Exit codes in order of priority. If several apply, the command exits with the earliest in this list. */
 const PRECEDENCE: readonly number[] = [70, 64, 130, 3, 1, 2, 4, 0];
 
 export function worstExit(codes: Iterable<number>): number {
@@ -40,7 +40,7 @@ export function worstExit(codes: Iterable<number>): number {
   return PRECEDENCE.find((code) => all.has(code)) ?? 0;
 }
 
-/** A value as it appears in messages: JSON, cut at 80 characters. */
+/** Formats a value for a message: as JSON, truncated to 80 characters. */
 export function quoted(value: unknown): string {
   const text = JSON.stringify(value) ?? "undefined";
   return text.length > 80 ? `${text.slice(0, 77)}...` : text;
@@ -48,7 +48,7 @@ export function quoted(value: unknown): string {
 
 const PATH_SHOWN_MAX = 1_000;
 
-/** A path as it appears in messages: whole, unless it is so long that it would hide what is wrong with it. */
+/** Formats a path for a message. A very long path is truncated, because it would bury the rest of the message. */
 export function shownPath(file: string): string {
   return file.length > PATH_SHOWN_MAX ? `${file.slice(0, PATH_SHOWN_MAX - 1)}…` : file;
 }

@@ -5,37 +5,37 @@ import { UsageError } from "./errors.ts";
 /** A flag whose value reaches the command as a `T`. Its name is its key in a command's definition. */
 export type Flag<T> = {
   readonly options: Options;
-  /** `--no-<name>` is a documented form. */
+  /** True if `--no-<name>` is a documented form of the flag. */
   readonly isNegatable?: true;
-  /** Checks what yargs has read. Throws UsageError. */
+  /** Validates and converts the value that yargs has parsed. Throws UsageError. */
   readonly parse?: (value: unknown, name: string) => T;
 };
 
 /** A positional argument whose value reaches the command as a `T`. */
 export type Positional<T> = {
   readonly options: PositionalOptions;
-  /** Never set: it only carries the type. */
+  /** This field is never set. It exists only so that the compiler can infer `T`. */
   readonly value?: T;
 };
 
 export type TextFlag = Flag<string | undefined>;
 
-/** A boolean that is off by default. */
+/** Defines a boolean flag that is off by default. */
 export function toggle(describe: string, alias?: string): Flag<boolean> {
   return { options: { type: "boolean", default: false, describe, ...aliased(alias) } };
 }
 
-/** A boolean that is on by default, and turned off with `--no-<name>`. */
+/** Defines a boolean flag that is on by default, and turned off with `--no-<name>`. */
 export function enabled(describe: string): Flag<boolean> {
   return { options: { type: "boolean", default: true, describe }, isNegatable: true };
 }
 
-/** A flag that takes one value. */
+/** Defines a flag that takes one string value. */
 export function text(describe: string, alias?: string): TextFlag {
   return { options: { type: "string", requiresArg: true, describe, ...aliased(alias) }, parse: oneValue };
 }
 
-/** A flag that may be given several times. */
+/** Defines a flag that may be given several times, and collects its values. */
 export function list(describe: string): Flag<string[]> {
   return {
     options: { type: "string", array: true, default: [], requiresArg: true, describe: `${describe} (repeatable)` },
@@ -47,13 +47,16 @@ function aliased(alias: string | undefined): Pick<Options, "alias"> {
   return alias === undefined ? {} : { alias };
 }
 
-/** yargs makes a list of a flag that is given twice. */
+/**
+ * Returns a flag's single value. Throws UsageError if it is empty, or if the flag was repeated, which yargs parses as
+ * an array.
+ */
 export function oneValue(value: unknown, name: string): string | undefined {
   if (Array.isArray(value)) throw new UsageError(`--${name} is given ${value.length} times; it takes one value.`);
   return nonEmpty(value, name);
 }
 
-/** `--out "$UNSET"` must not mean the working directory. */
+/** Throws UsageError if a flag's value is empty: `--out "$UNSET"` must not mean the working directory. */
 function nonEmpty(value: unknown, name: string): string {
   if (value === "") throw new UsageError(`--${name} is empty. Give it a value, or omit the flag.`);
   return value as string;
@@ -81,13 +84,13 @@ export function zeroOrMore(describe: string): Positional<string[]> {
 
 export const JSON_OUTPUT: Flag<boolean> = toggle("print one JSON document");
 
-/** Defines a flag with one value for each description in `table`. */
+/** Defines a single-valued string flag for each entry of `table`, which maps flag names to descriptions. */
 export function textFlags<Name extends string>(table: Readonly<Record<Name, string>>): Record<Name, TextFlag> {
   const flags = Object.entries<string>(table).map(([name, describe]) => [name, text(describe)]);
   return Object.fromEntries(flags) as Record<Name, TextFlag>;
 }
 
-/** Returns the values of those flags under the names in `table`. */
+/** Returns the parsed values of the flags that `table` lists, keyed by flag name ("data-dir", not "dataDir"). */
 export function textValues<Name extends string>(
   table: Readonly<Record<Name, string>>,
   args: { readonly [name: string]: unknown },

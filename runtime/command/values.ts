@@ -1,17 +1,19 @@
 /**
- * Reads the values of flags. Every function throws UsageError for an invalid value. Its `name` begins the message, and
- * is usually the flag with its dashes.
+ * Parses the values of flags. The functions throw UsageError for an invalid value. Their parameter `name` begins the
+ * error message, and is usually the flag with its dashes.
  */
 import { parseDuration } from "../text/duration.ts";
 import { quoted, UsageError } from "./errors.ts";
 
-/** A notation for values. `expected` describes it in messages, and `parse` returns null for any other text. */
+/** A syntax for flag values. `expected` describes it in error messages, and `parse` returns null for invalid text. */
 export type Notation<T> = { readonly expected: string; readonly parse: (text: string) => T | null };
 
-/** The result is undefined only if the flag was not given. */
+/** The result of parsing a flag: `T`, or undefined if the flag was not given. */
 type Read<Text, T> = Text extends string ? T : undefined;
 
-/** 500 hours. Node's timers take little more, and fire at once beyond their limit. */
+/**
+ * The longest accepted duration, 500 hours. Node's timers allow about 596 hours, and fire at once for longer delays.
+ */
 const DURATION_MS_MAX = 1_800_000_000;
 
 export const INTEGER: Notation<number> = {
@@ -29,7 +31,7 @@ export function readValue<T, Text extends string | undefined>(
   return value as Read<Text, T>;
 }
 
-/** The notation of the numbers from `min` to `max` that `parse` reads. */
+/** Returns a notation that accepts what `parse` accepts, but only from `min` to `max` inclusive. */
 export function bounded(
   expected: string,
   parse: Notation<number>["parse"],
@@ -49,7 +51,7 @@ export function integerOf<Text extends string | undefined>(
   return readValue(name, text, bounded(expected, INTEGER.parse, { min, max: max ?? Number.MAX_SAFE_INTEGER }));
 }
 
-/** Reads a duration for one of Node's timers. */
+/** Parses a duration such as "60s" into milliseconds, within the range that Node's timers support. */
 export function millisecondsOf(name: string, text: string): number {
   const range = { min: 1, max: Number.POSITIVE_INFINITY };
   const ms = readValue(name, text, bounded("a duration such as 60s, 500ms or 2m", parseDuration, range));
@@ -57,7 +59,9 @@ export function millisecondsOf(name: string, text: string): number {
   return ms;
 }
 
-/** Reads a duration for a timer of a `Host`. */
+/**
+ * Parses a duration such as "30s" into microseconds, the unit of a `Host`'s timers. Undefined if `text` is undefined.
+ */
 export function microsecondsOf(name: string, text: string | undefined): number | undefined {
   const range = { min: 1, max: Number.MAX_SAFE_INTEGER / 1_000 };
   const ms = readValue(name, text, bounded("a positive duration, such as 500ms or 30s", parseDuration, range));

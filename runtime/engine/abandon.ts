@@ -1,7 +1,7 @@
 /**
- * Leaves an event that would never end. A loop may catch any error, and no error stops a chain of promise
- * reactions, so V8 is asked to terminate the execution, as a debugger does. That unwinds the whole stack without running
- * `finally` blocks, and empties the microtask queue. The barrier then goes on with its next immediate.
+ * Aborts a simulation event that would never end. A loop may catch any error, and no error stops a chain of promise
+ * reactions, so V8 is told to terminate the execution, as a debugger does. That unwinds the whole stack without running
+ * `finally` blocks, and empties the microtask queue. The barrier (barrier.ts) then continues with its next immediate.
  */
 import { Session } from "node:inspector";
 import { runningImmediate } from "./barrier.ts";
@@ -9,7 +9,7 @@ import { eventHooks } from "./event-hooks.ts";
 import { runAs } from "../guards/kit.ts";
 import type { NodeParts } from "./scopes.ts";
 
-/** Where Node counts the immediates that wait (src/env.h, ImmediateInfo). */
+/** The index of the number of pending immediates in Node's `immediateInfo` array (src/env.h, ImmediateInfo). */
 const COUNT = 0;
 
 export function abandonEvent(parts: NodeParts): void {
@@ -20,17 +20,20 @@ export function abandonEvent(parts: NodeParts): void {
   session.post("Runtime.terminateExecution");
 }
 
-/** The termination must follow at once. */
+/**
+ * Adjusts Node's internal state so that it survives a termination of the running code. The caller must trigger that
+ * termination immediately afterwards.
+ */
 export function prepareToAbandon({ internalBinding, requireBuiltin }: NodeParts): void {
   const { immediateInfo } = internalBinding("timers");
   // Node aborts if its stack of asynchronous resources is not unwound.
   requireBuiltin("internal/async_hooks")["clearAsyncIdStack"]();
-  // Node starts again at the immediate that did not return, which must therefore look as if it had not begun.
+  // After the termination, Node resumes at the immediate that did not return, so that immediate must look unstarted.
   const running = runningImmediate();
   if (running !== null && running.onReturn === null) {
     Object.assign(running.immediate, { _destroyed: false, _onImmediate: () => {} });
     immediateInfo[COUNT]++;
-    // The termination of a microtask ends with its queue, and the immediate may return after all.
+    // If only a microtask is terminated, the immediate may still return normally. Undo the change in that case.
     running.onReturn = () => {
       Object.assign(running.immediate, { _destroyed: true });
       immediateInfo[COUNT]--;

@@ -1,11 +1,11 @@
 /**
- * The barrier: how Node drains its queues between two events.
+ * The barrier makes Node drain its microtask and tick queues between two simulation events.
  *
- * A batch of immediates is scheduled at once. Between two immediates of a batch Node runs all microtasks and ticks and
- * reports unhandled rejections, but does not go round the event loop: measured at 3.3 to 5.2 million barriers a second
- * with three awaits each on Node 20 to 26, where one immediate for each loop gives 0.75 million. After a batch the loop
- * turns once, so that worker messages, signals and timeouts get through. Nothing of the simulation depends on where the
- * batches end.
+ * Each event runs in an immediate, and a batch of immediates is scheduled at once. Between two immediates of a batch
+ * Node runs all microtasks and ticks and reports unhandled rejections, but does not iterate the event loop. That gives
+ * 3.3 to 5.2 million barriers a second with three awaits each on Node 20 to 26, against 0.75 million with one immediate
+ * per loop iteration. After a batch the loop iterates once, so that worker messages, signals and timeouts are handled.
+ * The simulation does not depend on where the batches end.
  */
 import type { StrayErrorListener } from "../../sim/engine.ts";
 import { finishEvent } from "./event-hooks.ts";
@@ -13,19 +13,27 @@ import { finishEvent } from "./event-hooks.ts";
 export type YieldPolicy =
   /** Yields to the event loop after at most this many events. */
   | { readonly every: number }
-  /** Yields after a random number of events; for tests. */
+  /** Yields to the event loop after a random number of events. For tests. */
   | { readonly random: () => number }
-  /** Never yields; for tests. A sentinel rejection signals that the queues are empty. */
+  /**
+   * Never yields to the event loop. For tests. The report of a sentinel rejection signals that Node's queues are empty.
+   */
   | "never";
 
-/** Large enough to make the turn of the loop cheap, small enough to answer a signal within a millisecond or so. */
+/**
+ * Default maximum number of events between two iterations of Node's event loop. It is large enough to amortise an
+ * iteration, and small enough to handle a signal within about a millisecond.
+ */
 export const BATCH_DEFAULT = 256;
-/** Batches double from here: many drives are over after a few events, and the rest of a batch would run for nothing. */
+/**
+ * Size of the first batch of immediates; later batches double. Many simulations stop after a few events, and the rest
+ * of a large batch would be wasted.
+ */
 const BATCH_FIRST = 8;
 
 type Drive = (step: () => boolean, onStrayError: StrayErrorListener, beforeTurn?: () => void) => Promise<void>;
 
-/** Real timers and queues, taken before any guard replaces them. */
+/** Node's own `setImmediate`, saved before the guards replace it with a simulated one. */
 const realSetImmediate = setImmediate;
 
 const nothing = (): void => {};
@@ -36,17 +44,23 @@ type Running = { immediate: object; onReturn: (() => void) | null };
 
 let running: Running | null = null;
 
-/** Changes with each step, and is zero while no simulation runs. The thread of long-events.ts reads it. */
+/**
+ * A shared counter that changes with each simulation step, and is zero while no simulation runs. The watchdog thread
+ * (long-events.ts) reads it to detect a stuck event.
+ */
 export const heartbeat: Int32Array = new Int32Array(new SharedArrayBuffer(4));
 let steps = 0;
 let mustDrain = false;
 
-/** After a termination, Node goes on with the next immediate although its queues may not be empty. */
+/**
+ * Makes the barrier skip one immediate, so that Node drains its queues first. After V8 terminates an event, Node starts
+ * the next immediate even if the queues are not empty.
+ */
 export function drainBeforeNextStep(): void {
   mustDrain = true;
 }
 
-/** The immediate whose event is on the stack, for runtime/engine/abandon.ts. Null while the queues are drained. */
+/** Returns the immediate whose event is on the stack, for abandon.ts. Null while Node drains its queues. */
 export function runningImmediate(): Running | null {
   return running;
 }
@@ -72,7 +86,7 @@ function driveByImmediates(
   return new Promise((resolve, reject) => {
     let isOver = false;
     let sizeMax = BATCH_FIRST;
-    // While the loop turns inside an event, the rest of the batch does nothing.
+    // True while an event waits for an iteration of Node's event loop. The rest of the batch then does nothing.
     let isTurning = false;
     const afterTurn = (): void => {
       isTurning = false;
@@ -108,7 +122,7 @@ function driveByImmediates(
     const refill = (): void => {
       try {
         if (mustWait()) return;
-        // Still an immediate of the batch: the queues are empty, and nothing from outside has run yet.
+        // This still runs in an immediate of the batch, so the queues are empty and no outside callback has run yet.
         beforeTurn();
       } catch (error) {
         fail(error);
@@ -116,7 +130,7 @@ function driveByImmediates(
       }
       const size = "every" in policy ? Math.min(policy.every, sizeMax) : 1 + (policy.random() % 32);
       sizeMax = size * 2;
-      // Node would lose the rest of a batch whose first immediate is abandoned.
+      // Start with a no-op, because Node would lose the rest of a batch if its first immediate were terminated.
       realSetImmediate(nothing);
       for (let i = 0; i < size; i++) realSetImmediate(once);
       realSetImmediate(refill);
@@ -147,12 +161,15 @@ function driveBySentinel(step: () => boolean): Promise<void> {
   });
 }
 
-/** While a simulation runs, stray errors are its own: other listeners are set aside and put back. */
+/**
+ * Sends unhandled rejections and uncaught exceptions to `onStrayError` alone. The returned function restores the
+ * process's earlier listeners.
+ */
 function catchStrayErrors(onStrayError: StrayErrorListener, ignoreSentinel: boolean): () => void {
   const names = ["unhandledRejection", "uncaughtException"] as const;
   const saved = names.map((name) => process.listeners(name as "uncaughtException"));
   for (const name of names) process.removeAllListeners(name);
-  // Of an exception the second argument is a word about its origin.
+  // For an unhandled rejection the second argument is the promise. For an uncaught exception it is a string.
   const onError = (error: unknown, rejected: unknown): void => {
     if (ignoreSentinel && error === SENTINEL) return;
     if (rejected instanceof Promise) onStrayError(error, rejected);

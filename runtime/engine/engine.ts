@@ -1,5 +1,6 @@
 /**
- * Node as the engine of a simulation: the barrier and the guards together. One simulation runs at a time in a process.
+ * Implements the simulator's `Engine` on Node, by combining the barrier (which drains Node's queues between events)
+ * with the guards (which replace clocks, timers and randomness). A process runs one simulation at a time.
  */
 import type { Engine } from "../../sim/engine.ts";
 import { makeDrive, type YieldPolicy } from "./barrier.ts";
@@ -9,13 +10,16 @@ import { noteTime } from "../processes/progress.ts";
 
 export type NodeEngineOptions = {
   readonly yieldPolicy?: YieldPolicy;
-  /** Detects handlers that are wrongly declared `sync`. Several times slower. */
+  /**
+   * True to detect handlers that are declared `sync` but queue asynchronous work. This makes a run several times
+   * slower.
+   */
   readonly isCheckingClaims?: boolean;
-  /** With `isCheckingClaims`: see Scrutiny. */
+  /** With `isCheckingClaims`, compares the state that guests share only at intervals. See `Scrutiny.isSampling`. */
   readonly isSampling?: boolean;
-  /** Adds real delays and garbage collection pressure to guests. */
+  /** Adds real delays and garbage collection pressure to guests, to expose nondeterminism. */
   readonly isDisturbed?: boolean;
-  /** Makes guests note which line of their code writes to a connection. */
+  /** Makes guests record which line of their code writes to a connection. */
   readonly isTracingContents?: boolean;
 };
 

@@ -1,9 +1,10 @@
 /**
- * What a host may ask of the barrier at the end of its events. Guests do; a run without them pays one comparison.
+ * Hooks that a simulated host can register for the end of its events, its boot or the run. Guests use them; a run
+ * without guests pays one comparison per event.
  *
- * Node's HTTP/2 sends from native immediates, which run only when the event loop turns. For a host that uses it the
- * loop turns before the event counts as over, until a turn brings no callback. Whatever else the process does in such a
- * turn must find the real globals, so the host has them only from its first callback on (`resumeEvent`).
+ * Node's HTTP/2 sends from native immediates, which run only when the event loop iterates. For a host that uses it, the
+ * loop iterates before the event counts as finished, until an iteration makes no callback. Other work of the process in
+ * such an iteration must see the real globals, so the host becomes current only at its first callback (`resumeEvent`).
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import type { Properties } from "../../sim/properties.ts";
@@ -12,72 +13,92 @@ import type { Undecided } from "./undecided.ts";
 import { current, runAs, setCurrent } from "../guards/kit.ts";
 
 export type EventHooks = {
-  /** Called when the queues are empty after an event of the host, with the real globals. */
+  /** Called after each event of the host, once Node's queues are empty. The hooks see Node's real globals. */
   readonly afterEvent: (() => void)[];
-  /** Called once the boot is over, with the real globals: when its host boots again, or the run ends. */
+  /** Called when this boot has ended: when the host boots again, or the run ends. The hooks see Node's real globals. */
   readonly afterBoot: (() => void)[];
   readonly afterRun: (() => void)[];
   needsTurn: boolean;
-  /** Called for the last boot of a host when the run is over, before its other hooks. */
+  /** Called when the run ends, for the last boot of each host, before the `afterBoot` and `afterRun` hooks. */
   atEnd?: () => void;
-  /** The line of the guest's own code that is running. */
+  /** Returns the source location in the guest's own code that is executing now. */
   callSite?: () => string | undefined;
-  /** The calls of its libraries that are running, the innermost first. `isDeep`: also of those that wait for them. */
+  /**
+   * Returns the guest's library calls that are in progress, innermost first. With `isDeep`, it includes the calls that
+   * are waiting for them.
+   */
   libraryCalls?: (isDeep: boolean) => readonly LibraryCall[];
-  /** Where a promise was created. Set together with `callSite`. */
+  /** Returns the stack at which a promise was created. Set together with `callSite`. */
   stackOf?: (promise: object) => string | undefined;
-  /** Keeps the present stack for work that goes on without it. Set together with `callSite`. */
+  /** Captures the current stack, so that deferred work can be attributed to it. Set together with `callSite`. */
   holdStack?: () => HeldStack;
-  /** Set before a guest boots, to have `callSite` without a trace. It works while this returns true. */
+  /**
+   * Set this before a guest boots to make `callSite` available without tracing. Call sites are tracked while this
+   * function returns true.
+   */
   followsCallSites?: () => boolean;
-  /** Names the work that the present event begins, such as a request. `tag` returns that name in all that follows from it. */
+  /**
+   * Returns a label for the work that the current event starts, such as a request. `tag` returns that label in all the
+   * asynchronous work that follows from the event.
+   */
   tagOfEvent?: () => string | undefined;
   tag?: () => string | undefined;
-  /** Set before a guest boots. They get node:timers, node:timers/promises and each module before the program can use it. */
+  /**
+   * Set these before a guest boots. `onTimers` receives node:timers and node:timers/promises, and `onModule` receives
+   * each loaded module, before the program can use them.
+   */
   onTimers?: (timers: object, promises: object) => void;
   onModule?: (file: string, exports: unknown) => void;
   sharedFunctions?: () => readonly SharedFunction[];
-  /** With deep checks, the marks for what has changed since the last comparison. */
+  /** With deep checks, returns a mark for each change to shared state since the last comparison. */
   lastChanges?: () => readonly string[];
 };
 
-/** Within `resume`, `callSite` and `libraryCalls` go on into this stack. `key` is equal for the same calls. */
+/**
+ * A captured stack. While `resume` runs a task, `callSite` and `libraryCalls` treat this stack as the task's caller.
+ * Stacks with the same calls have the same `key`.
+ */
 export type HeldStack = { readonly key: string; resume<T>(task: () => T): T };
 
 /** A function that a guest's module put on a built-in object, and that other guests saw there too. */
 export type SharedFunction = { readonly name: string; readonly module: string };
 
-/** How a run is examined beyond its verdict (runtime/guests/scrutiny.ts). None of it changes a digest. */
+/** Options for extra checks and diagnostics in a run (runtime/guests/scrutiny.ts). None of them changes a digest. */
 export type Scrutiny = {
   readonly isDisturbed: boolean;
   readonly isDeepChecking: boolean;
-  /** Deep checks compare shared state only now and then, so a mark may name the wrong host. */
+  /** True if deep checks compare shared state only at intervals. A mark about a change may then name the wrong host. */
   readonly isSampling: boolean;
   readonly isTracingContents: boolean;
 };
 
-/** Begins the marks that name what a guest has changed of the state that all hosts share. */
+/** Prefix of the marks that report a guest's change to state that all hosts share. */
 export const SHARED_STATE_MARK = "shared state changed: ";
 
 let present: Scrutiny = { isDisturbed: false, isDeepChecking: false, isSampling: false, isTracingContents: false };
 const realSetImmediate = setImmediate;
 const hooks = new Map<HostGlobals | null, EventHooks>();
-/** The host whose event the loop turns in. */
+/** The host whose event is waiting for an iteration of Node's event loop, or null. */
 let turning: HostGlobals | null = null;
 
-/** The first line of an origin. The calls follow it. */
+/** Headings for the part of an uncaught error's report that says where the error came from. A stack follows each. */
 export const ORIGINS = {
   rejection: "No handler took the rejection of a promise that these calls created:",
   event: "No listener took this 'error' event of",
 } as const;
 
-/** The origin among the lines of an uncaught error, whose end it is. */
+/**
+ * Returns the lines of an uncaught error's report from its `ORIGINS` heading to the end. Empty if there is no heading.
+ */
 export function originIn(lines: readonly string[]): readonly string[] {
   const at = lines.findIndex((line) => line === ORIGINS.rejection || line.startsWith(ORIGINS.event));
   return at < 0 ? [] : lines.slice(at);
 }
 
-/** By `bootKey`, the lines that say where the error came from that ended a guest's boot. For display only. */
+/**
+ * For each guest boot that ended with an uncaught error, the lines that say where the error came from. Keyed by
+ * `bootKey`, and used only for display.
+ */
 export const uncaughtOrigins: Map<string, readonly string[]> = new Map();
 
 export const bootKey = (host: string, incarnation: number): string => `${host} ${incarnation}`;
@@ -90,24 +111,30 @@ export function startRun(wanted: Scrutiny): void {
   stopFollowingLibraries();
 }
 
-/** The hooks of the boot whose event runs now. */
+/** Returns the hooks of the boot whose event is running, and creates them if necessary. */
 export function eventHooks(): EventHooks {
   const found = hooks.get(current()) ?? { afterEvent: [], afterBoot: [], afterRun: [], needsTurn: false };
   hooks.set(current(), found);
   return found;
 }
 
-/** Undefined unless the event that runs now is a guest's, in a run that traces contents. */
+/**
+ * Returns the function that locates the running line of guest code. Undefined unless the running event belongs to a
+ * guest whose call sites are tracked.
+ */
 export function guestCallSite(): EventHooks["callSite"] {
   return hooks.get(current())?.callSite;
 }
 
-/** Empty unless the event that runs now is a guest's. */
+/** Returns the running guest's library calls in progress, innermost first. Empty if no guest is running. */
 export function libraryCalls(isDeep = false): readonly LibraryCall[] {
   return hooks.get(current())?.libraryCalls?.(isDeep) ?? [];
 }
 
-/** Marks the functions that guests have shared by accident, and returns why they make a failure unknown. */
+/**
+ * Records a mark for each function that a guest put on a built-in object, where other guests saw it too. If there is
+ * such a function and the run has failed, returns the reason why its verdict is unknown instead.
+ */
 export function doubtOfSharing(properties: Properties, hasFailed: boolean): Undecided | undefined {
   if (present.isSampling)
     for (const mark of [...hooks.values()].find((each) => each.lastChanges)?.lastChanges?.() ?? [])
@@ -123,7 +150,10 @@ export function doubtOfSharing(properties: Properties, hasFailed: boolean): Unde
   };
 }
 
-/** Forgets the earlier boots of the host whose event runs now. What they left for the end of the run still waits. */
+/**
+ * Runs the `afterBoot` hooks of the current host's earlier boots, and forgets those boots. Their `afterRun` hooks move
+ * to the current boot.
+ */
 export function finishEarlierBoots(): void {
   const { hostName, incarnation } = current()!;
   for (const [owner, { afterBoot, afterRun }] of hooks) {
@@ -134,12 +164,18 @@ export function finishEarlierBoots(): void {
   }
 }
 
-/** Called first by every callback that a native immediate may make. */
+/**
+ * Makes the host current again if its event is waiting for an iteration of the event loop. Every callback that a native
+ * immediate may invoke calls this first.
+ */
 export function resumeEvent(): void {
   if (turning !== null) setCurrent(turning);
 }
 
-/** Runs the hooks of the last event. False when the loop must turn first: `goOn` is called after that. */
+/**
+ * Runs the `afterEvent` hooks of the last event. Returns false if the event first needs an iteration of Node's event
+ * loop; `goOn` is then called once the event has finished.
+ */
 export function finishEvent(goOn: () => void): boolean {
   const found = hooks.size === 0 ? undefined : hooks.get(current());
   if (found === undefined) return true;
@@ -150,13 +186,13 @@ export function finishEvent(goOn: () => void): boolean {
   turning = owner;
   realSetImmediate(() => {
     turning = null;
-    // After a callback the host is current again, and gets another turn.
+    // If a callback ran, it made the host current again, and the host gets another iteration of the loop.
     if (finishEvent(goOn)) goOn();
   });
   return false;
 }
 
-/** Runs what waits for the end of the run, and forgets its hosts. */
+/** Runs all hooks that wait for the end of the run, and discards the hooks of all hosts. */
 export function finishRun(): void {
   const all = [...hooks.values()];
   hooks.clear();

@@ -1,7 +1,8 @@
 /**
- * Lets a run look at an event that does not end. A second thread notices that the simulator makes no step, and
- * interrupts the main thread through the inspector. An ordinary step pays for one write to shared memory.
- * In a runner, that thread also answers the parent (watchdog.ts), and ends the process when the parent is gone.
+ * Lets a run inspect an event that does not end. A watchdog thread notices that the simulator makes no progress, and
+ * interrupts the main thread through the inspector. An ordinary step pays for one write to shared memory. In a runner
+ * process, that thread also replies to the parent (processes/watchdog.ts), and kills the process when the parent is
+ * gone.
  */
 import { url as debuggerUrl } from "node:inspector";
 import { isMainThread, Worker } from "node:worker_threads";
@@ -14,19 +15,30 @@ import { longEvents, progress } from "../processes/progress.ts";
 import { type NodeParts, takeFromScopes } from "./scopes.ts";
 import { WATCHDOG_DESCRIPTOR, WATCHDOG_VARIABLE } from "../processes/watchdog.ts";
 
-/** Runs on top of the event's stack, with the real globals. "ignore" also covers the rest of the step. */
+/**
+ * A callback that decides what to do about a long event. It runs on top of the event's stack, with Node's real globals.
+ * After "ignore" it is not called again for that event.
+ */
 export type Look = () => "wait" | "ignore" | "abandon";
 
 const POLL_MS = 50;
-/** A look is repeated after so many polls without a reply, because it may have failed on a full stack. */
+/**
+ * The watchdog repeats its interrupt after this many polls without a reply, because the interrupt may have failed on a
+ * full stack.
+ */
 const POLLS_MAX = 100;
-/** A runner that is not stuck ends by itself in this time, and cleans up. */
+/**
+ * Delay before the watchdog kills a runner whose parent is gone. A runner that is not stuck cleans up and exits sooner.
+ */
 const GRACE_MS = 1_000;
 const IDLE = 0;
 const ASKED = 1;
 const ABANDON = 2;
 
-/** A termination that the look itself asked for would end only the look. */
+/**
+ * Source of the watchdog thread. This thread requests the termination of an event, because a request from inside the
+ * interrupt would terminate only the interrupt.
+ */
 const WATCHER = `
 const { heartbeat, state, door, hasPipe } = process.getBuiltinModule("node:worker_threads").workerData;
 function connect() {
@@ -61,17 +73,19 @@ const state = new Int32Array(new SharedArrayBuffer(4));
 let look: Look | null = null;
 let isStarted = false;
 
-/** Sets the one function that is called again and again during a long step. */
+/** Sets the single callback that is called repeatedly while a simulation step takes too long. Null removes it. */
 export function onLongStep(given: Look | null): void {
   look = given;
   startWatchdog();
 }
 
-/** Starts the thread, once. The inspector reaches only a main thread. */
+/**
+ * Starts the watchdog thread, once. Does nothing in a worker thread, because the inspector reaches only a main thread.
+ */
 export function startWatchdog(): void {
   if (isStarted || !isMainThread) return;
   isStarted = true;
-  // A patched copy of the tool may run in the same process.
+  // The name must be unique, because a patched copy of Seedbed may run in the same process.
   const door = `seedbed.look.${process.hrtime.bigint()}`;
   const describe = (): string =>
     `${Math.round(longEvents.abandonedMs + longEvents.longestMs)} ${longEvents.areWatched()} ${current()?.hostName ?? ""}\t${progress.openCalls()}`;
@@ -83,7 +97,7 @@ export function startWatchdog(): void {
     hasPipe: WATCHDOG_VARIABLE in process.env,
   };
   delete process.env[WATCHDOG_VARIABLE];
-  // Under Node's permission model there may be no threads. Runs then work, unwatched.
+  // Node's permission model may forbid threads. Runs then work without a watchdog.
   try {
     new Worker(WATCHER, { eval: true, execArgv: [], env: {}, workerData }).on("error", () => {}).unref();
   } catch {}
@@ -99,7 +113,7 @@ function interrupt(host: HostGlobals | null): void {
     prepareToAbandon(takeFromScopes(processBinding, ["internalBinding", "requireBuiltin"]) as NodeParts);
   }
   Atomics.store(state, 0, decision === "abandon" ? ABANDON : IDLE);
-  // The event must not end by itself before the termination is on its way, which would then hit other code.
-  // Not Atomics.wait: the interrupted code may be in one, and a nested wait corrupts the memory of V8.
+  // Spin until the watchdog has requested the termination. If the event ended first, other code would be terminated. Do
+  // not use Atomics.wait: the interrupted code may be inside one, and a nested wait corrupts V8's memory.
   while (Atomics.load(state, 0) === ABANDON);
 }

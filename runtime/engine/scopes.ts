@@ -1,7 +1,7 @@
-/** Takes Node's internals through the inspector, so that no process has to be started with --expose-internals. */
+/** Obtains Node's internals through the inspector, so that no process has to be started with --expose-internals. */
 import { Session } from "node:inspector";
 
-/** A binding, or an internal module: functions and numbers by name. */
+/** One of Node's native bindings or internal modules, as an untyped object. */
 // biome-ignore lint/suspicious/noExplicitAny: Node's internals have no types, and each use names what it takes
 export type Internal = { [name: string]: any };
 
@@ -10,10 +10,12 @@ export type NodeParts = Readonly<Record<"internalBinding" | "requireBuiltin", (n
 type Property = { readonly name: string; readonly value?: { readonly objectId?: string } };
 type Properties = { readonly result: readonly Property[]; readonly internalProperties?: readonly Property[] };
 
-/** Where values pass between the inspector and this file. */
+/** Name of a temporary global through which values pass between the inspector and this file. */
 const DOOR = "seedbed internals";
 
-/** The named variables that a function closes over. */
+/**
+ * Returns the variables with the given names from the closure of the function `from`. Finds only objects and functions.
+ */
 export function takeFromScopes(from: unknown, names: readonly string[]): { [name: string]: unknown } {
   const session = new Session();
   session.connect();

@@ -1,49 +1,51 @@
 /**
- * The kind of an observation with which one of Seedbed's own servers says that it cannot serve this run. The run stops
- * and is unknown, whatever its programs make of the error.
+ * The observation kind with which one of Seedbed's own servers reports that it cannot serve this run. The run stops
+ * with the verdict unknown, however its programs handle the error.
  */
 export const UNDECIDED = "seedbed.undecided";
 
 export type Undecided = {
   readonly property: string;
-  /** What happened. */
+  /** Why the run has no verdict. */
   readonly cause: string;
-  /** What the user can do about it. */
+  /** What the user can do to get a verdict. */
   readonly remedy: string;
 };
 
-/** The property of a run in which Seedbed's SQL engine refused a statement, or failed. */
+/** Name of the property that is reported as unknown if Seedbed's SQL engine refuses a statement, or fails. */
 export const SQL_ENGINE = "sql-engine";
 
-/** The property of a run in which a program used a feature of SQLite that is not simulated. */
+/** Name of the property that is reported as unknown if a program uses a feature of SQLite that is not simulated. */
 export const SQLITE = "sqlite";
 
-/** The kind of the observations of the statements that SQLite has executed. */
+/** The observation kind for a statement that a guest's SQLite has executed. */
 export const SQLITE_STATEMENT = "guest.sqlite";
 
-/** The property of a run with a call that the host of outside services cannot answer. */
+/** Name of the property that is reported as unknown if the host that emulates outside services cannot serve a call. */
 export const OUTSIDE = "outside";
 
-/** The property of a run that the installed Postgres could not serve. */
+/** Name of the property that is reported as unknown if the installed Postgres cannot serve the run. */
 export const POSTGRES = "postgres";
 
-/** With a git revision: the name under which results record its commit, among their programs. */
+/** Key prefix in a result's list of programs. A git revision follows it, and the value is that revision's commit. */
 export const REVISION = "revision ";
 
-/** With a package's import path: the name under which results record the hash of a Go module. */
+/**
+ * Key prefix in a result's list of programs. A Go import path follows it, and the value is the hash of the Go module.
+ */
 export const GO_PROGRAM = "Go package ";
 
-/** The mark, and the message in the trace, of a statement that waits for a lock of a real server. */
+/** The mark and trace message for a statement that waits for a lock in a real server. */
 export const LOCK_WAIT = "lock wait";
 
-/** With a server's name: the message in the trace that has the checksum of its reply, and the statement. */
+/** Prefix of the trace message that records a statement and the checksum of the reply. The server's name follows it. */
 export const REPLY_OF = "reply of ";
 
 /**
- * The kind of an observation with which a host says that its data is on the real disk. Its record is the property that
- * is unknown if a fault affects the simulated disk of that host.
+ * The observation kind with which a host reports that it keeps its data on the real disk. The observation's record
+ * names the property that becomes unknown if a fault affects that host's simulated disk.
  */
 export const WITHOUT_DISK = "seedbed.without-disk";
 
-/** Begins the log line with which the simulator notes that it has held up a goroutine. */
+/** Prefix of the log line with which the simulator reports that it has delayed a goroutine. */
 export const STALL = "a goroutine stalls for";

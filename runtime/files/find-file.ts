@@ -4,8 +4,9 @@ import * as path from "node:path";
 import { shownPath, UsageError } from "../command/errors.ts";
 
 /**
- * The path `stem + extension`, or the same with the extension in another case. `extension` is in lower case, and that
- * spelling wins. Throws UsageError if there are several others.
+ * Returns the existing path `stem + extension`, with the extension in any letter case, or undefined. `extension` must
+ * be in lower case, and that spelling is preferred. Throws UsageError if it is absent and several other spellings
+ * exist.
  */
 export function findWithExtension(stem: string, extension: string): string | undefined {
   const exact = `${stem}${extension}`;
@@ -20,7 +21,7 @@ export function findWithExtension(stem: string, extension: string): string | und
   return found[0];
 }
 
-/** A folder that cannot be listed has no candidates: the caller reports the missing file. */
+/** Lists a folder, or returns no entries if it cannot be read. The caller then reports the file as missing. */
 function listFolder(folder: string): string[] {
   try {
     return fs.readdirSync(folder);

@@ -4,15 +4,15 @@ import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/iss
 import { UsageError } from "../command/errors.ts";
 import { findJsonProblem } from "./json-syntax.ts";
 
-/** Deeper nesting would exhaust the stack of the code that walks the document. */
+/** Maximum nesting depth of a JSON document. Deeper nesting would overflow the stack of the code that walks it. */
 const LEVELS_MAX = 500;
 
 /**
- * `where` starts every message: the file, or the file and line. `next` ends it, and says what the user can do.
- * Throws UsageError.
+ * Parses JSON, or throws UsageError. The error message starts with `where` (the file, or the file and line) and ends
+ * with `next` (what the user can do).
  */
 export function parseJson(text: string, where: string, next: string = ""): unknown {
-  // Concatenated files have a byte order mark at the start of a line.
+  // Strip a byte order mark. A line of JSON can start with one if files were concatenated.
   const json = text.replace(/^\uFEFF/, "");
   try {
     const value: unknown = JSON.parse(json);
@@ -20,12 +20,15 @@ export function parseJson(text: string, where: string, next: string = ""): unkno
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  const { line, cause } = findJsonProblem(json, LEVELS_MAX)!; // it rejects exactly what is rejected above
+  const { line, cause } = findJsonProblem(json, LEVELS_MAX)!; // not null: it rejects the same texts as above
   const place = /\bline \d+$/.test(where) || json.trim() === "" ? "" : `line ${line}: `;
   throw new UsageError(`${where} is not valid JSON: ${place}${cause} ${next}`.trimEnd());
 }
 
-/** For a valid document that people write, such as a plan. Throws UsageError if an object has a key twice. */
+/**
+ * Throws UsageError if an object in the valid JSON `text` has a duplicate key. For handwritten documents, such as
+ * plans.
+ */
 export function demandUniqueKeys(text: string, file: string): void {
   const problem = findJsonProblem(text, LEVELS_MAX, true);
   if (problem !== null) throw new UsageError(`${file}: line ${problem.line}: ${problem.cause}`);
@@ -40,11 +43,11 @@ function levelsOf(value: unknown, max: number): number {
   return level;
 }
 
-/** Throws UsageError with the first complaint of the schema, in words: `where: place: expected …, found …. next`. */
+/** Validates `value`. Throws UsageError for the schema's first issue, as `where: place: expected …, found …. next`. */
 export function demandDocument(schema: z.ZodType, value: unknown, where: string, next: string): void {
   const parsed = schema.safeParse(value);
   if (parsed.success) return;
-  const issue = parsed.error.issues[0]!; // a failed parse has at least one
+  const issue = parsed.error.issues[0]!; // a failed parse has at least one issue
   const place = issue.path.length === 0 ? "" : `${formatPath(issue.path)}: `;
   throw new UsageError(`${where}: ${place}${complaint(issue, valueAt(value, issue.path))} ${next}`);
 }

@@ -1,4 +1,6 @@
-/** Finds the line and the cause of a JSON syntax error. The engine's own message has neither in every version. */
+/**
+ * Finds the line and the cause of a JSON syntax error. The message of JSON.parse lacks them in some versions of Node.
+ */
 import { quoted } from "../command/errors.ts";
 
 export type JsonProblem = { readonly line: number; readonly column: number; readonly cause: string };
@@ -12,13 +14,13 @@ const WORD = /[\w.+-]+|./suy;
 const CUT_OFF = "the text ends in the middle of the document. Is the file cut off?";
 
 /**
- * The first problem, or null for valid JSON whose lists and objects are nested at most `levelsMax` deep. With
- * `refusesRepeatedKeys`, a key that an object has twice is a problem too: JSON.parse would drop its first value.
+ * Returns the first problem in `text`, or null for valid JSON that is nested at most `levelsMax` deep. With
+ * `refusesRepeatedKeys`, a duplicate key in an object is a problem too, because JSON.parse would drop its first value.
  */
 export function findJsonProblem(text: string, levelsMax: number, refusesRepeatedKeys = false): JsonProblem | null {
   const problem = (at: number, cause: string): JsonProblem => ({ ...positionOf(text, at), cause });
   const closers: string[] = [];
-  /** The keys of the open object at each depth. */
+  /** The keys seen so far in the unclosed object at each nesting depth. */
   const keys: Set<string>[] = [];
   let expected: Expected = "a value";
   for (let at = endOf(SPACE, text, 0), previous = ""; ; at = endOf(SPACE, text, at)) {
@@ -56,13 +58,13 @@ export function findJsonProblem(text: string, levelsMax: number, refusesRepeated
   }
 }
 
-/** Both count from 1. */
+/** Returns the line and column of an offset in `text`. Both count from 1. */
 export function positionOf(text: string, offset: number): Omit<JsonProblem, "cause"> {
   const lines = text.slice(0, offset).split("\n");
   return { line: lines.length, column: lines.at(-1)!.length + 1 };
 }
 
-/** Where the field or item at `path` begins in valid JSON. If it is absent, where its nearest parent does. */
+/** Returns the offset of the field or item at `path` in valid JSON, or of its nearest ancestor if it is absent. */
 export function offsetOf(text: string, path: readonly PropertyKey[]): number {
   const open: (string | number)[] = [];
   let offset = endOf(SPACE, text, 0);
@@ -80,7 +82,7 @@ export function offsetOf(text: string, path: readonly PropertyKey[]): number {
   return offset;
 }
 
-/** Where the match at `at` ends; `at` if there is none. */
+/** Returns the end offset of the sticky `pattern`'s match at offset `at`, or `at` if it does not match. */
 function endOf(pattern: RegExp, text: string, at: number): number {
   pattern.lastIndex = at;
   return pattern.test(text) ? pattern.lastIndex : at;

@@ -1,11 +1,11 @@
-/** Questions about real paths that need no file system. */
+/** Functions on paths of the real machine that do not access the file system. */
 import * as path from "node:path";
 
 export function isInPackages(file: string): boolean {
   return /[\\/]node_modules(?:[\\/]|$)/.test(file);
 }
 
-/** A directory and those above it, the nearest first. */
+/** Returns a directory and all its ancestors, nearest first. */
 export function ancestorsOf(folder: string): string[] {
   const parent = path.dirname(folder);
   return parent === folder ? [folder] : [folder, ...ancestorsOf(parent)];

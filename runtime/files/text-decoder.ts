@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 
-/** Bytes that are not text in a supported encoding. `line` counts from 1. */
+/** Thrown for bytes that are not text in a supported encoding. `line` counts from 1. */
 export class EncodingError extends Error {
   readonly line: number;
 
@@ -17,8 +17,8 @@ export class EncodingError extends Error {
 
 export type DecodeOptions = {
   /**
-   * For formats with comments, where a legacy encoding does no damage. Each byte that is not UTF-8 becomes the lone
-   * surrogate U+DC00 + byte, which the parser must refuse outside comments.
+   * If true, each byte that is not UTF-8 becomes the lone surrogate U+DC00 + byte instead of an error. This is for
+   * formats whose comments may use a legacy encoding. The parser must refuse such surrogates outside comments.
    */
   readonly escapesInvalidBytes?: boolean;
 };
@@ -55,7 +55,7 @@ export function* decodeText(chunks: Iterable<Uint8Array>, options: DecodeOptions
   }
 }
 
-/** Cuts the chunks again so that none is empty or ends inside a character, except at the end of the file. */
+/** Re-splits the chunks so that none is empty or ends inside a character, except at the end of the file. */
 function* wholeCharacters(
   chunks: Iterable<Uint8Array>,
   line: () => number,
@@ -102,7 +102,7 @@ function wholeUtf16Length(bytes: Buffer, encoding: Encoding): number {
   return endsInLeadSurrogate ? even - 2 : even;
 }
 
-/** The text has a lone surrogate wherever the bytes are invalid. */
+/** Decodes bytes. The returned text has a lone surrogate wherever the bytes are invalid. */
 function decode(bytes: Buffer, encoding: Encoding): { readonly text: string; readonly isValid: boolean } {
   if (encoding !== "utf-8") {
     const text = (encoding === "utf-16le" ? bytes : Buffer.from(bytes).swap16()).toString("utf16le");

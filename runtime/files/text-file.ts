@@ -1,11 +1,11 @@
-/** The one reader of users' text files: plans, repros, histories, specifications and configurations. */
+/** Reads users' text files: all plans, repros, histories, specifications and configurations are read here. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { shownPath, UsageError } from "../command/errors.ts";
 import { type DecodeOptions, decodeText, EncodingError } from "./text-decoder.ts";
 
 export type TextFileOptions = DecodeOptions & {
-  /** A larger file is refused before it is read; a pipe, as soon as it has delivered more. */
+  /** Maximum size in bytes. A larger file is refused before it is read, and a pipe as soon as it exceeds the limit. */
   readonly bytesMax: number;
 };
 
@@ -13,12 +13,12 @@ export const MIB: number = 1 << 20;
 
 const CHUNK_BYTES = MIB;
 
-/** The whole text, as `decodeText` gives it. Throws UsageError. */
+/** Returns the whole text of a file, without a byte order mark and with "\n" line endings. Throws UsageError. */
 export function readTextFile(file: string, options: TextFileOptions): string {
   return [...readTextChunks(file, options)].join("");
 }
 
-/** The text in chunks, for files that may not fit in one string. Throws UsageError. */
+/** Yields the text of a file in chunks, for files that may not fit in one string. Throws UsageError. */
 export function* readTextChunks(file: string, options: TextFileOptions): Generator<string> {
   try {
     yield* decodeText(readChunks(file, options.bytesMax), options);
@@ -41,7 +41,7 @@ function* readChunks(file: string, bytesMax: number): Generator<Uint8Array> {
   const descriptor = fs.openSync(file, "r");
   try {
     const { size } = fs.fstatSync(descriptor);
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES); // decodeText copies each chunk before it takes the next
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES); // reused: decodeText copies each chunk before it reads the next
     for (let total = 0; ; ) {
       if (Math.max(size, total) > bytesMax)
         throw new UsageError(`${shownPath(file)} is larger than the limit of ${bytesMax / MIB} MiB for such a file.`);

@@ -1,10 +1,10 @@
 /**
- * The stream of a Blob. Node 24 and later read it in real time, by callbacks of the engine's loop that no barrier waits
- * for; its bytes are in memory, so in a run they are read like those of any other stream.
+ * Makes the streams of a Blob deterministic. Node 24 and later feed them from callbacks of the real event loop, for
+ * which the simulator does not wait. In a run, an ordinary stream serves the bytes from memory instead.
  */
 import { type Replace, simulate } from "./kit.ts";
 
-/** As in Node. */
+/** Maximum size of a chunk of a Blob's stream, the same as in Node. */
 const CHUNK_BYTES_MAX = 65_536;
 
 export function guardBlobs(replace: Replace): void {
@@ -13,7 +13,7 @@ export function guardBlobs(replace: Replace): void {
     "stream",
     simulate((_owner, self, args, real) => (self instanceof Blob ? streamOf(self) : real.apply(self, args))),
   );
-  // Since Node 24.
+  // `Blob.prototype.textStream` exists since Node 24.
   replace(
     Blob.prototype,
     "textStream",

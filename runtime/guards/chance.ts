@@ -1,6 +1,6 @@
 /**
- * Sources of chance. What gives random bytes, numbers or identifiers draws from the stream of the host. Keys, primes
- * and signatures with a random part come from OpenSSL's own generator, which cannot be given a seed: they are
+ * Guards the sources of randomness. Random bytes, numbers and identifiers are drawn from the host's seeded stream.
+ * Keys, primes and randomised signatures come from OpenSSL's own generator, which cannot be seeded, so they are
  * forbidden.
  */
 import { createPrivateKey, KeyObject, type webcrypto } from "node:crypto";
@@ -39,7 +39,7 @@ function uuidOf(bytes: Uint8Array, version: number): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
 
-/** Version 7: milliseconds of the wall clock in front of the random bytes. */
+/** Returns a version 7 UUID: the host's wall clock in milliseconds, followed by seeded random bytes. */
 function uuid7(owner: HostGlobals): string {
   const bytes = fill(owner, new Uint8Array(16));
   let rest = wallMs(owner);
@@ -78,7 +78,7 @@ function guardBytes(replace: Replace, crypto: Owner): void {
   const alias = simulate((owner, self, args, real) =>
     (behavioursOn(owner).containsCrypto ? bytes(real) : real).apply(self, args),
   );
-  // Each is a getter until it is first read, and the guard belongs on the function.
+  // These aliases of randomBytes are getters until first read. Read each, so that the guard wraps the function itself.
   for (const name of ["pseudoRandomBytes", "prng", "rng"]) if (crypto[name] !== undefined) replace(crypto, name, alias);
   replace(
     crypto,
@@ -118,7 +118,8 @@ function isIntegerArray(value: unknown): value is Uint8Array {
 }
 
 /**
- * The bytes that randomFill is to fill; null where Node has an error for the arguments. Offset and size count elements.
+ * Returns a view of the bytes that randomFill must fill, or null if Node would reject the arguments. `offset` and
+ * `size` count elements, not bytes.
  */
 function partOf(target: unknown, offset: unknown = 0, size?: unknown): Uint8Array | null {
   const isBuffer = target instanceof ArrayBuffer || target instanceof SharedArrayBuffer;
@@ -159,14 +160,14 @@ function guardNumbers(replace: Replace, crypto: Owner): void {
   );
 }
 
-/** One draw where 32 bits suffice. */
+/** Returns a random integer in [0, range). It takes one draw if the range fits in 32 bits, and two otherwise. */
 function below(owner: HostGlobals, range: number): number {
   if (range <= TWO_32) return Math.floor((owner.uint32() / TWO_32) * range);
   const high = owner.uint32() >>> 11;
   return (high * TWO_32 + owner.uint32()) % range;
 }
 
-/** These draw from OpenSSL's generator for some values of their first argument. */
+/** Warns when a crypto function gets a first argument that makes it draw from OpenSSL's unseeded generator. */
 function guardUnseeded(replace: Replace, crypto: Owner): void {
   const warnIf = (name: string, draws: (first: unknown) => boolean): void => {
     const checked = (args: unknown[]): unknown[] => {
@@ -180,7 +181,7 @@ function guardUnseeded(replace: Replace, crypto: Owner): void {
     replace(crypto, name, (real) => new Proxy(real, handler));
   };
   warnIf("DiffieHellman", (prime) => typeof prime === "number");
-  // The key wrap of RFC 3217 chooses its own initialization vector.
+  // Warn about the Triple-DES key wrap (RFC 3217), which generates its own random initialization vector.
   for (const name of ["createCipheriv", "Cipheriv"])
     warnIf(name, (cipher) => /des3-wrap|3deswrap/i.test(String(cipher)));
 }
@@ -239,12 +240,12 @@ function guardSignatures(replace: Replace, crypto: Owner): void {
   );
 }
 
-/** The key in an argument of `crypto.sign`; null where Node has an error for it. */
+/** Returns the private key in a key argument of `crypto.sign`, or null if Node would reject the argument. */
 export function privateKeyOf(given: unknown): KeyObject | null {
   const inner = Object(given).key ?? given;
   try {
     if (isKeyObject(inner)) return inner;
-    // Node warns of some keys once in a process, which must not show in a run.
+    // Convert outside the host: Node warns about some keys once per process, and that must not appear in a run.
     if (isCryptoKey(inner)) return runAs(null, () => KeyObject.from(inner as webcrypto.CryptoKey));
     return createPrivateKey(given as string);
   } catch {
@@ -253,8 +254,8 @@ export function privateKeyOf(given: unknown): KeyObject | null {
 }
 
 /**
- * The type of a private key whose signatures have a random part; null for the others, and where Node has an error for
- * the key.
+ * Returns the type of a private key if its signatures are randomised. Returns null if they are deterministic, or if
+ * Node would reject the key.
  */
 function drawnBy(key: unknown): string | null {
   const object = privateKeyOf(key);

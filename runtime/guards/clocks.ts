@@ -1,4 +1,7 @@
-/** Clocks: Date, performance, hrtime, the default date of Intl, Temporal.Now, time stamps of events and files. */
+/**
+ * Guards the clocks: Date, performance, the default date of Intl, Temporal.Now, and the timestamps of events and files.
+ * It also fixes the default locale.
+ */
 import { behavioursOn } from "../../sim/behaviours.ts";
 import { CLOCK_POINT, type HostGlobals } from "../../sim/engine.ts";
 import { FineClock } from "./fine-clock.ts";
@@ -15,7 +18,7 @@ import {
 } from "./kit.ts";
 import { countStep, STEPS } from "./steps.ts";
 
-/** The locale of simulated hosts, wherever none is named: the machine's own would differ between two of them. */
+/** The default locale of simulated hosts. It is fixed, so that runs do not depend on the real machine's locale. */
 const LOCALE = "en-US";
 
 export function wallMs(owner: HostGlobals): number {
@@ -28,17 +31,20 @@ function pausing(owner: HostGlobals, reading: number): number {
   return reading;
 }
 
-/** Only guests have one. Other programs read the host's clock as it is. */
+/** The high-resolution clock of each guest boot. Programs that are not guests read the host's clock directly. */
 const fineClocks = new WeakMap<HostGlobals, Readonly<{ clock: FineClock; phaseNs: number; mayPause: boolean }>>();
 
-/** Call it in the first event of a boot. The last three digits come from the host's name, so hosts differ too. */
+/**
+ * Gives the current guest a high-resolution clock. Call it in the first event of a boot. The nanosecond digits derive
+ * from the host's name, so that the readings of different hosts differ too.
+ */
 export function startFineClock(mayPause: boolean): void {
   const owner = current()!;
   const phaseNs = [...owner.hostName].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 997, 0);
   fineClocks.set(owner, { clock: new FineClock(), phaseNs, mayPause });
 }
 
-/** A reading of the program, which advances a guest's fine clock. */
+/** Reads the host's monotonic clock on behalf of its program. For a guest, this advances the `FineClock`. */
 export function monotonicNs(owner: HostGlobals): number {
   countStep(STEPS.reading, true);
   const fine = fineClocks.get(owner);
@@ -50,13 +56,18 @@ export function monotonicMs(owner: HostGlobals): number {
   return monotonicNs(owner) / 1_000_000;
 }
 
-/** The same clock without advancing it, for the readings that Node makes by itself. */
+/**
+ * Reads the host's monotonic clock without advancing a guest's `FineClock`, for timestamps that Node takes by itself.
+ */
 export function stampMs(owner: HostGlobals): number {
   const fine = fineClocks.get(owner);
   return ((owner.monotonicUs() + (fine?.clock.leadUs ?? 0)) * 1000 + (fine?.phaseNs ?? 0)) / 1_000_000;
 }
 
-/** Wall time of the boot as the host saw it when it first asked. Constant from there on, as in Node. */
+/**
+ * Returns `performance.timeOrigin` for a host: the wall time of its boot. It is computed at first use and then
+ * constant.
+ */
 export const timeOriginMs: (owner: HostGlobals) => number = perHost(
   (owner) => (owner.wallUs() - owner.monotonicUs()) / 1000,
 );
@@ -65,7 +76,7 @@ export function guardClocks(replace: Replace): void {
   const RealDate = Date;
   replace(RealDate, "now", simulate(wallMs));
   replace(globalThis, "Date", () => simulatedDate(RealDate));
-  // `new Date().constructor` leads to the guarded one, too.
+  // Make `new Date().constructor` return the guarded Date too.
   const DateNow = Date;
   proxied.set(DateNow, RealDate);
   replace(RealDate.prototype, "constructor", () => DateNow);
@@ -73,7 +84,7 @@ export function guardClocks(replace: Replace): void {
   replace(clock, "now", simulate(monotonicMs));
   replace(clock, "timeOrigin", simulate(timeOriginMs));
   replace(Event.prototype, "timeStamp", simulate(stampMs));
-  // Node prints an event's private field, which has the real time.
+  // Inspecting an Event prints a private field with the real time. Replace that with the simulated timestamp.
   const shown = simulate((owner, self, args, real) => {
     const text = real.apply(self, args);
     if (typeof text !== "string" || !behavioursOn(owner).hidesEventTimes) return text;
@@ -88,7 +99,7 @@ export function guardClocks(replace: Replace): void {
 }
 
 function simulatedDate(RealDate: DateConstructor): unknown {
-  const nowMs = (): number => wallMs(current()!); // called only in an event
+  const nowMs = (): number => wallMs(current()!); // called only while a host is current
   return new Proxy(RealDate, {
     construct: (target, args: unknown[], newTarget) =>
       Reflect.construct(target, args.length === 0 && current() !== null ? [nowMs()] : args, newTarget) as object,
@@ -96,7 +107,7 @@ function simulatedDate(RealDate: DateConstructor): unknown {
   });
 }
 
-/** A File that names no time of its last modification takes the present one. */
+/** Wraps `File` so that `lastModified` defaults to the host's simulated time. */
 function simulatedFile(RealFile: AnyFunction): unknown {
   return new Proxy(RealFile, {
     construct: (target, [bits, name, options, ...rest]: unknown[], newTarget) => {
@@ -110,7 +121,10 @@ function simulatedFile(RealFile: AnyFunction): unknown {
   });
 }
 
-/** Without a date, format and formatToParts take the present one. formatRange demands both and needs no guard. */
+/**
+ * Makes Intl.DateTimeFormat's `format` and `formatToParts` default to the host's simulated time. `formatRange` requires
+ * both of its dates, so it needs no guard.
+ */
 function guardIntl(replace: Replace): void {
   const { prototype } = Intl.DateTimeFormat;
   const withDate = (date: unknown): unknown => {
@@ -136,7 +150,9 @@ function guardIntl(replace: Replace): void {
   );
 }
 
-/** Where a locale may be left out, the machine's own is taken: simulated hosts have one. */
+/**
+ * Makes functions with an optional locale default to `LOCALE` on simulated hosts, instead of the real machine's locale.
+ */
 function guardLocales(replace: Replace): void {
   const intl = Intl as unknown as Owner;
   for (const name of Object.getOwnPropertyNames(intl)) {

@@ -1,24 +1,26 @@
 /**
- * Asynchronous contexts: what AsyncLocalStorage holds where a callback is registered, it holds where the callback runs.
+ * Propagates AsyncLocalStorage contexts from where a callback is registered to where the simulator runs it.
  *
- * Capturing costs, and few systems use contexts: nothing is captured before an event enters the first in this process.
+ * Capturing a context is expensive and few systems use them, so capturing starts only once an event of this process has
+ * entered a context.
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { type AnyFunction, current, disguise, nodeRequire, type Owner, type Replace } from "./kit.ts";
 
 let isUsed = false;
-/** Whether there is a store or a hook, even outside of events. */
+/** True once an AsyncLocalStorage store or an async hook has been used in this process, even outside of events. */
 let mayHoldAnything = false;
 
-/** True from the first context that an event enters. */
+/** True once any simulation event of this process has entered an asynchronous context. */
 export function usesContexts(): boolean {
   return isUsed;
 }
 
-/** The callback, in the context of now; itself while no context is in use. */
+/** Binds a callback to the current asynchronous context. Returns it unchanged while no event has used a context. */
 export function bindContext<F extends (...args: never[]) => unknown>(callback: F): F {
   if (!isUsed) return callback;
-  // AsyncLocalStorage.snapshot() does the same, at twenty times the cost of an event.
+  // Use an AsyncResource directly. AsyncLocalStorage.snapshot() is equivalent, but costs twenty times as much as an
+  // event.
   const resource = new AsyncResource("seedbed", { requireManualDestroy: true });
   return ((...args: never[]) => resource.runInAsyncScope(() => callback(...args))) as F;
 }
@@ -32,9 +34,9 @@ export function guardContexts(replace: Replace): void {
     }, real);
   replace(AsyncLocalStorage.prototype, "run", noting);
   replace(AsyncLocalStorage.prototype, "enterWith", noting);
-  // Node 26 has a third way in.
+  // Node 26 can also enter a context through `withScope`.
   replace(AsyncLocalStorage.prototype, "withScope", noting);
-  // `fetch` enters a context for each request. Without a store or a hook, that context is empty.
+  // `fetch` calls runInAsyncScope for each request. That counts as using contexts only if a store or a hook exists.
   replace(AsyncResource.prototype, "runInAsyncScope", (real) => noting(real, false));
   replace(nodeRequire("node:async_hooks") as Owner, "createHook", noting);
 }

@@ -1,13 +1,16 @@
-/** What node:crypto leaves to the thread pool is computed at once, and its callback is an event of its own. */
+/**
+ * Simulates the node:crypto functions that use the thread pool. The result is computed synchronously, and the callback
+ * runs as a separate simulation event.
+ */
 import { behavioursOn } from "../../sim/behaviours.ts";
 import type { HostGlobals } from "../../sim/engine.ts";
 import { bindContext } from "./contexts.ts";
 import { type AnyFunction, type Owner, perHost, type Replace, runAs, simulate } from "./kit.ts";
 
-/** The callbacks of node:crypto that a boot still waits for. They keep a guest running. */
+/** Returns the counter of a boot's pending node:crypto callbacks. A guest does not exit while any are pending. */
 export const pendingJobsOf: (owner: HostGlobals) => { count: number } = perHost(() => ({ count: 0 }));
 
-/** Calls back with the result in the next event, as a result of Node's thread pool would come at some later time. */
+/** Calls `callback` with `results` in a separate event without delay, to imitate a result from Node's thread pool. */
 export function later(owner: HostGlobals, callback: unknown, ...results: unknown[]): void {
   const bound = bindContext(callback as (...args: unknown[]) => unknown);
   pendingJobsOf(owner).count++;
@@ -17,21 +20,25 @@ export function later(owner: HostGlobals, callback: unknown, ...results: unknown
   });
 }
 
-/** Computes at once what `real` would leave to the thread pool. The last of `args` is the callback. */
+/**
+ * Runs `compute` synchronously in place of the thread-pool job of `real`, and passes its result to the callback, which
+ * is the last of `args`, in a later event.
+ */
 export function runJob(owner: HostGlobals, real: AnyFunction, args: unknown[], compute: () => unknown[]): void {
   try {
     later(owner, args.at(-1), null, ...compute());
   } catch (error) {
     const isRefusal = ["GuardError", "GuestError"].includes(Object(error).name);
     if (isRefusal || !behavioursOn(owner).containsCrypto) throw error;
-    // Only Node knows which errors it throws before a job starts. If it starts this one, its result goes nowhere.
+    // Call the real function, so that it throws if Node rejects these arguments synchronously. If it starts a job
+    // instead, the result is discarded.
     runAs(null, () => real(...args.slice(0, -1), () => {}));
     later(owner, args.at(-1), error);
   }
 }
 
 /**
- * Functions whose result depends on their arguments alone, but comes from a thread: the synchronous twin computes it.
+ * Replaces deterministic crypto functions that would run on the thread pool with calls of their synchronous versions.
  */
 export function guardThreads(replace: Replace, crypto: Owner): void {
   for (const name of ["pbkdf2", "scrypt", "hkdf", "checkPrime", "argon2"]) {
@@ -46,7 +53,8 @@ export function guardThreads(replace: Replace, crypto: Owner): void {
       }),
     );
   }
-  // The callback is the last declared parameter. Before Node 23.11, diffieHellman has none, and ignores one.
+  // Guards a function whose last declared parameter is an optional callback. Before Node 23.11, diffieHellman declares
+  // no callback, and ignores one.
   const withOptionalCallback = simulate((owner, self, args, real) => {
     const declared = args.slice(0, real.length);
     if (typeof args[real.length - 1] !== "function" || !behavioursOn(owner).containsCrypto)

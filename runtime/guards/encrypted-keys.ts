@@ -1,6 +1,7 @@
 /**
- * The export of a private key with a passphrase. OpenSSL draws the salt and the initialization vector, so Node's result
- * is only a model: it validates the options and gives the layout, and the key is encrypted again with seeded bytes.
+ * Makes the export of a private key with a passphrase deterministic. OpenSSL draws the salt and the initialization
+ * vector, so Node's export only validates the options and serves as a template (`model`). The key is then encrypted
+ * again with seeded bytes.
  */
 import crypto, { type KeyExportOptions, type KeyObject } from "node:crypto";
 import { behavioursOn } from "../../sim/behaviours.ts";
@@ -8,7 +9,7 @@ import { type Replace, simulate, warnOfChance } from "./kit.ts";
 
 type Options = KeyExportOptions<"pem" | "der"> & { cipher: string; passphrase: string | Buffer };
 
-/** Node does not export the class of private keys. This is an Ed25519 key of zeros, from which to take it. */
+/** An arbitrary Ed25519 key (all zeros). It is used to reach the class of private keys, which Node does not export. */
 const ANY_KEY = { kty: "OKP", crv: "Ed25519", d: "A".repeat(43), x: "O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik" };
 const DER = { integer: 0x02, octets: 0x04, sequence: 0x30 };
 const PEM_BODY = /(?:^[\w+/=]+\n)+/m;
@@ -23,7 +24,7 @@ export function guardKeyExport(replace: Replace): void {
       return model;
     try {
       const key = encryptedLike(model, (self as KeyObject).export({ type: options.type, format: "der" }), options);
-      // This throws if OpenSSL has used another scheme for the cipher.
+      // Check that the key can be decrypted. This throws if OpenSSL uses another encryption scheme for this cipher.
       crypto.createPrivateKey({ ...options, key } as crypto.PrivateKeyInput);
       return key;
     } catch {
@@ -41,7 +42,8 @@ function encryptedLike(model: string | Buffer, plain: Buffer, options: Options):
     model.replace(PEM_BODY, body.toString("base64").replace(/.{1,64}/g, "$&\n"));
   if (options.type === "pkcs8")
     return withBody(asPkcs8(Buffer.from(PEM_BODY.exec(model)![0], "base64"), plain, options));
-  // The older formats have the vector in a header, and derive the secret as OpenSSL's EVP_BytesToKey does.
+  // The PEM formats before PKCS#8 keep the initialization vector in a header, and derive the encryption key as
+  // OpenSSL's EVP_BytesToKey does.
   const { keyLength, ivLength = 0 } = crypto.getCipherInfo(options.cipher)!;
   const vector = crypto.randomBytes(ivLength);
   let secret = Buffer.alloc(0);
@@ -53,12 +55,15 @@ function encryptedLike(model: string | Buffer, plain: Buffer, options: Options):
   return withBody(body).replace(/(?<=^DEK-Info: .*,).*/m, vector.toString("hex").toUpperCase());
 }
 
-/** PBES2 of RFC 8018. Each field keeps its length, so it is overwritten in a copy of the model. */
+/**
+ * Encrypts a key as PKCS#8 with PBES2 (RFC 8018). Each field has the same length as in `model`, Node's own export, so
+ * the fields are overwritten in a copy of it.
+ */
 function asPkcs8(model: Buffer, plain: Buffer, { cipher, passphrase }: Options): Buffer {
   const result = Buffer.from(model);
   const [salt, vector, data] = fieldsOf(result, DER.octets) as [Buffer, Buffer, Buffer];
   const rounds = Number.parseInt(fieldsOf(result, DER.integer)[0]!.toString("hex"), 16);
-  // The salt's length depends on the version of OpenSSL, and the number of draws must not.
+  // Always draw 16 bytes. The salt's length depends on the version of OpenSSL, and the number of draws must not.
   salt.fill(crypto.randomBytes(16));
   const secret = crypto.pbkdf2Sync(passphrase, salt, rounds, crypto.getCipherInfo(cipher)!.keyLength, "sha256");
   data.set(encrypt(cipher, secret, crypto.randomFillSync(vector), plain));
@@ -70,7 +75,7 @@ function encrypt(name: string, secret: Buffer, vector: Buffer, plain: Buffer): B
   return Buffer.concat([cipher.update(plain), cipher.final()]);
 }
 
-/** Views of the values with this tag, at any depth of sequences. */
+/** Returns views of the contents of all DER values with this tag, including those nested in sequences. */
 function fieldsOf(der: Buffer, tag: number): Buffer[] {
   if (der.length === 0) return [];
   const lengthBytes = Math.max(0, der[1]! - 0x80);

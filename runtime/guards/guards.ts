@@ -1,10 +1,11 @@
 /**
- * The guards: while an event of a simulated host runs, the functions of Node that know time, chance or the outside
- * belong to that host, or throw an error that names the replacement. While no event runs they are the real ones.
+ * Installs the guards, which replace Node's functions for time, randomness and I/O. While an event of a simulated host
+ * runs, each such function is either simulated for that host, or throws an error that names an alternative. Outside of
+ * events it behaves as usual. surface.ts lists all of them.
  *
- * guards/surface.ts lists all of them. Installed for the time of a run; a process that loads files of users keeps them,
- * so that what a module takes at its top (`const later = setTimeout`) is guarded too. A reference taken before that is
- * out of reach; the double run (--verify-determinism) is what finds it.
+ * The guards are installed for the duration of a run. A process that loads users' files keeps them installed, so that a
+ * reference that a module saves at load time (`const later = setTimeout`) is guarded too. A reference saved earlier is
+ * not guarded; --verify-determinism detects its use.
  */
 import { syncBuiltinESMExports } from "node:module";
 import * as v8 from "node:v8";
@@ -38,7 +39,7 @@ export { GuardError, runAs, setCurrent } from "./kit.ts";
 let installed: (() => void) | null = null;
 let depth = 0;
 
-/** Installs the guards; the function returned takes them away. Calls nest. */
+/** Installs the guards, and returns a function that removes them. Calls may be nested. */
 export function installGuards(): () => void {
   refusePlugAndPlay();
   const restoreEnvironment = takeEnvironment();
@@ -56,11 +57,11 @@ export function installGuards(): () => void {
 }
 
 function install(): () => void {
-  // Node loads what is behind these when one is read first, and that takes globals of its own: it must find the real
-  // ones.
+  // Node loads these classes at first access, and their modules save globals. Load them while the globals are still
+  // real.
   void [globalThis.Response, globalThis.Blob];
-  // Node 20 and 22 open another context at the first release of a reader. They also read a stack trace, whose frames
-  // would load source maps.
+  // Node 20 and 22 create a VM context when a stream reader is first released, so do that before the guards forbid it.
+  // They also capture a stack trace, whose frames would load source maps.
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   new ReadableStream().getReader().releaseLock();
@@ -86,8 +87,8 @@ function install(): () => void {
 }
 
 /**
- * What a program changes in the environment ends with the run. Hosts are in one time zone, whatever that of the machine
- * is: the engine looks at TZ whenever it is set.
+ * Sets the time zone to UTC (V8 notices each assignment to TZ), so that runs do not depend on the machine's zone.
+ * Returns a function that restores `process.env`, which also undoes the changes that programs made.
  */
 function takeEnvironment(): () => void {
   const before = { ...process.env };
@@ -98,7 +99,10 @@ function takeEnvironment(): () => void {
   };
 }
 
-/** The queues are real, and the barrier drains them; an error in a job belongs to the host that queued it. */
+/**
+ * Guards `queueMicrotask` and `process.nextTick`, so that an error in a callback is reported to the host that queued
+ * it. The callbacks still use Node's real queues. Also simulates `AbortSignal.timeout`.
+ */
 function guardJobs(replace: Replace): void {
   const caught = (real: AnyFunction): AnyFunction =>
     disguise(function (this: unknown, ...args: unknown[]) {
@@ -134,7 +138,10 @@ function guardJobs(replace: Replace): void {
 
 let jobsSeen = 0;
 
-/** Counts the jobs run from the engine's queues, by promise hooks; for the sampled check of synchronous handlers. */
+/**
+ * Starts counting promise reactions, along with microtasks and ticks. The simulator uses the count to check that
+ * handlers declared as synchronous queue no such work.
+ */
 export function startJobCount(): { readonly count: () => number; stop(): void } {
   const stop = v8.promiseHooks.onBefore(() => {
     jobsSeen++;

@@ -1,30 +1,34 @@
 /**
- * How long each turn of a program's event loop takes while immediates follow each other. A program that polls in this way
- * must see the clock move, or it would wait forever. Chunked work looks the same, so the turns stay short for long.
+ * Decides how much virtual time an iteration (turn) of a program's event loop takes in a chain of immediates. A program
+ * that polls with `setImmediate` must see the clock advance, or it would wait forever. Work that is split into chunks
+ * looks the same, so turns become slow only in a very long chain.
  */
 import { guestUse } from "../guest-bridge/guest-use.ts";
 
-/** After so many turns in a row, each one takes time. */
+/** Number of consecutive event-loop turns that take no virtual time. Each further turn takes `TURN_US`. */
 const TURNS_FREE = 1_000;
 const TURN_US = 100;
-/** A chain with more callbacks than this is taken to be waiting. */
+/** A chain of immediates with more callbacks than this is assumed to be busy-waiting. */
 const CALLBACKS_MAX = 250_000;
-/** Each callback of such a chain then takes this share of the time since the last timer or input, and later more. */
+/**
+ * In a busy-waiting chain of immediates, each callback takes this fraction of the time since the last timer or input.
+ * The fraction grows with the length of the chain.
+ */
 const QUIET_SHARE = 1 / 100;
 const WAITING_TURN_US_MAX = 1_000_000;
-/** The immediates that a timer or an input causes have ended after this many turns. */
+/** The immediates that a timer or an input causes are assumed to finish within this many event-loop turns. */
 const TURNS_OF_REACTION = 16;
 
 export class ImmediateChain {
   #turns = 0;
   #turnedUs = 0;
   #callbacks = 0;
-  /** How many immediates were pending after the last event. */
+  /** How many immediates were pending after the last event-loop turn. */
   #pending = 0;
   #wokenUs = 0;
   #turnsAwake = 0;
 
-  /** The length of the turn that begins now. */
+  /** Returns the virtual duration of the event-loop turn that begins now. */
   nextTurnUs(nowUs: number): number {
     this.#turns = nowUs <= this.#turnedUs + 2 * TURN_US ? this.#turns + 1 : 0;
     this.#turnedUs = nowUs;
@@ -39,16 +43,17 @@ export class ImmediateChain {
     return this.#callbacks > CALLBACKS_MAX;
   }
 
-  /** A turn is over, and has left this many immediates. */
+  /** Records the end of an event-loop turn, after which `pending` immediates are scheduled. */
   turned(pending: number): void {
     this.#turnsAwake++;
-    // A system that keeps finishing chunked work may never be without any.
+    // Fewer pending immediates also count as progress, because a system that keeps finishing chunked work may never
+    // reach zero.
     const hasFinished = pending < this.#pending && this.#turnsAwake > TURNS_OF_REACTION;
     this.#callbacks = pending === 0 || hasFinished ? 0 : this.#callbacks + pending;
     this.#pending = pending;
   }
 
-  /** Another event is over, which may be what the chain waits for. */
+  /** Records an event other than an immediate, such as a timer or an input. The chain may have been waiting for it. */
   woken(): void {
     this.#turnsAwake = 0;
   }

@@ -1,6 +1,6 @@
 /**
- * What every guard is made of: whose event runs now, how a function is replaced and put back, and the error of a
- * forbidden call.
+ * Building blocks of the guards: tracking the host whose event is running, replacing and restoring functions, and the
+ * error for a forbidden call.
  */
 import { createRequire } from "node:module";
 import type { HostGlobals } from "../../sim/engine.ts";
@@ -8,12 +8,16 @@ import type { HostGlobals } from "../../sim/engine.ts";
 export type Owner = Record<PropertyKey, unknown>;
 export type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
 
-/** Replaces one property of an object for as long as the guards are in place; does nothing when it is not there. */
+/**
+ * Replaces a property of an object with `make(original)` while the guards are installed. Ignores a missing property.
+ */
 export type Replace = (owner: object, key: PropertyKey, make: (real: AnyFunction) => unknown) => void;
 
 export const nodeRequire: NodeJS.Require = createRequire(import.meta.url);
 
-/** What a guarded call throws: who made it, what it called, what to use instead. */
+/**
+ * Thrown when simulated code calls a forbidden function. The message names the caller, the function and an alternative.
+ */
 export class GuardError extends Error {
   constructor(what: string, by: Pick<HostGlobals, "hostName" | "isTestSide">, instead: string) {
     const who = by.isTestSide === true ? by.hostName : `code on host ${by.hostName}`;
@@ -23,42 +27,56 @@ export class GuardError extends Error {
   }
 }
 
-/** The object behind a guard that is a proxy. Both have the same properties, which a proxy lists far more slowly. */
+/**
+ * Maps a guard that is a proxy to its target. Both have the same properties, but listing them on the proxy is far
+ * slower.
+ */
 export const proxied: WeakMap<object, object> = new WeakMap();
 
-/** What to use instead. A guest has no `Host`, so advice that names one has a second form. */
+/**
+ * Advice on what to use instead of a forbidden function. A guest has no `Host`, so advice that mentions `host` needs a
+ * separate text for guests.
+ */
 export type Advice = string | { readonly host: string; readonly guest: string };
 
-/** The boots that run a guest, each with the maker of its refusals. */
+/** For each boot that runs a guest, the function that creates the error for a forbidden call. */
 export const guestRefusals: WeakMap<HostGlobals, (what: string, instead: string) => Error> = new WeakMap();
 
-/** The error of a forbidden call. In a guest, that call is a limit of Seedbed, and no mistake of the program. */
+/**
+ * Creates the error for a forbidden call. For a guest, the error reports a limit of Seedbed, not a bug in the program.
+ */
 export function refusalOf(what: string, by: HostGlobals, instead: Advice): Error {
   const { host, guest } = typeof instead === "string" ? { host: instead, guest: instead } : instead;
   return guestRefusals.get(by)?.(what, guest) ?? new GuardError(what, by, host);
 }
 
-/** For what is neither simulated nor refused. A campaign lists it as untested, and a failing run gets a note. */
+/**
+ * Reports a call that is allowed although it is not simulated. A campaign lists `untested` as left untested, and a
+ * failing run gets a note.
+ */
 export function warn(owner: HostGlobals, untested: string, reason: string): void {
   owner.leaveOut?.(`${untested} (${reason})`);
   owner.deny?.("refused", `${reason}.`);
 }
 
-/** For a call that cannot be seeded, and that earlier releases have allowed. */
+/** Warns that a call uses unseeded randomness. Such calls are not forbidden, because earlier releases allowed them. */
 export function warnOfChance(owner: HostGlobals, what: string): void {
   warn(owner, "exact replay", `${what} draws from a generator without a seed`);
 }
 
 export type SwitchListener = (from: HostGlobals | null, to: HostGlobals | null) => void;
 
-/** The boots whose event was abandoned from outside. The ticks that they have queued would continue the loop. */
+/**
+ * The boots in which the watchdog aborted an endless event. Their queued ticks are skipped, because they would continue
+ * the endless loop.
+ */
 export const abandoned: WeakSet<HostGlobals> = new WeakSet();
 
 let present: HostGlobals | null = null;
 let onSwitch: SwitchListener | null = null;
 let onEnter: ((host: HostGlobals) => void) | null = null;
 
-/** Whose event runs now; null between events, where every guard passes through to the real function. */
+/** Returns the host whose event is running. Null between events, when every guard calls the real function. */
 export function current(): HostGlobals | null {
   return present;
 }
@@ -69,17 +87,19 @@ export function setCurrent(globals: HostGlobals | null): void {
   present = globals;
 }
 
-/** Sets the one function that is called before the code of a host runs or goes on. */
+/** Sets the single listener that is called before the code of a host starts or resumes. Null removes it. */
 export function setEnterListener(listener: typeof onEnter): void {
   onEnter = listener;
 }
 
-/** Sets the one function that is called whenever `current()` changes. */
+/** Sets the single listener that is called whenever the current host changes. Null removes it. */
 export function setSwitchListener(listener: SwitchListener | null): void {
   onSwitch = listener;
 }
 
-/** Runs a function as if it were called by somebody else, or by nobody. For synchronous functions. */
+/**
+ * Runs the synchronous function `use` with the given host as the current host. With null, it runs outside of any host.
+ */
 export function runAs<T>(globals: HostGlobals | null, use: () => T): T {
   const before = present;
   setCurrent(globals);
@@ -90,7 +110,10 @@ export function runAs<T>(globals: HostGlobals | null, use: () => T): T {
   }
 }
 
-/** Lifts the guards for code that interrupts a host at any point, and must therefore not call the listeners. */
+/**
+ * Runs `use` with no current host, and without notifying the listeners for host changes. This is for code that may
+ * interrupt a host at any point.
+ */
 export function unguarded(use: (interrupted: HostGlobals | null) => void): void {
   const before = present;
   present = null;
@@ -101,7 +124,7 @@ export function unguarded(use: (interrupted: HostGlobals | null) => void): void 
   }
 }
 
-/** State that belongs to one boot of a host: it goes with the globals of that boot. */
+/** Returns a getter for state that `make` creates on first use, separately for each boot of each host. */
 export function perHost<T>(make: (owner: HostGlobals) => T): (owner: HostGlobals) => T {
   const states = new WeakMap<HostGlobals, T>();
   return (owner) => {
@@ -114,7 +137,7 @@ export function perHost<T>(make: (owner: HostGlobals) => T): (owner: HostGlobals
   };
 }
 
-/** Gives a replacement what code may read of the real function: name, length, prototype and further properties. */
+/** Copies the properties of the real function, such as name, length and prototype, onto its replacement. */
 export function disguise<T extends object>(replacement: T, real: object): T {
   for (const key of Reflect.ownKeys(real)) {
     if (Object.getOwnPropertyDescriptor(replacement, key)?.configurable === false) continue;
@@ -123,7 +146,10 @@ export function disguise<T extends object>(replacement: T, real: object): T {
   return replacement;
 }
 
-/** Throws in an event, in a call and in a construction; passes through otherwise. */
+/**
+ * Makes a guard that throws if a simulated host calls or constructs the function. Outside of events it calls the
+ * original.
+ */
 export function forbid(what: string, instead: Advice): (real: AnyFunction) => unknown {
   return (real) => {
     const guarded = function (this: unknown, ...args: unknown[]): unknown {
@@ -134,18 +160,18 @@ export function forbid(what: string, instead: Advice): (real: AnyFunction) => un
     };
     guarded.prototype = real.prototype as unknown;
     disguise(guarded, real);
-    // As process.memoryUsage.rss: what hangs on a forbidden function is another way to the same.
+    // Also forbid the methods of a forbidden function, such as process.memoryUsage.rss.
     for (const [key, value] of Object.entries(real))
       if (typeof value === "function")
         Object.defineProperty(guarded, key, {
-          ...Object.getOwnPropertyDescriptor(guarded, key)!, // copied just now
+          ...Object.getOwnPropertyDescriptor(guarded, key)!, // `disguise` has copied this property
           value: forbid(`${what}.${key}`, instead)(value as AnyFunction),
         });
     return guarded;
   };
 }
 
-/** A replacement that is `simulated` in an event and the real function otherwise. */
+/** Makes a guard that calls `simulated` during an event of a host, and the real function otherwise. */
 export function simulate(
   simulated: (owner: HostGlobals, self: unknown, args: unknown[], real: AnyFunction) => unknown,
 ): (real: AnyFunction) => AnyFunction {
@@ -155,15 +181,16 @@ export function simulate(
     }, real);
 }
 
-/** Makes the `replace` of one installation, and the function that takes all of it back. */
+/** Returns a `replace` function for installing guards, and an `undo` function that reverts all of its replacements. */
 export function makeReplace(): { readonly replace: Replace; readonly undo: () => void } {
   const undo: (() => void)[] = [];
   const replace: Replace = (owner, key, make) => {
-    // Node makes many of its global classes when they are read first, and puts the class in the place of the accessor.
+    // Many of Node's global classes are lazy getters. Read the property, so that Node replaces the getter with the
+    // class.
     if (owner === globalThis && /^[A-Z]/.test(String(key))) void (owner as Owner)[key];
     const own = Object.getOwnPropertyDescriptor(owner, key);
     if (own === undefined && !(key in owner)) return;
-    // What is inherited is covered by a property of the object itself, which is taken away again.
+    // An inherited property is shadowed by an own property, which `undo` deletes.
     const descriptor = own ?? { configurable: true, writable: true, value: (owner as Owner)[key] };
     if (descriptor.configurable !== true) {
       if (descriptor.writable !== true) return;
@@ -188,7 +215,10 @@ export function makeReplace(): { readonly replace: Replace; readonly undo: () =>
   };
 }
 
-/** Of an accessor the getter is guarded; of a value that is not a function, the reading. */
+/**
+ * Returns the guarded version of a property descriptor. A function or a getter is wrapped. Any other value gets a
+ * guarded getter.
+ */
 function replaced(
   key: PropertyKey,
   descriptor: PropertyDescriptor,

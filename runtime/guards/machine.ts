@@ -1,6 +1,6 @@
 /**
- * What a program may ask about its process and its machine: a host has one processor, its own name, and a number for
- * each boot.
+ * Simulates what a program can learn about its process and machine. A host has one processor, its own hostname, and a
+ * new process ID for each boot.
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import { monotonicNs, stampMs } from "./clocks.ts";
@@ -15,7 +15,7 @@ import {
   simulate,
 } from "./kit.ts";
 
-/** The process of boot 1 has the number 1001: it is told from that of boot 2, as a restarted process would be. */
+/** A simulated process ID is this number plus the boot's number, so that it changes with each restart. */
 const PID_BASE = 1000;
 
 export function guardMachine(replace: Replace): void {
@@ -91,7 +91,10 @@ function guardProcessTime(replace: Replace): void {
   });
 }
 
-/** What a program prints belongs to its host: into the trace, and into what `run` shows. */
+/**
+ * Redirects a program's stdout and stderr to its host, so that the text appears in the trace and in the output of
+ * `run`.
+ */
 function guardPrints(replace: Replace): void {
   for (const name of ["stdout", "stderr"] as const)
     replace(
@@ -111,7 +114,7 @@ const NO_TIMES = { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 };
 
 function guardOs(replace: Replace): void {
   const os = nodeRequire("node:os") as Owner;
-  // Node's functions are numbers and strings as primitives, too: `${os.hostname}`.
+  // Replaces a function of node:os. Like Node's own, the replacement converts to its result, as in `${os.hostname}`.
   const answer = (name: string, value: (owner: HostGlobals) => unknown): void =>
     replace(os, name, (real) => {
       const guarded = disguise(function (this: unknown, ...args: unknown[]) {

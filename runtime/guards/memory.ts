@@ -1,6 +1,6 @@
 /**
- * Memory that was somebody else's: Node hands out small buffers as parts of a pool that the whole process shares, and
- * unsafe ones with whatever was there before. In a run every buffer has memory of its own, and it is zero.
+ * Makes the memory of buffers deterministic. Node allocates small buffers from a pool that the whole process shares,
+ * and leaves unsafe buffers uninitialised. In a run, every buffer has its own zeroed memory.
  */
 import { type Replace, simulate } from "./kit.ts";
 
@@ -14,7 +14,8 @@ export function guardMemory(replace: Replace): void {
 }
 
 /**
- * Takes the pool away: where a buffer begins, and what lies around it, would depend on all that ran in this process.
+ * Disables Node's buffer pool, and returns a function that restores it. A pooled buffer's offset and neighbouring bytes
+ * would depend on everything that ran earlier in this process.
  */
 export function takePool(): () => void {
   const { poolSize } = Buffer;

@@ -1,4 +1,9 @@
-/** Functions of Node as they were before any guard, for rooms that build on them. This file loads before the guards. */
+/**
+ * Saves Node's original functions for the modules that need them. This file must load before the guards are installed.
+ */
 
-/** The door to Node's native bindings; in a run it is guarded. Never called: guests take from its scope. */
+/**
+ * The original `process.binding`, which is forbidden in a run. It is never called: Node's internals are extracted from
+ * its closure.
+ */
 export const processBinding: unknown = (process as unknown as { binding: unknown }).binding;

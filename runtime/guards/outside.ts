@@ -1,6 +1,6 @@
 /**
- * The outside: whatever the surface forbids throws, and so does every function of the modules that reach files, names
- * and threads.
+ * Blocks access to the world outside the simulation. It forbids the members that surface.ts lists as forbidden, and the
+ * functions of the modules that use files, DNS, threads or processes.
  */
 import {
   type Advice,
@@ -24,7 +24,9 @@ const WHOLE_MODULES: readonly (readonly [string, Advice])[] = [
   ["node:sqlite", DISK],
 ];
 
-/** Constructors that open files or names. The other classes of those modules are values. */
+/**
+ * Matches the constructors that open files or resolve DNS names. The other classes of the forbidden modules do no I/O.
+ */
 const OPENING = /^(File)?(Read|Write)Stream$|^Utf8Stream$|^Resolver$|^DatabaseSync$/;
 
 export function guardOutside(replace: Replace): void {
@@ -38,7 +40,7 @@ export function guardOutside(replace: Replace): void {
   guardLoading(replace);
 }
 
-/** Forbids every function of a module that reaches outside; the synchronous ones of zlib are pure and stay. */
+/** Forbids all functions of a Node module, except for classes that do no I/O and for zlib's synchronous functions. */
 function guardModule(replace: Replace, name: string, instead: Advice): void {
   let module: Owner;
   try {
@@ -54,7 +56,10 @@ function guardModule(replace: Replace, name: string, instead: Advice): void {
   }
 }
 
-/** Node 22 warns that node:sqlite is experimental when it is loaded, although the user's code may never use it. */
+/**
+ * Loads a module with warnings suppressed. Node 22 warns that node:sqlite is experimental, even if the user's code
+ * never uses it.
+ */
 function requireQuietly(name: string): Owner {
   const { emitWarning } = process;
   process.emitWarning = () => {};
@@ -65,7 +70,9 @@ function requireQuietly(name: string): Owner {
   }
 }
 
-/** A module that is required late is loaded as one at the top of a file is: outside of the event. */
+/**
+ * Makes a `require` call during an event load its module outside of the host, like a `require` at the top of a file.
+ */
 function guardLoading(replace: Replace): void {
   const Module = nodeRequire("node:module") as Owner;
   replace(Module, "_load", (real) =>

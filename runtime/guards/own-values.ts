@@ -1,7 +1,7 @@
 /**
- * Properties of built-in objects that programs replace, as fake timers and source-map libraries do, and that Seedbed
- * uses itself. Each boot has its own values. They are swapped when the running host changes, because V8 ignores an
- * accessor for `Error.stackTraceLimit`.
+ * Gives each boot its own values for a few properties of built-in objects. Programs replace these properties (for
+ * example in fake timers and source-map libraries), and Seedbed uses them too. The values are swapped when the running
+ * host changes, because V8 ignores an accessor for `Error.stackTraceLimit`.
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import { setSwitchListener } from "./kit.ts";
@@ -16,11 +16,14 @@ const PROPERTIES = [
 ] as const;
 
 export function isOwnValue(object: object, key: PropertyKey): boolean {
-  // The guards may have put a proxy in the place of `Date`.
+  // The guards may have replaced the global `Date` with a proxy, so compare with the current `Date` too.
   return PROPERTIES.some(([owner, name]) => name === key && (owner === object || object === Date));
 }
 
-/** Call it before a guest's code runs. The returned function ends the separation; call it outside of any event. */
+/**
+ * Starts keeping separate values of `PROPERTIES` for each boot. Call it before a guest's code runs. The returned
+ * function stops that, and must be called outside of any event.
+ */
 export function separateOwnValues(onEnter: (host: HostGlobals) => void): () => void {
   const replaced = new WeakMap<HostGlobals, Values>();
   let common = read();
@@ -40,7 +43,7 @@ function read(): Values {
   return PROPERTIES.map(([owner, key]) => Reflect.get(owner, key));
 }
 
-/** Runs twice for each event, so it names the properties instead of looping over them. */
+/** True if the built-in properties currently have these values. This runs twice per event, so the loop is unrolled. */
 function areCurrent(values: Values): boolean {
   return (
     Date.now === values[0] &&

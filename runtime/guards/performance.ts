@@ -1,4 +1,4 @@
-/** The performance timeline of a host: its marks and measures, on its clock, and who observes them. */
+/** Simulates the performance timeline for each host: marks and measures on the host's clock, and their observers. */
 import type { HostGlobals } from "../../sim/engine.ts";
 import type { PerformanceEntry, PerformanceObserverEntryList } from "node:perf_hooks";
 import { monotonicMs } from "./clocks.ts";
@@ -26,7 +26,7 @@ const timelineOf: (owner: HostGlobals) => Timeline = perHost(() => ({ entries: [
 
 const OBSERVED = ["mark", "measure"];
 
-/** What an observer is given: entries in the order of their start. */
+/** Builds the entry list that a PerformanceObserver receives. Its methods return entries sorted by start time. */
 function listOf(entries: readonly PerformanceEntry[]): PerformanceObserverEntryList {
   const sorted = (kept: (entry: PerformanceEntry) => boolean): PerformanceEntry[] =>
     entries.filter(kept).sort((x, y) => x.startTime - y.startTime);
@@ -40,7 +40,8 @@ function listOf(entries: readonly PerformanceEntry[]): PerformanceObserverEntryL
 }
 
 /**
- * A PerformanceObserver of a host. Entries of other types are measured by Node in real time: they cannot be observed.
+ * The simulated PerformanceObserver of a host. It observes only marks and measures, because Node measures other entry
+ * types in real time.
  */
 class Observer {
   readonly #owner: HostGlobals;
@@ -147,7 +148,7 @@ export function guardPerformance(replace: Replace): void {
     "measure",
     simulate((owner, self, args, real) => {
       const entry = real.apply(self, [args[0], measured(owner, args)]) as PerformanceEntry;
-      // Node has put it into the timeline of the process.
+      // Remove the entry that Node has added to the real process's timeline.
       clearMeasures.call(self, entry.name);
       return keep(owner, entry);
     }),
@@ -171,7 +172,8 @@ export function guardPerformance(replace: Replace): void {
 }
 
 /**
- * The arguments of measure with every name of a mark replaced by its time. An unknown name stays: Node has the error.
+ * Converts the arguments of `performance.measure` to options in which names of marks are replaced by their times. An
+ * unknown name is kept, so that Node throws its usual error.
  */
 function measured(owner: HostGlobals, [, startOrOptions, endMark]: unknown[]): unknown {
   const { entries } = timelineOf(owner);
@@ -183,7 +185,7 @@ function measured(owner: HostGlobals, [, startOrOptions, endMark]: unknown[]): u
   };
   if (startOrOptions !== null && typeof startOrOptions === "object") {
     const { start, end, duration, detail } = startOrOptions as MeasureOptions;
-    // A duration alone says nothing: Node measures from its start to now, as without.
+    // Without a start and an end, Node ignores `duration` and measures from time 0 until now.
     if (start === undefined && end === undefined) return settled({ start: 0, end: monotonicMs(owner), detail });
     const isOpen = end === undefined && duration === undefined;
     return settled({ start: timeOf(start), end: isOpen ? monotonicMs(owner) : timeOf(end), duration, detail });
@@ -200,7 +202,10 @@ function settled(options: MeasureOptions): MeasureOptions {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
 }
 
-/** How busy the event loop is has no meaning in a simulation: it is idle, as Node says before its loop has started. */
+/**
+ * Guards the APIs that measure real load. Event loop utilization is always zero, as it is in Node before the loop
+ * starts. Histograms of real durations are forbidden.
+ */
 function guardUse(replace: Replace, prototype: Owner, hooks: Owner): void {
   for (const owner of [prototype, hooks]) {
     replace(

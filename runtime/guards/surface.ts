@@ -1,22 +1,23 @@
 /**
- * The surface: every export of Node and of the language through which time, chance or the outside could reach a
- * program, each classified. Simulated: behaves as in Node, on the clocks, timers and streams of the host. Forbidden: an
- * error that names the export and what to use instead. Harmless: its result depends on its arguments alone, or on what
- * is the same in every run.
+ * Classifies every export of Node and JavaScript through which time, randomness or I/O could reach a program.
+ * - Simulated: behaves as in Node, but uses the host's clocks, timers and random streams.
+ * - Forbidden: throws an error that names the export and an alternative.
+ * - Harmless: its result depends only on its arguments, or on things that are the same in every run.
  *
- * The forbidden ones are installed from this table. A test goes over everything that the running Node exports and fails
- * for what is not listed, so that a new major cannot add a clock unseen. Names that a major does not have are no error.
+ * The guards for forbidden exports are installed from this table. A test fails for any export of the running Node that
+ * is not listed, so that a new major version cannot add a clock unnoticed. Listed names that a version lacks are
+ * ignored.
  */
 import { type Advice, nodeRequire, type Owner } from "./kit.ts";
 
 export type Surface = {
-  /** What stands in front of the names of its members in messages. */
+  /** The prefix for the names of this object's members in messages, such as "crypto.". */
   readonly label: string;
   readonly find: () => object | undefined;
   readonly simulated?: string;
-  /** Members, and what to use instead. */
+  /** Pairs of forbidden members (separated by spaces) and advice on what to use instead. */
   readonly forbidden?: readonly (readonly [members: string, instead: Advice])[];
-  /** Members, and why they are harmless. */
+  /** Pairs of members that need no guard (separated by spaces) and the reason why they are deterministic. */
   readonly harmless?: readonly (readonly [members: string, why: string])[];
 };
 
@@ -34,7 +35,10 @@ const prototypeOf = (name: string, type: string) => (): object | undefined =>
 const globalOf = (name: string) => (): object | undefined =>
   (globalThis as unknown as Owner)[name] as object | undefined;
 
-/** A guest has its own form of such a member, and reaches the real one only by a detour. */
+/**
+ * Advice for a guest that calls a real I/O function. Guests have simulated versions, so they reach the real one only
+ * indirectly.
+ */
 const DETOUR = "it was reached through eval, new Function or a module that all hosts share: call it from the program.";
 export const NET: Advice = { host: "use host.net.", guest: DETOUR };
 export const DISK: Advice = { host: "use host.disk.", guest: DETOUR };
@@ -491,14 +495,14 @@ export const SURFACES: readonly Surface[] = [
   },
 ];
 
-/** Every module that Node has, by how it is treated. A test fails for one that is not here. */
+/** All built-in modules of Node, grouped by how the guards treat them. A test fails if a module is missing here. */
 export const MODULES = {
   listed:
     "buffer timers timers/promises perf_hooks crypto process os util sys async_hooks vm worker_threads net dgram dns child_process tls http https http2 v8",
-  /** Every function of it is forbidden. */
+  /** Modules that simulated code must not use at all. */
   forbidden:
     "fs fs/promises dns/promises zlib cluster node:sea node:sqlite node:test node:test/reporters node:ffi inspector inspector/promises repl trace_events wasi",
-  /** Works through modules that are listed, or without time, chance and outside. */
+  /** Modules that need no guards, because they build on guarded modules or use no time, randomness or I/O. */
   harmless:
     "_http_agent _http_client _http_common _http_incoming _http_outgoing _http_server _stream_duplex _stream_passthrough _stream_readable _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap assert assert/strict console constants diagnostics_channel domain events module path path/posix path/win32 punycode querystring readline readline/promises stream stream/consumers stream/promises stream/web string_decoder tty url util/types",
 } as const;

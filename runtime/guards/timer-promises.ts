@@ -1,14 +1,11 @@
-/**
- * node:timers/promises over the timers of the host, with their options: a signal that aborts, and ref, which changes
- * nothing here.
- */
+/** Simulates node:timers/promises with the host's timers. The option `signal` is supported, and `ref` has no effect. */
 import type { HostGlobals } from "../../sim/engine.ts";
 import { type AnyFunction, current, disguise, nodeRequire, type Owner, type Replace, simulate } from "./kit.ts";
 import { startImmediate, startInterval, startTimeout } from "./timers.ts";
 
 type Options = { readonly signal?: AbortSignal; readonly ref?: boolean } | undefined;
 
-/** As the error of Node, whose class is not exported. */
+/** A copy of Node's AbortError, which Node does not export. */
 class AbortError extends Error {
   readonly code: string = "ABORT_ERR";
 
@@ -26,7 +23,10 @@ function isValid(options: unknown): options is Options {
   return ref === undefined || typeof ref === "boolean";
 }
 
-/** Settles with the value when the timer fires; rejects, and clears the timer, when the signal aborts. */
+/**
+ * Returns a promise that resolves with `value` when the timer fires. If the signal aborts first, it clears the timer
+ * and rejects.
+ */
 function sleep(
   value: unknown,
   options: Options,
@@ -52,14 +52,18 @@ function timeout(owner: HostGlobals, args: unknown[], real: AnyFunction): Promis
   if (!isValid(options)) return real(...args) as Promise<unknown>;
   const start = (): Promise<unknown> => sleep(value, options, (fire) => startTimeout(owner, fire, delay));
   if (delay === undefined || typeof delay === "number") return start();
-  // Which delays are refused depends on the major: an aborted signal asks Node without starting a timer.
+  // Which delays are invalid depends on the Node version. Let Node validate this one: with an aborted signal, it starts
+  // no timer.
   return refusal(real(delay, value, { signal: AbortSignal.abort() })).then((error) => {
     if (error !== null) throw error;
     return start();
   });
 }
 
-/** The error with which Node refuses an argument, or null when it only saw the aborted signal. */
+/**
+ * Awaits a timer call that was given an aborted signal. Returns Node's error for an invalid argument, or null if the
+ * call was only aborted.
+ */
 async function refusal(asked: unknown): Promise<unknown> {
   try {
     await asked;
@@ -75,7 +79,10 @@ function immediate(owner: HostGlobals, args: unknown[], real: AnyFunction): Prom
   return sleep(value, options, (fire) => startImmediate(owner, fire));
 }
 
-/** Ticks that were not asked for yet are kept and given without waiting, as Node does. */
+/**
+ * Simulates `setInterval` of node:timers/promises. As in Node, ticks that the consumer has missed are yielded without
+ * waiting.
+ */
 async function* interval(args: unknown[], real: AnyFunction): AsyncGenerator<unknown> {
   const [delay, value, options] = args;
   const owner = current();
@@ -113,7 +120,10 @@ async function* interval(args: unknown[], real: AnyFunction): AsyncGenerator<unk
   }
 }
 
-/** Replaces them, and returns what util.promisify is to find, by the name of the function. */
+/**
+ * Guards the functions of node:timers/promises. Returns getters for the promisified `setTimeout` and `setImmediate`,
+ * which util.promisify uses.
+ */
 export function guardTimerPromises(replace: Replace): { readonly [name: string]: () => unknown } {
   const promises = nodeRequire("node:timers/promises") as Owner;
   replace(
@@ -126,7 +136,7 @@ export function guardTimerPromises(replace: Replace): { readonly [name: string]:
     "setImmediate",
     simulate((owner, _self, args, real) => immediate(owner, args, real)),
   );
-  // A generator starts at its first `next`, so whose event runs is asked there.
+  // A generator starts at its first `next` call, so `interval` itself looks up the current host.
   replace(promises, "setInterval", (real) => disguise((...args: unknown[]) => interval(args, real), real));
   const scheduler = promises["scheduler"] as object;
   const realWait = Object.getPrototypeOf(scheduler) as object;

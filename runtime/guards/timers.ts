@@ -1,8 +1,8 @@
 /**
- * Timers of node:timers and the globals, as timers of the host. The handles behave as Node's: a number as primitive
- * once asked for, ref and unref, refresh, close, and the handle as `this` of its callback.
+ * Simulates the global timers and node:timers with the host's timers. The handles behave like Node's: they convert to a
+ * numeric ID, have `ref`, `unref`, `refresh` and `close`, and are the `this` of their callback.
  *
- * An asynchronous context (AsyncLocalStorage) is kept from where the timer is made, as Node keeps it.
+ * As in Node, a callback runs in the asynchronous context (AsyncLocalStorage) in which its timer was created.
  */
 import { behavioursOn } from "../../sim/behaviours.ts";
 import type { HostGlobals } from "../../sim/engine.ts";
@@ -12,13 +12,18 @@ import { type AnyFunction, current, disguise, nodeRequire, type Owner, perHost, 
 
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
-/** As Node reads a delay: whatever is not from 1 to 2^31-1 ms is 1 ms. Its warning is not printed. */
+/**
+ * Converts a timer's delay to microseconds. As in Node, anything outside 1 to 2^31-1 ms means 1 ms, but no warning is
+ * printed.
+ */
 export function delayUsOf(delay: unknown): number {
   const ms = (delay as number) * 1;
   return (ms >= 1 && ms <= DELAY_MS_MAX ? Math.trunc(ms) : 1) * 1000;
 }
 
-/** Numbers of the timers of a boot, and those whose number was asked for: they can be cleared by it. */
+/**
+ * The last timer ID that a boot has assigned, and the timers whose ID the program has read. Those can be cleared by ID.
+ */
 type TimerNumbers = { last: number; readonly byId: Map<string, Timeout> };
 
 const knownOf: (owner: HostGlobals) => TimerNumbers = perHost(() => ({ last: 0, byId: new Map() }));
@@ -57,7 +62,7 @@ class Timeout {
     try {
       this.#callback();
     } finally {
-      // A callback may have armed it again.
+      // The timer may still be active: it repeats, or the callback has refreshed it.
       if (this.#armed === null) this.#forget();
     }
   }
@@ -67,7 +72,7 @@ class Timeout {
     knownOf(this.#owner).byId.delete(String(this.#id));
   }
 
-  /** What clearTimeout does. A cleared timer can no longer be refreshed. */
+  /** Implements clearTimeout. A cleared timer can no longer be refreshed. */
   clear(): void {
     this.#isCleared = true;
     this.#armed?.cancel();
@@ -143,7 +148,7 @@ class Immediate {
   }
 }
 
-// Symbol.dispose is not in every Node, and then Node's own timers have none either.
+// Older versions of Node lack Symbol.dispose, and their own timers are not disposable either.
 if (Symbol.dispose !== undefined)
   for (const prototype of [Timeout.prototype, Immediate.prototype])
     Object.defineProperty(prototype, Symbol.dispose, {
@@ -168,10 +173,14 @@ export function startImmediate(owner: HostGlobals, callback: AnyFunction, args: 
 
 export type { Immediate, Timeout };
 
-/** `promised` gives what util.promisify makes of the function: those of timers/promises. */
+/**
+ * Guards the callback-based timers. `promised` has getters for their promisified versions, which util.promisify
+ * returns.
+ */
 export function guardTimers(replace: Replace, promised: { readonly [name: string]: () => unknown }): void {
   const timers = nodeRequire("node:timers") as Owner;
-  // What Node does with a callback that is not a function, it does at once: the error is its own.
+  // Builds the guard of a timer function. An invalid callback is passed to the real function, so that Node throws its
+  // own error.
   const make =
     (start: (owner: HostGlobals, callback: AnyFunction, args: unknown[]) => object) => (real: AnyFunction) => {
       const guarded = function (this: unknown, ...args: unknown[]): unknown {

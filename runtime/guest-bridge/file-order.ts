@@ -1,7 +1,10 @@
-/** The default of `reordersFileCalls` for the guests of a ready workload. */
+/** Passes a ready workload's default for the option `reordersFileCalls` to its guests. */
 import type { Host } from "../../sim/host.ts";
 
-/** By boot, which wrappers of a Host keep. With false, overlapping file calls are reported as `FILE_ORDER`. */
+/**
+ * The default of `reordersFileCalls`, keyed by `host.boot`, which is the same object in wrappers of a Host. If it is
+ * false, overlapping file calls are reported as untested (`FILE_ORDER`).
+ */
 export const reordersByDefault: WeakMap<Host["boot"], boolean> = new WeakMap();
 
 export const FILE_ORDER = 'overlapping file calls in another order (edition: "0.10")';

@@ -1,22 +1,28 @@
-/** The scripts that guests run, for code coverage and debuggers: V8 knows them only by their paths in the guest, and inside a wrapper. */
+/**
+ * Registry of the scripts that guests run, for code coverage and debuggers. V8 knows such a script only by its path in
+ * the guest, and sees its code inside a wrapper.
+ */
 
-/** The sources that it names are relative to `file`. */
+/** The JSON text of a source map. The paths of its sources are relative to `file`. */
 export type SourceMapText = { readonly text: string; readonly file: string };
 
 export type GuestScript = {
-  /** The real path of its source. */
+  /** The path of the script's source file on the real machine. */
   readonly file: string;
   readonly code: string;
-  /** Where `code` begins in the script. */
+  /** The offset of `code` within the wrapped script that V8 compiles. */
   readonly offset: number;
-  /** Null if `code` is the text of the file. */
+  /** Returns the script's source map, or null if `code` is the unchanged text of the file. */
   readonly map: () => SourceMapText | null;
 };
 
 /** A package that a guest's own code imports. `exports` are those of the latest boot. */
 export type ImportedPackage = { readonly name: string; readonly file: string; exports?: unknown };
 
-/** Both are by the path of a file in the guest. */
+/**
+ * The packages that guests' own code imports. This map and `guestScriptsByName` are keyed by a file's path in the
+ * guest.
+ */
 export const importedPackages: Map<string, ImportedPackage> = new Map();
 export const guestScriptsByName: Map<string, GuestScript> = new Map();
 /** The paths of the modules outside of packages that guests have loaded. A worker clears it after each run. */
@@ -25,7 +31,7 @@ export const ownModules: Set<string> = new Set();
 const scripts = new Map<string, GuestScript>();
 let mapUrlOf: ((script: GuestScript) => string) | null = null;
 
-/** For a debugger: the scripts that are compiled from now on name these source maps. */
+/** Makes guest scripts that are compiled from now on link to the source map at `urlOf(script)`, for a debugger. */
 export function linkGuestMaps(urlOf: (script: GuestScript) => string): void {
   mapUrlOf = urlOf;
 }
@@ -34,7 +40,7 @@ export function hasLinkedMaps(): boolean {
   return mapUrlOf !== null;
 }
 
-/** Returns what the script must name as its `sourceMappingURL`, which only the inspector reads. */
+/** Registers a script, and returns the URL to put in its `sourceMappingURL` comment, which only the inspector reads. */
 export function registerGuestScript(script: GuestScript, name: string): string {
   guestScriptsByName.set(name, script);
   const url = mapUrlOf?.(script) ?? `seedbed-guest:${scripts.size}`;

@@ -1,19 +1,24 @@
 /** The modules that guests have loaded from one package: how many, and the sum of their hashes. */
 export type LoadedPackage = { readonly version: string; readonly files: number; readonly hash: string };
 
-/** The name under which `packages` has the modules outside of any package. */
+/** The key in `guestUse.packages` for the modules that belong to no package. */
 export const OWN_CODE = ".";
 
-/** Lets a run ask about guests without loading their runtime, which sets these fields. */
+/** Information about guests that a run can read without loading the guest runtime, which sets these fields. */
 export const guestUse = {
-  /** Only then can a run have guests. */
+  /** True once the guest runtime is loaded. Until then no run can have guests. */
   isLoaded: false,
-  /** In all runs of this process. */
+  /** Number of guest boots in all runs of this process. */
   boots: 0,
-  /** The turns of event loops that were hastened (guards/immediate-chain.ts), in all runs of this process. */
+  /**
+   * Number of event-loop turns in which the clock was fast-forwarded because a guest was busy-waiting
+   * (guards/immediate-chain.ts), in all runs of this process.
+   */
   hastenedTurns: 0,
-  /** By name, for the present run. */
+  /** The packages that guests have loaded in the current run, by name. */
   packages: new Map() as Map<string, LoadedPackage>,
-  /** Set by a replay: hears which variables of the real environment a guest's own code reads. */
+  /**
+   * Called with the name of each real environment variable that a guest's own code reads. A replay sets this listener.
+   */
   onVariable: null as ((name: string) => void) | null,
 };

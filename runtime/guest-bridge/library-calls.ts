@@ -1,25 +1,31 @@
-/** Where the libraries of guests are, for a run that is explained. Asking changes no digest. */
+/** Records which library calls of guests are in progress, for `explain`. Collecting them does not change a digest. */
 
-/** The `library` of the user's own code. */
+/** The value of `LibraryCall.library` for the user's own code. */
 export const OWN = "main";
 
 export type LibraryCall = {
-  /** The package or Go module. */
+  /** The npm package or Go module that contains the called function. */
   readonly library: string;
-  /** Empty for an anonymous function. */
+  /** The name of the called function. Empty for an anonymous function. */
   readonly name: string;
-  /** Equal for two calls from one place. */
+  /** Identifies the call site: two calls from the same place have the same key. */
   readonly key: string;
-  /** "name (file:line)". It may read a source map. */
+  /** Formats the call as "name (file:line)". This may have to read a source map. */
   text(): string;
 };
 
-/** Goroutines with equal stacks. `state` is in the words of Go's runtime, such as "chan receive". */
+/**
+ * A group of `count` goroutines with equal stacks. `state` is the wait reason from Go's runtime, such as "chan
+ * receive".
+ */
 export type Waiting = { readonly count: number; readonly state: string; readonly calls: readonly string[] };
 
 let waiting: Map<string, readonly Waiting[]> | null = null;
 
-/** Call it before a host boots. Once the run is over, the result has the goroutines of each host that ran to its end. */
+/**
+ * Starts tracking library calls in this run. Call it before a host boots. After the run, the returned map has the
+ * goroutines of each host that was still running at the end.
+ */
 export function followLibraries(): ReadonlyMap<string, readonly Waiting[]> {
   waiting = new Map();
   return waiting;
@@ -29,7 +35,10 @@ export function stopFollowingLibraries(): void {
   waiting = null;
 }
 
-/** Null unless the libraries of this run are followed. */
+/**
+ * Returns the map that collects each host's waiting goroutines, or null unless `followLibraries` was called in this
+ * run.
+ */
 export function waitingGoroutines(): Map<string, readonly Waiting[]> | null {
   return waiting;
 }

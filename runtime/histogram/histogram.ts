@@ -5,20 +5,20 @@
  * 0.5, the error is at most 0.01. The bucketing scheme is that of spacejam/loghisto.
  */
 
-/** Buckets by the natural logarithm: this many for each power of e. */
+/** Number of buckets for each factor of e in the values. */
 const PRECISION = 100;
 
 export type HistogramBucket = {
-  /** The lower bound, inclusive. */
+  /** The bucket's lower bound, inclusive. */
   readonly from: number;
-  /** The upper bound, exclusive. */
+  /** The bucket's upper bound, exclusive. */
   readonly to: number;
   readonly count: number;
 };
 
 /** Counts non-negative values in logarithmic buckets, and reports quantiles to within 1%. */
 export class Histogram {
-  /** By number of the bucket; never an entry of 0. */
+  /** The count of values for each bucket index. Empty buckets have no entry. */
   readonly #counts: Map<number, number> = new Map();
   #count = 0;
   #sum = 0;
@@ -56,7 +56,7 @@ export class Histogram {
     return this.#sum;
   }
 
-  /** Null if the histogram is empty, as are `max` and `mean`. */
+  /** The smallest recorded value. Null if the histogram is empty, as are `max` and `mean`. */
   get min(): number | null {
     return this.#count === 0 ? null : this.#min;
   }

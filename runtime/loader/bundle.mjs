@@ -1,6 +1,8 @@
-// Bundles the tool into few files with esbuild: the sources when they are started (build.mjs), and dist/ for the package.
+// Bundles Seedbed into a few files with esbuild: the sources at start-up (build.mjs), and dist/ for the published
+// package.
 //
-// Each module keeps its own import.meta, and stacks.mjs maps stack traces back, so the code cannot see the difference.
+// Each module keeps its own import.meta, and stacks.mjs maps stack traces to the original files, so bundled code
+// behaves the same.
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -8,26 +10,33 @@ import * as esbuild from "esbuild";
 import { overlaidText } from "./overlay.mjs";
 import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
 
-/** The packages that every command loads: 150 files, of which it needs a part. All others stay where they are installed. */
+/**
+ * The dependencies that are included in the bundle. Every command loads them, but needs only part of their 150 files.
+ * All other dependencies stay external.
+ */
 const INCLUDED = /^(?:chalk|seedrandom|yargs|zod)$/;
 
-/** Coverage follows the links to the maps. */
+/** esbuild options for bundling the sources. The source maps are linked, because code coverage follows those links. */
 const FROM_SOURCES = { sourcemap: "linked", supported: SUPPORTED };
-/** The compiled files have no spreads left. Node would read linked maps as soon as tsx is registered. */
+/**
+ * esbuild options for the published bundle, whose input has no object spreads left. The source maps are not linked,
+ * because Node would read them all as soon as tsx is registered.
+ */
 const SHIPPED = { sourcemap: "external", minifyWhitespace: true, lineLimit: 200 };
 
 /**
- * Bundles the entries (files by the names of their outputs) of `root` into `outdir`, and returns the files that
- * were read, relative to `root`. A bundle that `isShipped` refers to the other files by relative URLs.
+ * Bundles `entries` (files in `root`, keyed by output name) into `outdir`, and returns the input files, relative to
+ * `root`. With `isShipped`, the bundle refers to files outside it by relative URLs.
  */
 export async function bundle({ root, entries, outdir, isShipped }) {
   const realRoot = fs.realpathSync(root);
   const isOwn = (file) => !/^\.\.|node_modules/.test(path.relative(realRoot, file));
   const loader = path.join(realRoot, "runtime", "loader");
-  // Where an included package will be installed is not known. yargs only looks for the package.json above node_modules.
+  // An included dependency gets a made-up path, because its installed location is not known at build time. That
+  // suffices for yargs, which only looks for the package.json above node_modules.
   const placeOf = (file) => (isOwn(file) ? file : path.join(realRoot, "node_modules", "included", "index.js"));
   const urlOf = (file) => (isShipped ? relativeUrl(loader, placeOf(file)) : pathToFileURL(placeOf(file)).href);
-  // A patched copy of the sources is started by the loader of the original.
+  // Use the URL of this loader, because the original's loader also starts patched copies of the sources.
   const loaderUrl = isShipped ? `${relativeUrl(outdir, loader)}/build.mjs` : new URL("build.mjs", import.meta.url).href;
   const { metafile } = await esbuild.build({
     absWorkingDir: realRoot,
@@ -38,7 +47,8 @@ export async function bundle({ root, entries, outdir, isShipped }) {
     format: "esm",
     platform: "node",
     target: "node20",
-    // The package promises bundlers of users that its files have no side effects; entries of ours have.
+    // Ignore `sideEffects` in package.json. It is meant for users' bundlers, and our own entry files do have side
+    // effects.
     ignoreAnnotations: true,
     ...(isShipped ? SHIPPED : FROM_SOURCES),
     sourcesContent: false,
@@ -56,8 +66,8 @@ export async function bundle({ root, entries, outdir, isShipped }) {
 
 function packages(isOwn) {
   const setup = ({ onLoad, onResolve }) => {
-    // yargs lays out the help of every command that it runs, and this package takes 0.1 s to load its Unicode tables.
-    // The help has no wide characters.
+    // Replace string-width, which takes 0.1 s to load its Unicode tables. yargs uses it to lay out the help on every
+    // command, and the help has no wide characters.
     onResolve({ filter: /^string-width$/ }, () => ({ path: "index", namespace: "width" }));
     onLoad({ filter: /^/, namespace: "width" }, () => ({
       contents: `import { stripVTControlCharacters as plain } from "node:util"; export default (text) => plain(text).length;`,
@@ -69,14 +79,17 @@ function packages(isOwn) {
   return { name: "packages", setup };
 }
 
-/** Gives each module the import.meta of its own file. The loader stays outside, as it knows what the process started from. */
+/**
+ * An esbuild plugin that gives each module the import.meta of its original file. It keeps build.mjs out of the bundle,
+ * because that module's state records which bundle the process runs.
+ */
 function placed(loaderUrl, urlOf) {
   const setup = ({ onLoad, onResolve }) => {
     onResolve({ filter: /\/build\.mjs$/ }, () => ({ path: loaderUrl, external: true }));
     onLoad({ filter: /\.m?[jt]s$/ }, ({ path: file }) => {
       const text = (overlaidText(file) ?? fs.readFileSync(file, "utf8"))
         .replace(/^#!.*/, "")
-        // esbuild drops the unused parts of a namespace, but not those of an exported object.
+        // Import zod as a namespace: esbuild can drop the unused parts of a namespace, but not of an exported object.
         .replace(/^import \{ z \} from "zod"/m, 'import * as z from "zod"');
       const url = JSON.stringify(urlOf(file));
       const meta = `import { metaOf as ownMetaOf } from "./build.mjs"; const ownMeta = ownMetaOf(${url});`;

@@ -1,5 +1,5 @@
-// The bundles that were built from the sources, each in a folder with the list of its sources. One is used again whenever all of
-// them have the same content, as after an undone edit or a return to a branch.
+// A cache of the bundles that were built from the sources. Each bundle has a folder with the list of its source files.
+// It is reused whenever all those files have the same content again, as after undoing an edit or returning to a branch.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -7,27 +7,38 @@ import { overlayFolder } from "./overlay.mjs";
 import { noteRead } from "./read-files.mjs";
 
 const SOURCES = "sources.json";
-/** Followed by the id of a process that may still load parts of the bundle. */
+/**
+ * Prefix of a marker file in a bundle's folder. The ID of a process that may still load parts of the bundle follows it.
+ */
 const HELD = "held-by-";
-/** The others that no process holds are removed. Each has about 20 MB. */
+/**
+ * Number of recently used bundles to keep, at about 20 MB each. Older bundles are removed unless a process uses them.
+ */
 const KEPT_COUNT = 4;
-/** The clock of a file system may lag by this much. */
+/** Margin for the timestamps of a file system, which may lag behind `Date.now()`. */
 const CLOCK_MS = 10;
 
-/** The folder of a build of the present sources, or null. All processes of an overlay run its first build. */
+/**
+ * Returns the folder of a cached bundle that matches the current sources, or null. With an overlay of patched files,
+ * any complete bundle matches, so all its processes run the first build.
+ */
 export function findBuild(folder, root) {
   const [stampOfName, hashOfName] = [stampOf, hashOf].map((of) => memoized((name) => of(path.join(root, name))));
   const isSame = ([name, stamp, hash]) => stampOfName(name) === stamp || hashOfName(name) === hash;
   for (const build of buildsIn(folder)) {
     const sources = JSON.parse(textOf(path.join(build, SOURCES)) ?? "null");
-    // Also those of an outdated build, because a new one may fail.
+    // Report the sources to `--watch` even if this bundle is outdated, because the next build may fail before it lists
+    // them.
     for (const [name] of sources ?? []) noteRead(path.join(root, name), "kept");
     if (sources !== null && (overlayFolder() !== null || sources.every(isSame))) return hold(build);
   }
   return null;
 }
 
-/** `write` fills the folder that it is given, and returns the files that it has read, relative to `root`. */
+/**
+ * Adds a bundle to the cache, and returns its folder. `write` builds the bundle in the folder that it is given, and
+ * returns its input files, relative to `root`.
+ */
 export async function addBuild(folder, root, write) {
   const startMs = Date.now();
   const build = path.join(folder, `${startMs.toString(36)}-${process.pid}`);
@@ -40,7 +51,7 @@ export async function addBuild(folder, root, write) {
   const files = names.map((name) => path.join(root, name));
   for (const file of files) noteRead(file, "kept");
   const sources = files.map((file, i) => [names[i], stampOf(file), hashOf(file)]);
-  // If a source was written meanwhile, nobody knows which form was read.
+  // Make the bundle reusable only if no source changed during the build. Otherwise it may contain either version.
   if (overlayFolder() !== null || files.every((file) => fs.statSync(file).ctimeMs < startMs - CLOCK_MS)) {
     fs.writeFileSync(path.join(build, "next"), JSON.stringify(sources));
     fs.renameSync(path.join(build, "next"), path.join(build, SOURCES));
@@ -50,7 +61,7 @@ export async function addBuild(folder, root, write) {
   return build;
 }
 
-/** The one that was used last comes first. */
+/** Returns the folders of the cached bundles, most recently used first. */
 function buildsIn(folder) {
   const builds = fs.existsSync(folder) ? fs.readdirSync(folder).map((name) => path.join(folder, name)) : [];
   const usedMs = memoized((build) => fs.statSync(build, { throwIfNoEntry: false })?.mtimeMs ?? 0);
@@ -62,7 +73,7 @@ function hold(build) {
     removeStaleMarks(build);
     fs.writeFileSync(path.join(build, `${HELD}${process.pid}`), "");
   } catch {
-    // Nobody removes a build from a folder that is read-only.
+    // The cache is read-only. No marker is needed then, because no process can remove the bundle either.
   }
   return build;
 }
@@ -75,7 +86,7 @@ function removeStaleMarks(build) {
   for (const pid of holdersOf(build)) if (!isAlive(pid)) fs.rmSync(path.join(build, `${HELD}${pid}`), { force: true });
 }
 
-/** The ids of the processes that have marked it. Some may have ended. */
+/** Returns the IDs of the processes that have marked this bundle as in use. Some of them may have exited. */
 function holdersOf(build) {
   const names = fs.statSync(build, { throwIfNoEntry: false })?.isDirectory() ? fs.readdirSync(build) : [];
   return names.flatMap((name) => (name.startsWith(HELD) ? Number(name.slice(HELD.length)) : []));
@@ -89,7 +100,9 @@ function isAlive(pid) {
   }
 }
 
-/** Nobody can set ctime: a file with the same stamp has the same content. */
+/**
+ * Returns a file's size and timestamps as a string. Programs cannot set ctime, so an equal stamp implies equal content.
+ */
 function stampOf(file) {
   const stat = fs.statSync(file, { throwIfNoEntry: false });
   return stat === undefined ? "" : `${stat.size} ${stat.mtimeMs} ${stat.ctimeMs}`;

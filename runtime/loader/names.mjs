@@ -1,7 +1,9 @@
-// A loader hook around tsx's: makes esbuild's helper that names functions do nothing. Functions then have the names that the
-// language gives them, as in compiled code. Called by Node either in the main thread or, on old majors, in the loader's.
+// A loader hook that disables `__name`, the helper that esbuild adds under tsx to set the names of functions. Functions
+// then have their ordinary JavaScript names, as in compiled code. Node calls this hook in the main thread or, on old
+// versions, in the loader's thread.
 //
-// The source keeps its length: esbuild writes a file into one line, and its source map would be off by every character that is missing.
+// The replacement keeps the source's length. esbuild writes each file as one line, so any change of length would shift
+// the source map.
 const HELPER = /(__name\s*=\s*\(target,\s*value\)\s*=>)([^;]+);/;
 
 export function load(url, context, nextLoad) {

@@ -1,38 +1,42 @@
-// An overlay gives a process and its children other text for some source files, which stay untouched on disk. It is a folder
-// with the texts; what is built from them is kept there too, apart from the ordinary caches.
+// An overlay substitutes the text of some source files for a process and its children, and leaves the files on disk
+// unchanged. It is a folder that contains the substitute texts, and also the bundles built from them.
 //
-// This file is also the loader hook that applies it, called by Node either in the main thread or, on old majors, in the loader's.
+// This file is also the loader hook that applies the overlay. Node calls it in the main thread or, on old versions, in
+// the loader's thread.
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The environment variable that names the folder. */
+/** The environment variable that holds the path of the overlay's folder. */
 export const OVERLAY_VARIABLE = "SEEDBED_OVERLAY";
 
 const TEXTS = "texts.json";
 const folder = process.env[OVERLAY_VARIABLE] || null;
 const texts = new Map(folder === null ? [] : JSON.parse(fs.readFileSync(path.join(folder, TEXTS), "utf8")));
 
-/** `given` maps real, absolute paths to their texts. */
+/** Creates an overlay in the folder `into`. `given` maps real, absolute file paths to their substitute texts. */
 export function writeOverlay(into, given) {
   fs.mkdirSync(into, { recursive: true });
   fs.writeFileSync(path.join(into, TEXTS), JSON.stringify([...given]));
 }
 
-/** Null if this process has no overlay. */
+/** Returns the folder of this process's overlay, or null if it has none. */
 export function overlayFolder() {
   return folder;
 }
 
-/** Undefined for a file that is read from disk. */
+/** Returns the overlay's text for a file, or undefined if the overlay does not replace that file. */
 export function overlaidText(file) {
   return texts.get(file);
 }
 
 let areReadsOverlaid = false;
 
-/** Node and tsx read CommonJS files themselves, past every hook. Needed once in each thread that loads modules. */
+/**
+ * Patches node:fs to return the overlay's texts, because Node and tsx read CommonJS files without calling loader hooks.
+ * Call it in each thread that loads modules.
+ */
 export function overlayReads() {
   if (areReadsOverlaid) return;
   areReadsOverlaid = true;
@@ -53,7 +57,7 @@ export function load(url, context, nextLoad) {
   const loaded = nextLoad(url, context);
   const source = url.startsWith("file:") ? texts.get(fileURLToPath(url)) : undefined;
   if (source === undefined) return loaded;
-  // Without a source, the CommonJS loader reads the file itself.
+  // A result without a source means that the CommonJS loader will read the file, through the patched node:fs.
   const overlaid = (result) => (result.source == null ? result : { ...result, source });
   return loaded instanceof Promise ? loaded.then(overlaid) : overlaid(loaded);
 }

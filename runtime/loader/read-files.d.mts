@@ -1,20 +1,20 @@
-/** How a process has used a path. That decides when a change takes effect. */
+/** How a process of `campaign --watch` has used a path, which determines how a change to it is applied. */
 export type Reading =
-  /** A part of the program, which the next round loads again. */
+  /** A module that the next round of `--watch` reloads in the same process. */
   | "reloaded"
-  /** A part of the program, which only a new process loads again. */
+  /** A module that cannot be reloaded, so a change to it needs a new process. */
   | "kept"
-  /** Like "kept". The module also holds on to other files, so that every change needs a new process. */
+  /** A module that cannot be reloaded and may retain other modules, so any change needs a new process. */
   | "commonjs"
-  /** Any other file or folder, which the next round reads again. */
+  /** A data file or folder that the next round of `--watch` reads again. */
   | "data"
-  /** Any other file or folder, which Node or a package may remember. */
+  /** A data file or folder whose content Node or a package may have cached. */
   | "consulted"
-  /** It matters only whether the path exists, and where its links lead. */
+  /** A path for which only its existence and the target of its links matter. */
   | "probed"
-  /** The test writes the file itself, so a change is no edit. */
+  /** A file that the test writes itself, so a change to it does not count as an edit. */
   | "written"
-  /** Likewise for a folder and all that is in it. */
+  /** A temporary folder that the test created. Changes inside it do not count as edits. */
   | "temporary";
 export const READ_FILES_VARIABLE: string;
 export const IS_NOTING: boolean;

@@ -1,13 +1,14 @@
-// Under `campaign --watch`, each process and thread appends the paths that it reads to one file (cli/watch/files.ts). A message
-// would not do: the process may be in an endless loop next, or end before it has loaded a command.
+// Records which files to watch for `campaign --watch`. Each process and thread appends the paths that it reads to a
+// shared list file (cli/watch/files.ts). Messages would be unreliable: the process may enter an endless loop next, or
+// exit before it has loaded a command.
 import fs from "node:fs";
 import { isBuiltin } from "node:module";
 import * as path from "node:path";
 
-/** The environment variable that names the file. */
+/** The environment variable that holds the path of the list of files that were read. */
 export const READ_FILES_VARIABLE = "SEEDBED_READ_FILES";
 
-// A file may be read inside a simulated host, where the file system is guarded.
+// Save the real functions: reads are also recorded inside a simulated host, where node:fs is forbidden.
 const { existsSync, writeSync } = fs;
 const list = process.env[READ_FILES_VARIABLE];
 const descriptor = list ? fs.openSync(list, "a") : null;
@@ -21,7 +22,7 @@ export function noteRead(file, how = "reloaded") {
   if (noted.has(line)) return;
   noted.add(line);
   writeSync(descriptor, line);
-  // The nearest package.json gives a module its format and its `imports`.
+  // Also watch the nearest package.json, which determines a module's format and its `imports`.
   if (isProgramPart(how)) noteNearest(path.dirname(file), "package.json");
 }
 
@@ -29,7 +30,10 @@ export function isProgramPart(how) {
   return ["reloaded", "kept", "commonjs"].includes(how);
 }
 
-/** Notes a search for `name` in a folder and in those above it. Returns the path at which it ends, or null. */
+/**
+ * Searches a folder and its ancestors for `name`, and records each path tried. Returns the path found. Null if there is
+ * none, or if this process records no reads.
+ */
 export function noteNearest(folder, name, how = "consulted") {
   if (!IS_NOTING) return null;
   const file = path.join(folder, name);
@@ -38,7 +42,10 @@ export function noteNearest(folder, name, how = "consulted") {
   return path.dirname(folder) === folder ? null : noteNearest(path.dirname(folder), name, how);
 }
 
-/** Notes where Node looks for a module, by the rules of its documentation. It does that without node:fs. */
+/**
+ * Records the paths that Node tries when it resolves a module. Node does not use node:fs for that, so this follows its
+ * documented algorithm.
+ */
 export function noteLookup(request, importer, isRequired = false) {
   if (!IS_NOTING || isBuiltin(request) || /^(?:#|\w\w+:)/.test(request)) return;
   const folder = path.dirname(importer);

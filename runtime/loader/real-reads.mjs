@@ -1,6 +1,8 @@
-// Finds what a process of `campaign --watch` reads besides modules, by wrapping the functions of node:fs.
+// Records the files other than modules that a process of `campaign --watch` accesses, by wrapping the functions of
+// node:fs.
 //
-// This file is also a loader hook. It comes before tsx, so it sees each path that tsx tries, and the files that tsx reads.
+// This file is also a loader hook. It is registered before tsx, so it sees each path that tsx tries, and the files that
+// tsx reads.
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import * as path from "node:path";
@@ -16,11 +18,14 @@ const FUNCTIONS = {
   copy: ["rename", "copyFile", "cp"],
 };
 const CODE = /\.[cm]?[jt]sx?$/;
-/** Seedbed keeps its results and caches in such folders. */
+/** Matches paths in hidden folders and node_modules, where Seedbed keeps its results and caches. */
 const OWN_FOLDER = /(?:^|[\\/])(?:\.\w[^\\/]*|node_modules)[\\/]|\.seedbed$/;
 const FRAMES_MAX = 8;
 
-/** `ownUrl` is the folder of Seedbed's running code. Call it before the guards are installed. */
+/**
+ * Wraps node:fs to record file accesses. Call it before the guards are installed. `ownUrl` is the folder of Seedbed's
+ * running code.
+ */
 export function noteRealReads(ownUrl) {
   const ownUrls = [ownUrl, new URL(".", import.meta.url).href];
   const ownPlaces = [...ownUrls, ...ownUrls.map((url) => fileURLToPath(url))];
@@ -46,7 +51,7 @@ export function noteRealReads(ownUrl) {
   syncBuiltinESMExports();
 }
 
-/** `caller` is the file that made the call, unless that is one of Seedbed's. */
+/** Records one call of node:fs. `caller` is the file that made the call, or undefined if Seedbed made it. */
 function noteCall(use, name, [first, second], caller) {
   if (typeof first !== "string" && first?.protocol !== "file:") return;
   const file = pathOf(first);
@@ -54,10 +59,11 @@ function noteCall(use, name, [first, second], caller) {
   if (isOwn && OWN_FOLDER.test(path.relative(".", file))) return;
   if (use === "copy") noteRead(pathOf(second), "written");
   if (use === "write" || (name.startsWith("open") && /^[wa]/.test(second))) noteRead(file, "written");
-  // Seedbed also searches folders and sources, for reports that change no run.
+  // Ignore Seedbed's own searches of folders and source files. They serve reports, and do not affect runs.
   else if (isOwn && (CODE.test(file) || (use !== "read" && name !== "existsSync"))) return;
   else if (use === "probe") noteRead(file, "probed");
-  // A package is not loaded again, and may remember the file. A compiler does read a source again.
+  // If a package reads a file, it may cache the content, and packages are not reloaded: record that as "consulted".
+  // Source files are exempt, because a compiler reads them again.
   else noteRead(file, caller?.includes("node_modules") && !CODE.test(file) ? "consulted" : "data");
   if (use === "list" && second?.recursive)
     for (const folder of foldersIn(file)) noteCall(use, name, [folder, second], caller);
@@ -82,13 +88,16 @@ function pathOf(file) {
   return file instanceof URL ? fileURLToPath(file) : path.resolve(`${file}`);
 }
 
-/** The two nearest callers, of which one may be a guard. Node counts only where it loads a module or calls itself. */
+/**
+ * Returns the files of the two nearest callers of `called`; two, because one may be a guard. Node's own frames are
+ * skipped, except those of its module loader and of node:fs.
+ */
 function callersOf(called) {
   const { prepareStackTrace, stackTraceLimit } = Error;
   Object.assign(Error, { prepareStackTrace: (_, sites) => sites, stackTraceLimit: FRAMES_MAX });
   const holder = {};
   Error.captureStackTrace(holder, called);
-  // While Node formats another stack trace, this one is a string.
+  // `holder.stack` is a string instead of call sites if Node is already formatting another stack trace.
   const files = Array.isArray(holder.stack) ? holder.stack.map((site) => site.getFileName()) : [];
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   return files.filter((file) => file && !/^node:(?!fs|internal\/modules)/.test(file)).slice(0, 2);

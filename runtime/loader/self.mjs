@@ -1,23 +1,25 @@
-// A loader hook for files of users. "seedbed" and its subpaths mean the tool that is running, wherever the file lies: a second copy of
-// the tool would have other classes and other guards. And their TypeScript is an ES module, whatever the package.json above it says.
-// Called by Node either in the main thread or, on old majors, in the loader's.
+// A loader hook for users' files. It resolves "seedbed" and its subpaths to the running copy of Seedbed, because a
+// second copy would have different classes and guards. It also loads users' TypeScript as ES modules, regardless of
+// their package.json. Node calls it in the main thread or, on old versions, in the loader's thread.
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { noteRead } from "./read-files.mjs";
 
 let faces = {};
-/** The URL of the folder with the tool's bundle, or null. Its hundreds of imports need nothing from tsx, which is slow. */
+/** The URL of the folder with Seedbed's bundle, or null. The bundle's hundreds of imports bypass tsx, which is slow. */
 let bundle = null;
 let skipsTests = false;
 
-// A test file may export scenarios. Outside of vitest, what registers tests does nothing, also in chains like `test.each()()`.
+// The vitest functions that register tests. A test file may export scenarios, so outside of vitest they are replaced by
+// no-ops, which also work in chains like `test.each()()`.
 const REGISTERING = "test it describe suite bench beforeAll beforeEach afterAll afterEach aroundAll aroundEach";
 const INERT = "const inert = new Proxy(() => inert, { get: (_, key) => (key === 'then' ? undefined : inert) });";
 
-// What tsx appends to the URL of a file that it takes for CommonJS; the plain URL is the module.
+// Matches the suffix that tsx adds to the URL of a file that it treats as CommonJS. Without it, the URL names the ES
+// module.
 const TSX_COMMON = /(\?|%3F)tsx-commonjs.*$/s;
 
-// See `loadQuery` in reload.ts.
+// Matches the query that `loadQuery` (user-code/reload.ts) adds to a URL to make Node load the module again.
 const LOAD_QUERY = /\?load=\d+/;
 
 export function initialize(given) {
@@ -45,14 +47,20 @@ function isBundled(url = "") {
   return bundle !== null && url.startsWith(bundle);
 }
 
-/** A module in which `names` do nothing. It has the other exports of the module at `url`. */
+/**
+ * Returns a resolution to a generated module that exports `names` as no-ops, and re-exports the rest of the module at
+ * `url`.
+ */
 function inertModule(names, url) {
   const rest = url === undefined ? "" : `export * from ${JSON.stringify(url)};`;
   const source = `${rest} ${INERT} export { ${names.split(" ").map((name) => `inert as ${name}`)} };`;
   return { url: `data:text/javascript,${encodeURIComponent(source)}`, format: "module", shortCircuit: true };
 }
 
-/** An ES module of the user gets the query of its importer, and so is loaded again together with it. */
+/**
+ * Adds the importer's `?load=N` query to the URL of a user's ES module, so that both are reloaded together. Also
+ * records the file for `--watch`.
+ */
 function inLoad(found, query, parentURL = "") {
   if (!found.url.startsWith("file:")) return found;
   const file = fileURLToPath(found.url);
@@ -60,7 +68,7 @@ function inLoad(found, query, parentURL = "") {
   if (isInPackage(found.url)) noteRead(file, "kept");
   else if (query !== "" && (found.format === "module" || /\.(?:m[jt]s|ts|json)$/.test(file))) {
     noteRead(file);
-    // This hook may be registered twice, and the user's import may have a query of its own.
+    // Add the query only once, because this hook may be registered twice. Keep any query that the user's import has.
     return LOAD_QUERY.test(found.url)
       ? found
       : { ...found, url: found.url.replace(/\?|$/, (mark) => query + (mark && "&")) };

@@ -1,18 +1,23 @@
-// `{ ...a, b }` costs V8 of Node 20 a microsecond and more for each field that follows the spread, and the object then has a hidden class of
-// its own, which whoever reads it has never met. In a campaign that was an eighth of all processor time. So compiled code has no spreads:
-// esbuild takes them apart, and its two helpers, which are slow as well, leave the work to Object.assign.
+// Removes object spreads from compiled code, for speed. On Node 20, `{ ...a, b }` costs a microsecond or more for each
+// field after the spread. The result also gets a new hidden class, which defeats the inline caches of its readers. That
+// took an eighth of a campaign's processor time. esbuild therefore lowers spreads to two helpers, and this file makes
+// those helpers, which are slow too, call Object.assign.
 //
-// An accessor in such a literal would be read once and become a value: spreads.test.ts sees to it that the sources have none.
+// An accessor in such a literal would be read once and become a value. spreads.test.ts checks that the sources have
+// none.
 import * as fs from "node:fs";
 
-/** What esbuild is told that the engine cannot do. */
+/** The value of esbuild's option `supported` that makes it lower object spreads to calls of helpers. */
 export const SUPPORTED = { "object-rest-spread": false };
 
-/** Quickens the helpers in a file that esbuild has written. All lines stay in their places, as source maps count them. */
+/**
+ * Rewrites the spread helpers in a file from esbuild to use Object.assign. Line numbers stay the same, so source maps
+ * remain valid.
+ */
 export function quickenSpreads(file) {
   const text = fs.readFileSync(file, "utf8");
   const quick = text
-    // A key of this name would set the prototype.
+    // Keep the slow path for objects with an own key "__proto__", with which Object.assign would set the prototype.
     .replace(
       /^(var __spreadValues = \((\w+), (\w+)\) => \{)$/m,
       '$1 if ($3 == null || !__hasOwnProp.call($3, "__proto__")) return Object.assign($2, $3);',

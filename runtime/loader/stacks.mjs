@@ -1,11 +1,11 @@
-// Maps the frames of a bundle to the files that it was made of. Node's own support would read every source map at start-up;
-// this reads one when a stack trace needs it.
+// Maps stack frames in a bundle back to the original files. Node's own support would read every source map at start-up,
+// whereas this reads a map only when a stack trace needs it.
 import fs from "node:fs";
 import { SourceMap } from "node:module";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 
-// A stack may be read inside a simulated host, where the file system is guarded.
+// Save the real function: a stack trace may be formatted inside a simulated host, where node:fs is forbidden.
 const { readFileSync } = fs;
 
 export function mapStacks(folder) {
@@ -24,12 +24,15 @@ export function mapStacks(folder) {
   Error.prepareStackTrace = (error, sites) => {
     const stack = format(error, sites);
     if (typeof stack !== "string") return stack;
-    // A program must not see how often its file was loaded (reload.ts).
+    // Also remove `?load=N` (user-code/reload.ts): a program must not see how often its file was reloaded.
     return stack.replace(frame, (_all, ...place) => placeOf(...place)).replace(/\?load=\d+(?=:\d)/g, "");
   };
 }
 
-/** Null if the map is gone, as after an upgrade under a running server. */
+/**
+ * Reads a source map. Returns null if it is missing, for example because Seedbed was upgraded while a server was
+ * running.
+ */
 function readMap(file) {
   try {
     return new SourceMap(JSON.parse(readFileSync(file, "utf8")));

@@ -1,5 +1,5 @@
-// Lets a Node that cannot import TypeScript do so, with the type stripper of later versions. Lines and columns stay as
-// they are, so stack traces need no source maps.
+// A loader hook that lets old versions of Node import TypeScript, with the type stripper that later versions have built
+// in. Lines and columns do not move, so stack traces need no source maps.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { register } from "node:module";
@@ -7,10 +7,10 @@ import { isMainThread } from "node:worker_threads";
 
 const CACHE = new URL("../../node_modules/.cache/stripped/", import.meta.url);
 
-// Node imports this file again in the thread of its loader.
+// Register only from the main thread, because Node imports this file again in its loader's thread.
 if (isMainThread && !process.features.typescript) register(import.meta.url);
 
-/** The cache goes by content, so copies of a file are stripped once. */
+/** Loads a .ts file with its types stripped. Results are cached by content, so identical copies are stripped once. */
 export async function load(url, context, nextLoad) {
   if (!url.startsWith("file:") || !new URL(url).pathname.endsWith(".ts")) return nextLoad(url, context);
   const source = fs.readFileSync(new URL(url), "utf8");
@@ -21,7 +21,8 @@ export async function load(url, context, nextLoad) {
     try {
       ({ code } = transformSync(source, { mode: "strip-only", filename: url }));
     } catch ({ message, startLine }) {
-      // Only tsx gives TypeScript a format. It compiles what cannot be stripped, such as an enum in a user's file.
+      // A format is set only if tsx is registered. It can compile what cannot be stripped, such as an enum in a user's
+      // file.
       if (context.format) return nextLoad(url, context);
       const error = new SyntaxError(message);
       throw Object.assign(error, { code: "ERR_INVALID_TYPESCRIPT_SYNTAX", stack: `${url}:${startLine}\n${error}` });

@@ -1,19 +1,19 @@
 // Lets this process import TypeScript, through tsx.
 //
-// tsx keeps the names of functions by a defineProperty for each closure that is made, also inside hot paths: a kv run takes a
-// third longer with it. names.mjs takes that away again.
+// tsx preserves the names of functions with a defineProperty call for each new closure, even in hot paths, which makes
+// a kv run a third slower. The hook in names.mjs removes that cost.
 import { registerHooks } from "./hooks.mjs";
 import { overlayFolder, overlayReads } from "./overlay.mjs";
 
 let ready = null;
 
-/** Does its work once; later calls wait for the same. */
+/** Registers tsx and the related hooks, once. Later calls return the same promise. */
 export function registerTypeScript() {
   ready ??= register();
   return ready;
 }
 
-/** Before tsx, which then compiles the overlay's text. */
+/** Registers the overlay's loader hook. This must precede tsx, so that tsx compiles the overlay's texts. */
 async function registerOverlay() {
   await registerHooks(new URL("./overlay.mjs", import.meta.url));
   overlayReads();

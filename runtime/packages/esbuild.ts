@@ -12,7 +12,7 @@ export async function loadEsbuild(): Promise<Esbuild> {
       const module = (await import(pathToFileURL(place().resolve("esbuild")).href)) as Esbuild & { default?: Esbuild };
       return module.default ?? module;
     } catch {
-      // The next place may have it.
+      // esbuild was not found here. Try the next location.
     }
   }
   throw new Error("esbuild is not installed: npm install --save-dev esbuild");

@@ -5,24 +5,29 @@ import * as path from "node:path";
 import { quoted, UsageError } from "../command/errors.ts";
 
 export type Installed = {
-  /** The directory of its programs. */
+  /** The directory that contains the server's executables. */
   readonly folder: string;
-  /** Such as "15.18". */
+  /** The full version, such as "15.18". */
   readonly version: string;
   readonly major: number;
 };
 
-/** How to find one kind of server. */
+/** Describes how to find the installation of one kind of server, such as Postgres. */
 export type Search<T extends Installed = Installed> = {
-  /** The environment variable that names its directory, or `none`. */
+  /**
+   * The environment variable with which the user selects the server's directory. The value `none` disables the search.
+   */
   readonly variable: string;
-  /** What that directory must have, such as "mongod of version 7 or later". */
+  /** What the server's directory must contain, for error messages, such as "mongod of version 7 or later". */
   readonly needs: string;
-  /** Null if the directory has no usable one. */
+  /** Returns the installation in a directory, or null if it has no usable server. */
   readonly inFolder: (folder: string) => T | null;
   /** More directories to try after PATH and the conda environment. */
   readonly others?: () => readonly string[];
-  /** The last resort: `bin` of each directory in `parent` whose name begins with `prefix`. */
+  /**
+   * Standard locations, which are searched last: the `bin` of each directory in `parent` whose name begins with
+   * `prefix`.
+   */
   readonly usual: readonly (readonly [parent: string, prefix: string])[];
 };
 
@@ -37,7 +42,7 @@ const POSTGRES: Search = {
   needs: `postgres and initdb of version ${POSTGRES_MAJOR_MIN} or later`,
   inFolder: postgresIn,
   others: () => outputOf("pg_config", "--bindir").split("\n", 1).filter(Boolean),
-  // Debian and Ubuntu, the RPM packages, Homebrew on both architectures, and Postgres.app.
+  // The locations used by Debian and Ubuntu, the RPM packages, Homebrew and Postgres.app.
   usual: [
     ["/usr/lib/postgresql", ""],
     ["/usr", "pgsql-"],
@@ -46,10 +51,10 @@ const POSTGRES: Search = {
   ],
 };
 
-/** By the variable and its value. */
+/** Cached search results, keyed by "variable=value" of the search's environment variable. */
 const known = new Map<string, Installed | null>();
 
-/** Null if there is none. Throws UsageError if the variable names a directory without one. */
+/** Finds an installed server, or returns null. Throws UsageError if `search.variable` names a directory without one. */
 export function findInstalled<T extends Installed>(search: Search<T>): T | null {
   const given = process.env[search.variable] ?? "";
   const key = `${search.variable}=${given}`;
@@ -61,12 +66,12 @@ export function installedPostgres(): Installed | null {
   return findInstalled(POSTGRES);
 }
 
-/** The places of a formula, for `usual`. */
+/** Returns the locations in which Homebrew installs a formula, for `Search.usual`. */
 export function homebrew(formula: string): Search["usual"] {
   return ["/opt/homebrew/opt", "/usr/local/opt", "/home/linuxbrew/.linuxbrew/opt"].map((parent) => [parent, formula]);
 }
 
-/** Empty if the program cannot be run. */
+/** Runs a program with one flag, and returns its standard output. Empty if the program cannot be run. */
 export function outputOf(program: string, flag: string): string {
   return spawnSync(program, [flag], { encoding: "utf8", timeout: 10_000 }).stdout ?? "";
 }
@@ -79,7 +84,10 @@ function inGiven<T extends Installed>({ variable, needs, inFolder }: Search<T>, 
   throw new UsageError(`${variable}: ${quoted(given)} has no ${needs}.`);
 }
 
-/** The one on PATH, then that of an active conda environment or of `others`, then the newest in a usual place. */
+/**
+ * Searches for a server on PATH, then in the active conda environment, then in `others`. Failing that, it takes the
+ * newest version in the `usual` locations.
+ */
 function searchFor<T extends Installed>({ inFolder, others, usual }: Search<T>): T | null {
   if (process.platform === "win32") return null;
   const { PATH = "", CONDA_PREFIX } = process.env;

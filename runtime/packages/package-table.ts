@@ -1,13 +1,17 @@
 /**
- * The optional packages: what single features need and Seedbed does not install. None is a peer dependency, because npm
- * enforces the range of an optional peer, and of that peer's own peers, on projects that never use the feature.
+ * The table of optional packages, which individual features need and Seedbed does not install. None is a peer
+ * dependency, because npm enforces the version range of an optional peer, and of that peer's own peers, even on
+ * projects that never use the feature.
  */
 import { DECLARATIONS, type OptionalPackage } from "../../systems/declarations.ts";
 
-/** The programs of the built-in guest scenarios. */
+/** The folder with the programs that the built-in guest scenarios run. */
 export const PROGRAMS_FOLDER = "scenarios/guests/programs";
 
-/** A package that only those programs import: the tested version, and later ones of the same major. */
+/**
+ * Declares a package that only the built-in guest programs import. It supports the tested `version`, and later ones of
+ * the same major.
+ */
 function ofPrograms(version: string): OptionalPackage {
   return { from: version, below: `${Number.parseInt(version, 10) + 1}.0.0`, install: version, folder: PROGRAMS_FOLDER };
 }
@@ -60,7 +64,7 @@ export function isOptionalPackage(name: string): boolean {
   return Object.hasOwn(OPTIONAL_PACKAGES, name);
 }
 
-/** Throws RangeError for a package that neither this table nor a system's declaration has. */
+/** Returns the declaration of an optional package. Throws RangeError if neither this table nor a system declares it. */
 export function optionalPackage(name: string): OptionalPackage {
   if (!isOptionalPackage(name)) throw new RangeError(`${name} is not declared as an optional package`);
   return OPTIONAL_PACKAGES[name]!;

@@ -1,6 +1,7 @@
 /**
- * Finds and loads optional packages (package-table.ts). The search starts in the application, because Node's own lookup
- * from Seedbed's directory misses a package that a workspace did not hoist, and may find another version than its own.
+ * Finds and loads optional packages (package-table.ts). The search starts in the user's application. Node's lookup from
+ * Seedbed's directory would miss a package that a workspace did not hoist, and might find a different version than the
+ * application uses.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -16,12 +17,12 @@ import { refusePlugAndPlay } from "./plug-and-play.ts";
 export class PackageError extends UsageError {}
 
 export type InstalledPackage = {
-  /** Real path of its directory. */
+  /** Real path of the package's directory. */
   readonly folder: string;
   readonly version: string;
   /** Real path of the file that `import` loads. */
   readonly entry: string;
-  /** It resolves as `specifier` from the directory `base`. */
+  /** The name under which the package resolves from the directory `base`. It may be an alias. */
   readonly specifier: string;
   readonly base: string;
 };
@@ -31,17 +32,20 @@ type Manifest = { readonly version?: string; readonly main?: string; readonly ex
 const IS_CLONE = import.meta.url.endsWith(".ts");
 const IMPORT_CONDITIONS: readonly string[] = [".", "node", "import", "default"];
 
-/** Relative to the working directory: a place for packages that conflict with the project's own. */
+/** A folder for optional packages whose versions conflict with the project's own, relative to the working directory. */
 const PRIVATE_FOLDER = ".seedbed/packages";
 
-/** The directories from which a package is looked up, in order: those given, the project's, Seedbed's own. */
+/**
+ * Returns the directories from which a package is looked up, in order: `first`, `PRIVATE_FOLDER` if it applies, the
+ * working directory, and Seedbed's own.
+ */
 export function searchPath(name: string, first: readonly string[] = []): string[] {
   const { folder = "", sharedAdvice } = optionalPackage(name);
   const separate = sharedAdvice === undefined && fs.existsSync(PRIVATE_FOLDER) ? [path.resolve(PRIVATE_FOLDER)] : [];
   return [...first, ...separate, process.cwd(), path.join(toolRoot(), folder)];
 }
 
-/** The name under which a project can install a second version for Seedbed alone. */
+/** Returns the alias under which a project can install a second version of a package, for Seedbed alone. */
 export function aliasOf(name: string): string {
   return `seedbed-${path.posix.basename(name)}`;
 }
@@ -63,14 +67,18 @@ export function installedAt(specifier: string, base: string): InstalledPackage |
   try {
     manifest = JSON.parse(fs.readFileSync(path.join(folder, "package.json"), "utf8")) as Manifest;
   } catch {
-    // What an interrupted install leaves. The install command repairs it.
+    // An interrupted install can leave no valid package.json. Treat the package as missing, so the user installs it
+    // again.
     return null;
   }
   const entry = path.join(folder, importTarget(manifest.exports) ?? manifest.main ?? "index.js");
   return { folder, version: manifest.version ?? "0.0.0", entry, specifier, base };
 }
 
-/** Node 20 cannot resolve an import from another directory, and `require.resolve` would give the CommonJS copy. */
+/**
+ * Returns the file that a package's `exports` selects for `import`. Node 20 cannot resolve an import relative to
+ * another directory, and `require.resolve` would select the CommonJS build.
+ */
 function importTarget(exported: unknown): string | undefined {
   if (typeof exported === "string") return exported;
   return Object.entries(exported ?? {})
@@ -79,7 +87,7 @@ function importTarget(exported: unknown): string | undefined {
     .find((target) => target !== undefined);
 }
 
-/** A prerelease counts as its release. */
+/** True if Seedbed supports this version of an optional package. A prerelease counts as its release. */
 export function isSupported(name: string, version: string): boolean {
   const { from, below } = optionalPackage(name);
   return compareVersions(version, from) >= 0 && compareVersions(version, below) < 0;
@@ -97,14 +105,15 @@ function copiesOf(name: string, bases: readonly string[]): InstalledPackage[] {
   return isShared ? copies.slice(0, 1) : copies;
 }
 
-/** The first supported copy; null if there is none. */
+/** Returns the first installed copy of an optional package that has a supported version, or null. */
 export function findPackage(name: string, bases: readonly string[] = searchPath(name)): InstalledPackage | null {
   return copiesOf(name, bases).find(({ version }) => isSupported(name, version)) ?? null;
 }
 
 /**
- * A supported copy of each package, in order. Throws one PackageError for all that are missing or unsupported, with the
- * install command. `feature` is the subject of that message; `first` is as for searchPath.
+ * Returns a supported installation of each named package, in order. Throws one PackageError that lists all missing or
+ * unsupported packages, with the install command. `feature` is the subject of that message, and `first` lists
+ * directories to search first.
  */
 export function requirePackages(
   feature: string,
@@ -124,7 +133,10 @@ export async function importPackage<Module>({ entry }: InstalledPackage): Promis
   return (await import(pathToFileURL(entry).href)) as Module;
 }
 
-/** `version` is that of the unsupported copy, if there is one. */
+/**
+ * A package that cannot be used. `version` is the unsupported version that was found, or undefined if it is not
+ * installed.
+ */
 export type Problem = { readonly name: string; readonly version: string | undefined };
 
 export function describeProblem({ name, version }: Problem): string {

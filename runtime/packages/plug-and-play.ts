@@ -1,4 +1,7 @@
-/** Yarn's Plug'n'Play keeps packages in archives, but guests and optional packages are read from real folders. */
+/**
+ * Throws UsageError under Yarn's Plug'n'Play. It keeps packages in archives, but guests and optional packages are read
+ * from real folders.
+ */
 import { UsageError } from "../command/errors.ts";
 
 export function refusePlugAndPlay(): void {

@@ -1,13 +1,18 @@
-/** How many workers fit on this machine. Node 20 counts the host's cores even in a container with a quota. */
+/**
+ * Computes how many workers fit on this machine. It reads the cgroup limits itself, because Node 20 counts all cores
+ * even in a container with a quota.
+ */
 import * as fs from "node:fs";
 import * as os from "node:os";
 import { MIB } from "../files/text-file.ts";
 
 export const RESIDENT_MB_MAX = 900;
-/** Left for the process that starts the workers. */
+/** Memory reserved for the parent process that starts the workers. */
 const PARENT_MB = 200;
 
-/** One for each core, within the machine's memory and the limits of its control groups (version 1 or 2). */
+/**
+ * Returns the default number of workers: one per core, limited by the machine's memory and by cgroup limits (v1 or v2).
+ */
 export function defaultWorkers(
   cores: number = os.availableParallelism(),
   read: typeof textOf = textOf,
@@ -21,7 +26,7 @@ export function defaultWorkers(
   return Math.max(1, Math.floor(Math.min(...limits)));
 }
 
-/** The memory that all workers together may have, within that of the machine and of its control groups. */
+/** Returns the memory in MiB that all workers together may use, given the machine's memory and its cgroup limits. */
 export function workersMbMax(read: typeof textOf = textOf, memoryBytes: number = os.totalmem()): number {
   const ofGroups = controlGroups(read).flatMap((file) =>
     ["max", "high", "limit_in_bytes"].map((name) => Number(file(`memory.${name}`))),
@@ -29,15 +34,19 @@ export function workersMbMax(read: typeof textOf = textOf, memoryBytes: number =
   return Math.min(...[memoryBytes, ...ofGroups].filter((bytes) => bytes > 0)) / MIB - PARENT_MB;
 }
 
-/** How many processes Linux has killed for lack of memory since it booted; 0 elsewhere. */
+/** Returns how many processes Linux's OOM killer has killed since boot. Zero on other systems. */
 export function kernelMemoryKills(): number {
   return Number(/^oom_kill (\d+)$/m.exec(textOf("/proc/vmstat"))?.[1] ?? 0);
 }
 
-/** Each reads the files of one group or of an ancestor. Without a limit, a file is absent or contains "max" or -1. */
+/**
+ * Returns a file reader for each cgroup of this process, and for each of their ancestors. If a group has no limit, the
+ * limit's file is absent or contains "max" or -1.
+ */
 function controlGroups(read: typeof textOf): ((name: string) => string)[] {
   return [...read("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)].flatMap(([, controllers, group]) =>
-    // A container may see its own group at the root of the mount, although the path is the host's.
+    // Try every prefix of the path: a container may see its own cgroup at the root of the mount, while the path is the
+    // host's.
     group!.split("/").map((_, i, names) => {
       const folder = `/sys/fs/cgroup/${controllers}${names.slice(0, i + 1).join("/")}`;
       return (name: string): string => read(`${folder}/${name}`);

@@ -1,22 +1,33 @@
 /**
- * The ended boots of a large application, and the WebAssembly memory of Postgres, hold hundreds of megabytes. V8 sees no
- * hurry to collect them, so a worker would be killed at its limit of resident memory for what is mostly garbage.
+ * Forces garbage collection when a worker grows large. Finished boots of a large application, and the WebAssembly
+ * memory of Postgres, hold hundreds of megabytes. V8 collects them late, so a worker would otherwise be killed at its
+ * memory limit for what is mostly garbage.
  */
 import * as v8 from "node:v8";
 import * as vm from "node:vm";
 import { runAs } from "../guards/guards.ts";
 
-/** Well below the limit of a worker, so that the next boot still fits. */
+/**
+ * Resident size from which a collection is forced. It is well below a worker's limit, so that the next boot still fits.
+ */
 const RESIDENT_BYTES_MIN = 550_000_000;
-/** The allocator keeps some of what is freed, and a collection takes a tenth of a second. */
+/**
+ * Minimum growth between two forced collections. The allocator retains some freed memory, and a collection takes 0.1 s.
+ */
 const GROWTH_BYTES_MIN = 80_000_000;
-/** V8 keeps hidden classes, and through their prototypes a whole boot, for two collections. */
+/**
+ * Number of consecutive collections to force. V8 retains hidden classes, and through their prototypes a whole boot, for
+ * two collections.
+ */
 const COLLECTIONS = 3;
 
 let collect: (() => void) | undefined;
 let leastBytes = 0;
 
-/** Called before each boot, and before other work that leaves much garbage. No run can observe a collection. */
+/**
+ * Forces garbage collection if the process is large and has grown. Called before each boot, and before other work that
+ * leaves much garbage. A run cannot observe a collection.
+ */
 export function collectIfLarge(): void {
   runAs(null, () => {
     const bytes = process.memoryUsage.rss();
@@ -32,7 +43,9 @@ export function collectGarbage(): void {
   collect();
 }
 
-/** The flag is turned off again, or the contexts that guests create would have `gc` from then on. */
+/**
+ * Obtains V8's `gc` function. The flag is turned off again, or the VM contexts that guests create would have `gc` too.
+ */
 function exposeCollector(): () => void {
   v8.setFlagsFromString("--expose-gc");
   const found = vm.runInNewContext("gc") as () => void;

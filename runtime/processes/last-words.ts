@@ -1,4 +1,7 @@
-/** Why a child process has died. V8 aborts for a full heap as for a failed assertion, so only its output can tell. */
+/**
+ * Determines why a child process died. V8 aborts in the same way for a full heap and for a failed assertion, so only
+ * the child's standard error distinguishes them.
+ */
 import type { ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -7,20 +10,24 @@ import { escapeControls } from "../text/printable.ts";
 
 export type Death = {
   readonly isOutOfMemory: boolean;
-  /** How it ended, and its last lines on standard error. */
+  /** A description of how the child ended, followed by its last lines on standard error. */
   readonly lines: readonly string[];
 };
 
-/** V8 prints a native stack trace of some kilobytes after the cause. */
+/**
+ * How much of a child's standard error to keep. It must exceed the native stack trace that V8 prints after the cause.
+ */
 const KEPT_CHARACTERS_MAX = 32_768;
 const SHOWN = { linesMax: 6, charactersMax: 200 };
 const OUT_OF_MEMORY = /^(?:FATAL ERROR:|# Fatal ).*(?:out of memory|OOM|invalid (?:size|array length))|std::bad_alloc/m;
-/** Native frames, the headings of traces, and rules. */
+/**
+ * Matches lines of standard error that are not shown: native stack frames, their headings, separators and blank lines.
+ */
 const NOISE = /^\s*(?:\d+: (?:0x)?[\da-f]{6,}\b|-----|==== |\S+\(.*\) ?\[0x|#?\s*$)/;
 
 const watched = new WeakMap<ChildProcess, { text: string; readonly earlierKills: number }>();
 
-/** The child's standard error must be a pipe. */
+/** Starts keeping the tail of a child's standard error, which must be a pipe, for `deathOf`. */
 export function keepLastWords(child: ChildProcess): void {
   const kept = { text: "", earlierKills: kernelMemoryKills() };
   watched.set(child, kept);
@@ -35,14 +42,14 @@ export function keepLastWords(child: ChildProcess): void {
     .unref();
 }
 
-/** For a child that has exited. */
+/** Describes why a child process died. Call it only after the child has exited. */
 export async function deathOf(child: ChildProcess): Promise<Death> {
-  // The exit may be reported before the pipe is read, which a whole turn of the loop does. The pipe's end may never
-  // come, since a grandchild can inherit it.
+  // Wait for a full iteration of the event loop, because the exit may be reported before the pipe has been read. Do not
+  // wait for the pipe to close, since a grandchild can inherit it.
   await nextTurn();
   await nextTurn();
-  const { text, earlierKills } = watched.get(child)!; // `spawnRunner` watches every child
-  // The kernel leaves a process no time for last words.
+  const { text, earlierKills } = watched.get(child)!; // `spawnRunner` registers every child
+  // The kernel's OOM killer leaves no output, so detect it by the kernel's counter of such kills.
   const isKernelKill = child.signalCode === "SIGKILL" && kernelMemoryKills() > earlierKills;
   const words = text.split("\n").filter((line) => !NOISE.test(line));
   const shown = words.slice(-SHOWN.linesMax).map((line) => `  ${escapeControls(line.slice(0, SHOWN.charactersMax))}`);

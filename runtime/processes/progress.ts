@@ -1,21 +1,26 @@
-/** What a run reports to the process that limits its real time. None of it has an effect on the run. */
+/** Progress reports from a run to the process that enforces its real-time limit. Reporting has no effect on the run. */
 import { runAs } from "../guards/guards.ts";
 
 /**
- * "progress": the run is bounded by limits of its own, so its time limit counts from here. "time": virtual time has
- * advanced. "warm": the programs are loaded and the timing is learned, so the run's own limit begins.
+ * A progress signal from a run.
+ * - "progress": the run is bounded by limits of its own, so its real-time limit restarts now.
+ * - "time": virtual time has advanced.
+ * - "warm": the programs are loaded and their timing is learned, so the run's own time limit starts.
  */
 export type Sign = "progress" | "time" | "warm";
 
 export type RunSettings = { readonly [name: string]: number | boolean | string };
 
 /**
- * Processor time of events: of those that hung, and of the longest one since. They are watched while the programs under
- * test are being simulated.
+ * Processor time of long events: the total of those that were aborted as hung, and the longest event since.
+ * `areWatched` is true while the programs under test are being simulated.
  */
 export const longEvents = { abandonedMs: 0, longestMs: 0, areWatched: (): boolean => false };
 
-/** Describes the calls that the present run is waiting for, in one line. A run that is killed names them. */
+/**
+ * `openCalls` returns one line that lists the calls for which the current run is waiting. It is reported if the run is
+ * killed.
+ */
 export const progress = { openCalls: (): string => "" };
 
 let listener: ((sign: Sign) => void) | null = null;
@@ -30,7 +35,7 @@ export function onSettings(given: NonNullable<typeof settingsListener>): void {
   settingsListener = given;
 }
 
-/** A run that is killed leaves nothing else of its input. */
+/** Reports a run's seed and settings in advance. If the run is killed, this is the only record of its input. */
 export function noteSettings(seed: string, settings: RunSettings): void {
   settingsListener?.(seed, settings);
 }

@@ -1,5 +1,5 @@
 /**
- * Starts a runner: a child process that executes one of our files, from TypeScript in the repository or compiled in the
+ * Starts a runner: a child process that executes one of Seedbed's files, from TypeScript in a clone or compiled in the
  * package.
  */
 import { type ChildProcess, fork } from "node:child_process";
@@ -15,32 +15,37 @@ export type SpawnOptions = {
   readonly entry: URL;
   /** Old-space limit of the child's heap, in MiB; reaching it aborts the child. */
   readonly heapMbMax: number;
-  /** The caller limits the child's `residentBytes`, so the heap may get a higher limit where that is faster. */
+  /**
+   * True if the caller limits the child's resident memory itself. The heap may then get a higher limit, where that is
+   * faster.
+   */
   readonly isMemoryWatched?: boolean;
-  /** Another node binary, to compare majors. */
+  /** Path of a different Node binary, for comparing versions of Node. */
   readonly execPath?: string;
-  /** It will run the same code for long: see `isLongLived`. Default false. */
+  /** True to tune V8 for a child that will execute many runs (see `isLongLived`). Default: false. */
   readonly isLongLived?: boolean;
-  /** It gets the pipe of watchdog.ts. */
+  /** True to give the child a pipe through which the parent can query its watchdog thread (watchdog.ts). */
   readonly hasWatchdog?: boolean;
-  /** Added to the environment of this process. */
+  /** Environment variables for the child, in addition to those of this process. */
   readonly env?: { readonly [name: string]: string };
 };
 
-/** From here on, what the engine spends on optimizing harder comes back. */
+/** Minimum number of runs per scenario and runner at which more aggressive JIT optimization pays off. */
 const LONG_RUNS_MIN = 100;
 export const LONG_MS_MIN = 120_000;
 
 export type RunnerLoad = {
-  /** Of all runners together. */
+  /** Total number of runs across all runners. */
   readonly runs: number;
   readonly scenarios: number;
   readonly runners: number;
-  /** Absent: they have as long as they need. */
+  /** The time limit for the runners' work. Undefined if there is none. */
   readonly timeLimitMs?: number | undefined;
 };
 
-/** Whether runners with this much to do gain from a slower start. It changes no digest. */
+/**
+ * True if runners have enough work to gain from more JIT optimization, which slows their start. It changes no digest.
+ */
 export function isLongLived(load: RunnerLoad): boolean {
   const { runs, scenarios, runners, timeLimitMs = LONG_MS_MIN } = load;
   return runs >= LONG_RUNS_MIN * scenarios * runners && timeLimitMs >= LONG_MS_MIN;
@@ -56,9 +61,9 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
     ...(env === undefined ? {} : { env: { ...process.env, ...env } }),
     serialization: "json",
-    // What a system prints must not mix with results. Its standard error only explains its death.
+    // Discard stdout, so that a system's output cannot mix with results. Stderr is kept only to explain a crash.
     stdio: ["ignore", "ignore", "pipe", "ipc", ...(hasWatchdog ? ["pipe" as const] : [])],
-    // A Ctrl-C in the terminal reaches the parent alone, which then ends its runners itself.
+    // Detach the child, so that Ctrl-C reaches only the parent, which then stops its runners itself.
     detached: process.platform !== "win32",
   });
   (child.stdio?.[WATCHDOG_DESCRIPTOR] as Socket | undefined)?.on("error", () => {}).unref();
@@ -66,7 +71,7 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
   return child;
 }
 
-/** For a process that simulates, next to others on all cores. */
+/** Returns the V8 flags for a simulating process that shares all cores with other such processes. */
 export function engineFlags(options: Omit<SpawnOptions, "entry">): readonly string[] {
   const { heapMbMax, execPath, isLongLived = false, isMemoryWatched = false } = options;
   const isLinuxNode20 = execPath === undefined && process.platform === "linux" && process.version.startsWith("v20.");
@@ -75,24 +80,28 @@ export function engineFlags(options: Omit<SpawnOptions, "entry">): readonly stri
     `--initial-old-space-size=${Math.min(OLD_SPACE_MB_FIRST, heapMbMax >> 1)}`,
     `--min-semi-space-size=${SEMI_SPACE_MB_FIRST}`,
     `--max-semi-space-size=${SEMI_SPACE_MB}`,
-    // The version of another binary is not known.
+    // JIT flags depend on Node's version, which is unknown for another binary.
     ...(execPath === undefined ? tierFlags(process.versions.node, isLongLived) : []),
-    // Helpers of the collector would take time from the other processes.
+    // The garbage collector's helper threads would take processor time from the other workers.
     "--single-threaded-gc",
   ];
 }
 
-/** For a process that executes one run. On Node 20 the optimizer would take a quarter of its processor time. */
+/**
+ * Delays JIT optimization in a process that executes only one run. On Node 20 the optimizer would take a quarter of its
+ * processor time.
+ */
 export function optimizeLate(): void {
   if (!process.versions.node.startsWith("20.")) return;
-  // After a change of flags, Node compiles its own modules without their cache. The guards need this large one.
+  // Load the large module behind `Response` first, since the guards need it. After a change of V8 flags, Node compiles
+  // its own modules without their code cache.
   void globalThis.Response;
   setFlagsFromString("--interrupt-budget=600000");
 }
 
 /**
- * What Node is to be started with to run one of our files, from TypeScript or compiled: `name` has no extension and lies
- * next to the file `from` (its import.meta.url).
+ * Returns the arguments with which Node runs one of Seedbed's files, whether from TypeScript or compiled. `name` has no
+ * extension, and is relative to `from`, the caller's import.meta.url.
  */
 export function ownProgram(name: string, from: string): readonly string[] {
   if (!from.endsWith(".ts")) return [fileURLToPath(new URL(`${name}.js`, from))];
@@ -100,56 +109,75 @@ export function ownProgram(name: string, from: string): readonly string[] {
 }
 
 /**
- * V8 calls its builtins directly only if the heap may reach 2 GiB, and otherwise through a table. The second flag makes
- * that heap grow as slowly as a small one.
+ * Flags that enable V8's short builtin calls: V8 calls its builtins directly, not through a table, only if the heap may
+ * reach 2 GiB. The second flag makes that heap grow as slowly as a small one.
  */
 const SHORT_CALL_FLAGS: readonly string[] = ["--max-old-space-size=2048", "--heap-growing-percent=30"];
 
 const FEEDBACK_FLAGS: readonly string[] = [
-  // Learn from the first call, so that what happens once in a run does not throw optimized code away.
+  // Collect type feedback from the first call, so that paths taken only once in a run do not cause deoptimization.
   "--no-lazy-feedback-allocation",
-  // What survives a collection still dies with its run.
+  // Do not allocate directly in the old space: objects that survive one collection still die when their run ends.
   "--no-allocation-site-pretenuring",
 ];
 
-/** A run spreads its time over hundreds of functions, and V8's defaults are made for a few hot ones. */
+/**
+ * V8 tuning for Node 20. A run spreads its time over hundreds of functions, whereas V8's defaults assume a few hot
+ * ones.
+ */
 const NODE_20_FLAGS: readonly string[] = [
-  // Optimize later: half of the processor time of the first hundred runs went into compiling.
+  // Optimize later: by default, compiling takes half of the processor time of the first hundred runs.
   "--interrupt-budget=150000",
   "--no-turbo-loop-peeling",
   ...FEEDBACK_FLAGS,
-  // With these flags, functions would otherwise stay in the interpreter until their budget is spent.
+  // Always use the baseline compiler. With the flags above, functions would otherwise stay in the interpreter for long.
   "--always-sparkplug",
-  // Postgres has thousands of functions in WebAssembly that each run briefly. To optimize them costs more than it saves.
+  // Optimize WebAssembly late. Postgres has thousands of functions that each run briefly, and optimizing them costs
+  // more than it saves.
   "--wasm-tiering-budget=200000000",
 ];
 
-/** An event passes through dozens of small functions. To inline them makes warm runs a quarter faster, `npm start` a fifth slower. */
+/**
+ * Two settings for V8's inlining. An event passes through dozens of small functions. Inlining much makes warm runs a
+ * quarter faster, but `npm start` a fifth slower.
+ */
 const INLINING = {
   little: ["--max-inlined-bytecode-size=120", "--max-inlined-bytecode-size-cumulative=400"],
   much: ["--max-inlined-bytecode-size=800", "--max-inlined-bytecode-size-cumulative=2500"],
 } as const;
 
-/** Its middle tier, Maglev, is enough for all but the hottest functions. */
+/** V8 tuning for Node 24, whose mid-tier compiler, Maglev, is enough for all but the hottest functions. */
 const NODE_24_FLAGS: readonly string[] = [...FEEDBACK_FLAGS, "--invocation-count-for-turbofan=30000"];
 
-/** Node refuses to start with a flag of another V8, so a major gets only flags that were measured on it. */
+/**
+ * Returns the JIT flags for a version of Node. Node refuses to start with an unknown flag, so only the major versions
+ * that were measured get any.
+ */
 export function tierFlags(node: string, isLongLived: boolean = false): readonly string[] {
   if (node.startsWith("24.")) return NODE_24_FLAGS;
   return node.startsWith("20.") ? [...NODE_20_FLAGS, ...INLINING[isLongLived ? "much" : "little"]] : [];
 }
 
-/** About what a run allocates: most of it is dead before it is copied. */
+/**
+ * Maximum size of V8's young generation (one semi-space). It is about what a run allocates, so most objects die before
+ * they are copied.
+ */
 const SEMI_SPACE_MB = 64;
-/** A process with few runs would spend more on the page faults of a larger one than it saves. */
+/**
+ * Initial size of V8's semi-space. With a larger one, a process with few runs would lose more to page faults than it
+ * saves.
+ */
 const SEMI_SPACE_MB_FIRST = 16;
-/** Little outlives a run, so V8 would keep the old space small, and mark all code and data every few runs. */
+/**
+ * Initial size of V8's old space. Little outlives a run, so V8 would otherwise keep that space small, and start a full
+ * collection every few runs.
+ */
 const OLD_SPACE_MB_FIRST = 160;
 
-/** Resident memory of a process in bytes; null where the platform does not tell cheaply. */
+/** Returns the resident memory of a process in bytes, from /proc. Null if that is not available. */
 export function residentBytes(pid: number): number | null {
   try {
-    // In kB, whatever the size of a page is on this machine.
+    // VmRSS is in kB, so it does not depend on the machine's page size.
     const found = /^VmRSS:\s+(\d+) kB$/m.exec(fs.readFileSync(`/proc/${pid}/status`, "utf8"));
     return found === null ? null : Number(found[1]) * 1024;
   } catch {
@@ -157,10 +185,10 @@ export function residentBytes(pid: number): number | null {
   }
 }
 
-/** Linux reports processor time in hundredths of a second, whatever the tick of its kernel is. */
+/** The unit of processor time in /proc. Linux uses hundredths of a second, regardless of the kernel's tick rate. */
 const TICK_MS = 10;
 
-/** Processor time that a process has used, in milliseconds; null where the platform does not tell cheaply. */
+/** Returns the processor time that a process has used in milliseconds, from /proc. Null if that is not available. */
 export function processorMs(pid: number): number | null {
   try {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -1,14 +1,20 @@
-/** The parent's end of the pipe to a runner's watchdog thread (long-events.ts), which answers while the runner is stuck. */
+/**
+ * The parent's end of the pipe to a runner's watchdog thread (engine/long-events.ts), which replies even while the
+ * runner is stuck.
+ */
 import type { ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 
-/** Tells a runner the descriptor of its pipe. */
+/** The environment variable that tells a runner that it has a watchdog pipe, at `WATCHDOG_DESCRIPTOR`. */
 export const WATCHDOG_VARIABLE = "SEEDBED_WATCHDOG";
 export const WATCHDOG_DESCRIPTOR = 4;
 
 const ANSWER_MS_MAX = 2_000;
 
-/** `host` is null between events. The others are from progress.ts; `longMs` is null if the runner did not answer. */
+/**
+ * A watchdog's report on its runner. `host` is the simulated host whose event is running, or null between events.
+ * `longMs` is the processor time of long events, or null if the runner did not reply. progress.ts defines the rest.
+ */
 type RunnerState = {
   readonly host: string | null;
   readonly longMs: number | null;

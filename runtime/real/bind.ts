@@ -1,4 +1,7 @@
-/** Binds ports at once. `Net.listen` and `Net.open` are synchronous, but Node first looks up even a numeric address. */
+/**
+ * Binds ports synchronously, as `Net.listen` and `Net.open` require. Node's own API first does an asynchronous lookup,
+ * even of a numeric address.
+ */
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { createServer, isIP, type Server } from "node:net";
 import { codeOf, messageOf, StartError } from "./errors.ts";
@@ -6,18 +9,23 @@ import { codeOf, messageOf, StartError } from "./errors.ts";
 export const PORT_MAX = 65_535;
 const BACKLOG = 511;
 const RECEIVE_BUFFER_BYTES = 4 << 20;
-/** macOS refuses a datagram that is larger than the send buffer, which has 9,216 bytes by default. */
+/**
+ * Size of a UDP socket's send buffer. macOS refuses datagrams larger than this buffer, whose default is 9,216 bytes.
+ */
 const SEND_BUFFER_BYTES = 1 << 18;
 
-/** `port` is null if the socket is not bound; `failure` then resolves with the reason. */
+/** The result of binding a socket. `port` is null if binding failed, and `failure` then resolves with the error. */
 export type Binding<S> = { readonly socket: S; readonly port: number | null; readonly failure: Promise<Error> };
 
-/** The step of `listen` after the lookup. Node keeps it under this name for the packages that wrap it. */
+/**
+ * Node's internal method for the part of `listen` after the address lookup. Node keeps this name stable for packages
+ * that wrap it.
+ */
 type Listens = { _listen2(address: string, port: number, family: number, backlog: number): void };
 
 export function bindTcp(ip: string, port: number, backlog: number = BACKLOG): Binding<Server> {
   const socket = createServer({ allowHalfOpen: true, noDelay: true });
-  // The listener stays: an error of one `accept`, such as EMFILE, must not end the process.
+  // Never remove this error listener: a failed `accept`, such as EMFILE, must not crash the process.
   const failure = new Promise<Error>((resolve) => socket.on("error", resolve));
   (socket as Server & Listens)._listen2(ip, port, isIP(ip), backlog);
   const bound = socket.address();
@@ -43,7 +51,7 @@ export function bindUdp(ip: string, port: number): Binding<UdpSocket> {
     socket.setSendBufferSize(SEND_BUFFER_BYTES);
     socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES);
   } catch {
-    // Some systems refuse a size above their limit; the default then applies.
+    // Some systems refuse a buffer size above their limit. The default size then applies.
   }
   return { socket, port: socket.address().port, failure };
 }

@@ -6,7 +6,7 @@ import { codeOf, messageOf } from "./errors.ts";
 import type { Life } from "./life.ts";
 
 const CODES: readonly NetErrorCode[] = ["ECONNREFUSED", "ECONNRESET", "ETIMEDOUT", "EPIPE", "ECONNABORTED"];
-/** `write` returns false from this many queued bytes on. */
+/** `write` returns false (backpressure) once this many bytes are queued. */
 const HIGH_WATER_BYTES = 1 << 20;
 /** How long a closed connection may take to send what is queued. */
 const LINGER_MS = 30_000;
@@ -16,7 +16,7 @@ export function toNetError(error: unknown, otherwise: NetErrorCode): NetError {
   return new NetError(CODES.find((known) => known === codeOf(error)) ?? otherwise, messageOf(error));
 }
 
-/** A view without Buffer's methods, whose `slice` does not copy. */
+/** Returns a plain Uint8Array view of a Buffer. Programs must not get a Buffer, because its `slice` does not copy. */
 export function plainBytes(buffer: Buffer): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
 }
@@ -30,7 +30,7 @@ export class RealConnection implements Connection {
   #isClosed = false;
   #isPaused = false;
   #wantsDrain = false;
-  /** Events that came during a pause. Node holds back the data itself. */
+  /** Handler calls that are deferred until the connection resumes. Incoming data is buffered by Node itself. */
   readonly #held: (() => void)[] = [];
 
   constructor(life: Life, socket: Socket, local: Address, remote: Address) {
@@ -51,7 +51,7 @@ export class RealConnection implements Connection {
     socket.on("drain", () => {
       if (!this.#wantsDrain) return;
       this.#wantsDrain = false;
-      // Also during a pause: a relay pauses each side until the other one drains.
+      // Report a drain even while paused, because a relay pauses each side until the other side drains.
       if (!this.#isClosed) this.#life.call(() => handlers.onDrain?.());
     });
     socket.on("end", () => {
@@ -61,7 +61,8 @@ export class RealConnection implements Connection {
     });
     socket.on("error", (cause) => {
       this.#error ??= toNetError(cause, "ECONNRESET");
-      // Node would discard what it has read during a pause. From Node 26 on, each call returns only one of its buffers.
+      // Deliver the data that Node buffered during a pause, which it would discard. Since Node 26, each `read` returns
+      // only one chunk.
       const unread: Buffer[] = [];
       for (let bytes = socket.read(); bytes !== null; bytes = socket.read()) unread.push(bytes);
       if (unread.length > 0) this.#tell(() => onData(Buffer.concat(unread)));
@@ -72,12 +73,12 @@ export class RealConnection implements Connection {
   write(bytes: Uint8Array): boolean {
     const socket = this.#socket;
     if (!socket.writable || !this.#life.isAlive) return false;
-    // The writes of one event share a system call.
+    // Cork the socket until the next tick, so that the writes of one event share a system call.
     if (socket.writableCorked === 0) {
       socket.cork();
       process.nextTick(uncork, socket);
     }
-    // A copy: the caller may reuse its array.
+    // Copy the bytes, because the caller may reuse its array.
     if (bytes.length > 0) socket.write(Buffer.from(bytes));
     if (socket.writableLength < HIGH_WATER_BYTES) return true;
     this.#wantsDrain = true;
@@ -107,7 +108,7 @@ export class RealConnection implements Connection {
     });
   }
 
-  /** Node sets only the idle time; it then sends ten probes, one each second. */
+  /** Sets TCP keep-alive. Node can set only the idle time, after which it sends ten probes, one each second. */
   setKeepAlive(options: Parameters<Connection["setKeepAlive"]>[0]): void {
     this.#socket.setKeepAlive(options !== null, Math.ceil((options?.idleUs ?? 0) / 1_000_000) * 1_000);
   }
@@ -130,14 +131,20 @@ export class RealConnection implements Connection {
   }
 }
 
-/** Closes at once, after the system has taken what it can. The system cannot see the unread data that Node holds. */
+/**
+ * Flushes what it can to the kernel, and closes a socket at once. If Node has buffered unread data, it sends a reset,
+ * as the kernel would if it could see that data.
+ */
 export function abandon(socket: Socket): void {
   socket.uncork();
   if (socket.readableLength > 0 && !socket.destroyed) resetSocket(socket);
   else socket.destroy();
 }
 
-/** libuv reports a reset that arrives together with data as an orderly end. One more read tells them apart. */
+/**
+ * Returns the error if the end of a stream was really a reset, and null otherwise. libuv reports a reset that arrives
+ * together with data as an orderly end, which one more read detects.
+ */
 function hiddenReset(socket: Socket): NetError | null {
   const fd: number = Object(socket)._handle?.fd ?? -1;
   try {

@@ -1,6 +1,7 @@
 /**
- * The order of disk operations. As on the simulated disk, they take effect in the order of submission, so a change
- * waits for an earlier sync. Only a read may pass a sync. Syncs go to the thread pool, and all else runs inline.
+ * Orders the operations on a real disk. As on the simulated disk, they take effect in the order of submission, so a
+ * modification waits for an earlier sync. Only a read may overtake a sync. Syncs run on the thread pool, and all other
+ * operations run synchronously.
  */
 import { DiskError, type DiskErrorCode } from "../../sim/host.ts";
 import { codeOf, messageOf } from "./errors.ts";
@@ -15,7 +16,10 @@ type Job = {
   readonly reject: (error: DiskError) => void;
 };
 
-/** After this many inline operations the event loop gets a turn, or a loop over a file would starve timers and sockets. */
+/**
+ * After this many synchronous disk operations the queue yields to the event loop. Otherwise a loop over a file would
+ * starve timers and sockets.
+ */
 const INLINE_MAX = 256;
 
 const CODES: readonly DiskErrorCode[] = [
@@ -29,7 +33,10 @@ const CODES: readonly DiskErrorCode[] = [
   "EINVAL",
 ];
 
-/** An error that Disk has no code for, such as EACCES, is EIO with the original message. */
+/**
+ * Converts a system error to a DiskError. A code that `Disk` lacks, such as EACCES, becomes EIO with the original
+ * message.
+ */
 function toDiskError(error: unknown): DiskError {
   if (error instanceof DiskError) return error;
   const given = codeOf(error) === "EDQUOT" ? "ENOSPC" : codeOf(error);
@@ -47,14 +54,14 @@ export class DiskQueue {
   #inlineLeft = INLINE_MAX;
   #onIdle: (() => void) | null = null;
 
-  /** `checkLock` throws if the directory may no longer be changed. */
+  /** `checkLock` must throw if this process has lost the lock of the data directory. `onFull` is called on ENOSPC. */
   constructor(life: Life, onFull: () => void, checkLock: () => void) {
     this.#life = life;
     this.#onFull = onFull;
     this.#checkLock = checkLock;
   }
 
-  /** Whether a change would have to wait. */
+  /** True if a modification submitted now would be queued instead of running at once. */
   get isBusy(): boolean {
     return this.#state !== "idle" || this.#inlineLeft === 0;
   }
@@ -72,7 +79,7 @@ export class DiskQueue {
     return mustWait ? this.#enqueue(work, false) : this.#inline(work);
   }
 
-  /** Ahead of all that waits. Throws DiskError. */
+  /** Runs a read synchronously, ahead of all queued operations. Throws DiskError. */
   readSync<T>(work: () => T): T {
     try {
       return work();
@@ -81,7 +88,10 @@ export class DiskQueue {
     }
   }
 
-  /** The lock is also checked afterwards: only a later holder is sure to read what was synced. */
+  /**
+   * Queues a sync. The directory's lock is checked afterwards too: if another process took it during the sync, that
+   * process may not have seen the synced data.
+   */
   sync(work: (done: Done) => void): Promise<void> {
     return this.#enqueue((done) => {
       this.#checkLock();
@@ -89,7 +99,7 @@ export class DiskQueue {
     }, true);
   }
 
-  /** After the end of the boot: calls back once no sync is in flight. */
+  /** Calls back once no sync is in flight. Use it only after the boot has ended. */
   whenIdle(callback: () => void): void {
     if (this.#state === "syncing") this.#onIdle = callback;
     else callback();

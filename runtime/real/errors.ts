@@ -2,7 +2,7 @@
 
 export type StartErrorCode = "options" | "port" | "locked" | "damaged" | "newer" | "foreign" | "empty" | "disk";
 
-/** The host cannot start. The message is written for the operator, and needs no stack trace. */
+/** Thrown when the host cannot start. The message is written for the operator, and needs no stack trace. */
 export class StartError extends Error {
   readonly code: StartErrorCode;
   constructor(code: StartErrorCode, message: string) {

@@ -1,4 +1,4 @@
-/** Assembles a production Host. It has no effect on the process: see run-program.ts for signals and exit codes. */
+/** Assembles a production Host without touching process-wide state. run-program.ts adds signals and exit codes. */
 import { checkedNet, logDetails } from "../../sim/arguments.ts";
 import { isIP } from "node:net";
 import { type Disk, DiskError, type Host, type PlainData } from "../../sim/host.ts";
@@ -20,7 +20,7 @@ export type OpenHost = {
   readonly host: Host;
   /** Resolves when the boot has ended, for any reason, and its ports, files and lock are released. Never rejects. */
   readonly ended: Promise<Ending>;
-  /** Adds or moves a peer; null removes it. Throws StartError for a malformed address. */
+  /** Adds a peer or changes its address; null removes it. Throws StartError for a malformed address. */
   setPeer(name: string, peer: Peer | null): void;
   /** Writes a record to the host's log. */
   log(level: LogLevel, message: string, details?: PlainData): void;
@@ -31,7 +31,7 @@ export type OpenHost = {
 export type Assembly = {
   readonly opened: OpenHost;
   readonly life: Life;
-  /** Calls the program's `onStop` handler. True if the program ends the boot itself. */
+  /** Calls the program's `onStop` handler. Returns true if the program will end the boot itself. */
   askToStop(): boolean;
   releaseLock(): void;
 };
@@ -45,7 +45,7 @@ export async function openHost(options: HostOptions): Promise<OpenHost> {
   return (await assemble(options, true)).opened;
 }
 
-/** Like `openHost`, for a client of a cluster. It has no disk, and the wall clock numbers its boot. */
+/** Like `openHost`, for a client of a cluster. The host has no disk, and its incarnation is the wall clock's time. */
 export async function openClientHost(options: Omit<HostOptions, "directory">): Promise<OpenHost> {
   return (await assemble({ ...options, directory: NO_DIRECTORY }, true)).opened;
 }
@@ -72,7 +72,8 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   for (const warning of keyWarnings(keys ?? [])) warn(warning);
   const net = new RealNet({ life, name, own, names, warn, hasKey: keys !== null });
   let directory: DataDirectory | null = null;
-  // A library's calls must settle, so there each change of the disk fails with EIO instead.
+  // Losing the lock ends the boot of a standalone program. An embedded host only logs it, because a library's pending
+  // calls must settle: each modification of the disk then fails with EIO.
   const onLockLost = ({ message }: Error): void => {
     if (isEmbedded) log("error", message);
     else if (directory !== null) life.end({ kind: "exited", reason: message });
@@ -155,7 +156,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
       const error = new Error(`The property "${property}" was violated.`, { cause: details?.() });
       life.end({ kind: "violated", reason: error.message, error });
     },
-    // These serve campaigns only.
+    // These methods matter only in simulation, and do nothing in production.
     identify: () => {},
     agree: () => {},
     sometimes: () => {},
@@ -181,7 +182,7 @@ function noDisk(): ReturnType<typeof realDisk> {
   return { disk, close: () => Promise.resolve() };
 }
 
-/** Gives `verify` a disk of its own, whose files are closed afterwards. */
+/** Wraps `verify` so that it gets a temporary disk on the given folder. The disk's files are closed afterwards. */
 function inspecting(verify: (disk: Disk) => Promise<void>): (root: string) => Promise<void> {
   return async (root) => {
     const life = new Life(() => {});

@@ -21,7 +21,7 @@ export async function inspectDirectory<T>(
   const [outcome] = await Promise.allSettled([read(disk)]);
   life.end({ kind: "stopped", reason: "inspected" });
   await close();
-  // Every boot is counted before it changes a file.
+  // Every boot increments the incarnation before it changes a file, so this detects any concurrent use.
   if ((await peekDirectory(directory, format)).incarnation !== before.incarnation)
     throw new StartError("locked", `The data directory ${directory} was used while it was being read.`);
   if (outcome.status === "rejected") throw outcome.reason;

@@ -1,4 +1,7 @@
-/** One boot of a program: whether it still runs, and what happens to the errors of its callbacks. */
+/**
+ * Tracks one boot of a program on the production host: whether it is still running, and how errors in its callbacks end
+ * it.
+ */
 
 /** Why a boot ended: `stop` or `close`, `host.exit`, an uncaught error, or a false `host.always`. */
 export type Ending = {
@@ -16,7 +19,9 @@ export class Life {
     this.#onEnd = onEnd;
   }
 
-  /** Calls the program, unless the boot has ended. */
+  /**
+   * Calls one of the program's callbacks, unless the boot has ended. An error or a rejection is passed to `uncaught`.
+   */
   call<A, B>(callback: (a: A, b: B) => void | Promise<void>, a?: A, b?: B): void {
     if (!this.isAlive) return;
     try {
@@ -45,7 +50,7 @@ export class Life {
   }
 }
 
-/** What a call returns after the end of its boot. */
+/** Returns a promise that never settles. Calls that a program makes after its boot has ended return this. */
 export function never<T>(): Promise<T> {
   return new Promise<T>(() => {});
 }

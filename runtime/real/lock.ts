@@ -1,9 +1,10 @@
 /**
  * The lock of a data directory. Node has no flock, so each holder creates an empty file whose name identifies it, and
- * then looks for the files of others that are alive. Of two that start together, at least one sees the other.
+ * then looks for the files of other live holders. If two processes start together, at least one sees the other.
  *
- * A process id means nothing in another container or on another machine, so the holder also touches its file, and a
- * file that stays the same for a while is removed. Its holder may only have been slow, and so checks before each write.
+ * A process ID means nothing in another container or on another machine. So the holder also updates its file's mtime
+ * regularly, and a file whose mtime stops changing is removed. Its holder may only have been slow, so a holder checks
+ * its lock before each write.
  */
 import { createHash } from "node:crypto";
 import fs from "node:fs";
@@ -12,11 +13,20 @@ import { join } from "node:path";
 import threads from "node:worker_threads";
 import { codeOf, StartError } from "./errors.ts";
 
-/** The process id, the scope of that id, and the start of the process. Earlier releases read these names too. */
+/**
+ * Matches a lock file's name, which has the process ID, the scope in which that ID is valid, and the process's start
+ * time. Earlier releases parse these names too.
+ */
 const LOCK_NAME = /^lock\.([1-9]\d{0,8})\.([\w-]+)\.(\w+)$/;
-/** As a scope, it marks the lock of an earlier release without Linux's /proc, which never touches its file. */
+/**
+ * Placeholder for an unknown part of a lock file's name. As a scope, it identifies the lock of an earlier release on a
+ * system without /proc, which never updates its file's mtime.
+ */
 const UNKNOWN = "0";
-/** Begins a scope without /proc. The start is then that of the thread, followed by "_" and the thread's id. */
+/**
+ * Prefix of a lock's scope on systems without /proc. The start time is then the thread's, followed by "_" and the
+ * thread's ID.
+ */
 const BY_HOST_NAME = "host-";
 const TOUCH_EVERY_MS = 1_000;
 const STALE_AFTER_MS = 5_000;
@@ -25,16 +35,16 @@ const LOOK_EVERY_MS = 200;
 type Identity = { readonly pid: number; readonly scope: string; readonly start: string };
 type Holder = Identity & { readonly file: string };
 
-/** The lock of a holder that has ended, with its time of modification. */
+/** A lock file whose holder has exited, with the file's modification time. */
 export type StaleLock = { readonly file: string; readonly touchedMs: number };
 
 export type Lock = {
-  /** Throws StartError if the lock was lost, and from then on always. */
+  /** Throws StartError if the lock has been lost. Once it has thrown, it always throws. */
   check(): void;
   release(): void;
 };
 
-/** The locks of this copy of the module, by file. */
+/** The locks that this instance of the module holds, by the path of their file. */
 const held = new Map<string, Lock>();
 
 export function isLockName(name: string): boolean {
@@ -51,7 +61,7 @@ function orUnknown(read: () => string): string {
 
 function ownIdentity(): Identity {
   const { pid } = process;
-  // The boot of the kernel and the namespace of process ids.
+  // A process ID is valid within one boot of the kernel and one PID namespace, so the scope names both.
   const scope = orUnknown(() => {
     const boot = fs.readFileSync("/proc/sys/kernel/random/boot_id", "latin1").slice(0, 8);
     return `${boot}-${fs.statSync("/proc/self/ns/pid").ino}`;
@@ -61,7 +71,7 @@ function ownIdentity(): Identity {
   return { pid, scope: BY_HOST_NAME + host, start: `${Math.floor(performance.timeOrigin)}_${threads.threadId}` };
 }
 
-/** Distinguishes a process from a later one with the same id. */
+/** Returns a process's start time from /proc, which distinguishes it from a later process with the same ID. */
 function startOf(pid: number): string {
   return orUnknown(() => {
     const status = fs.readFileSync(`/proc/${pid}/stat`, "latin1");
@@ -86,7 +96,7 @@ function exists(pid: number): boolean {
   }
 }
 
-/** Null if only the touches of its file can show it. */
+/** Returns whether a lock's holder is running. Null if that can be decided only by watching the lock file's mtime. */
 function isRunning({ file, pid, scope, start }: Holder, self: Identity): boolean | null {
   const hasProc = !self.scope.startsWith(BY_HOST_NAME);
   if (held.has(file)) return true;
@@ -102,7 +112,10 @@ function touchedMsOf(file: string): number | undefined {
   return fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-/** The file's time is from the holder's clock, so only a change of it means anything. */
+/**
+ * True if a lock file's mtime changes within `STALE_AFTER_MS`. The mtime comes from the holder's clock, so it cannot be
+ * compared with this machine's time.
+ */
 async function isTouched(file: string, firstMs: number): Promise<boolean> {
   for (let quietMs = 0; quietMs < STALE_AFTER_MS; quietMs += LOOK_EVERY_MS) {
     await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
@@ -118,7 +131,10 @@ function lockedBy(directory: string, { file, pid, scope }: Holder, self: Identit
   return new StartError("locked", `The data directory ${directory} is in use by process ${pid}${where}.${advice}`);
 }
 
-/** Rejects with StartError if a holder is alive, and changes nothing. Resolves with the locks of those that have ended. */
+/**
+ * Rejects with StartError if a live process holds the directory's lock. Otherwise returns the stale locks. Changes
+ * nothing.
+ */
 export async function requireUnlocked(directory: string): Promise<readonly StaleLock[]> {
   const self = ownIdentity();
   const stale: StaleLock[] = [];
@@ -133,13 +149,13 @@ export async function requireUnlocked(directory: string): Promise<readonly Stale
 }
 
 /**
- * Takes the lock of a directory, given by its real path. `onLost` is called once, when a check or the next touch finds
- * that the lock is gone.
+ * Takes the lock of a directory, given by its real path, and removes the `stale` locks. `onLost` is called once, when a
+ * check or the periodic mtime update finds that the lock is gone.
  */
 export function lock(directory: string, stale: readonly StaleLock[], onLost?: (error: StartError) => void): Lock {
   const self = ownIdentity();
   const own = join(directory, `lock.${self.pid}.${self.scope}.${self.start}`);
-  // A file that has changed since the first look has a holder.
+  // A lock file whose mtime has changed since it was found stale has a live holder after all.
   const ended = stale.flatMap(({ file, touchedMs }) => (touchedMsOf(file) === touchedMs ? file : []));
   for (const file of ended) quietly(() => fs.unlinkSync(file));
   let fd: number;
@@ -160,7 +176,10 @@ export function lock(directory: string, stale: readonly StaleLock[], onLost?: (e
   return taken;
 }
 
-/** The file stays open, so that a later one with its name has another inode. */
+/**
+ * Keeps a lock file fresh, and returns the Lock. The file stays open, so that a later file with the same name gets a
+ * different inode.
+ */
 function hold(directory: string, file: string, fd: number, onLost?: (error: StartError) => void): Lock {
   let inode: number | undefined;
   let loss: StartError | null = null;
@@ -198,6 +217,7 @@ function quietly(work: () => unknown): void {
   try {
     work();
   } catch {
-    // A lock that is not touched may be lost, which the next check finds. One that remains is stale in the end.
+    // Failures are safe to ignore. If a failed mtime update loses the lock, the next check detects that. A lock file
+    // that could not be removed becomes stale.
   }
 }

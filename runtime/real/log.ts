@@ -4,22 +4,25 @@ import type { PlainData } from "../../sim/host.ts";
 export type LogLevel = "info" | "warn" | "error";
 
 export type LogRecord = {
-  /** ISO 8601, in UTC. */
+  /** The time of the record, in ISO 8601 and UTC. */
   readonly time: string;
   /** The severity. */
   readonly level: LogLevel;
   /** The name of the host. */
   readonly host: string;
-  /** What happened. */
+  /** The text of the log message. */
   readonly message: string;
   /** The data that was logged with the message. */
   readonly details?: PlainData;
 };
 
-/** Control and direction characters that JSON leaves as they are, and that a terminal would obey. */
+/**
+ * Matches control and text-direction characters that JSON.stringify does not escape, and that a terminal would
+ * interpret.
+ */
 const UNPRINTABLE = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
 
-/** One line of JSON, with byte arrays in base64. */
+/** Formats a log record as one line of JSON, with byte arrays in base64. */
 export function logLine(record: LogRecord): string {
   let text: string;
   try {

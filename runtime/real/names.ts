@@ -32,7 +32,7 @@ export class Names {
   /** The program's datagram ports. Among hosts that share an address, the port identifies the sender. */
   readonly datagramPorts: Set<number> = new Set();
   readonly #entries: Map<string, Entry> = new Map();
-  /** The entries that came from `resolve`. */
+  /** The names whose entries came from the option `resolve`, not from the list of peers. */
   readonly #resolved: Set<string> = new Set();
   readonly #resolve: ((name: string) => Peer | undefined) | undefined;
   readonly #family: 4 | 6;
@@ -50,12 +50,14 @@ export class Names {
     else this.#entries.set(name, entryOf(placeOf(name, peer)));
   }
 
-  /** Whether it is known as the name of a host, and not merely as a way to reach one. */
+  /** True if `name` is a configured host name, and not merely an address or a name found through `resolve`. */
   isListed(name: string): boolean {
     return this.#entries.has(name) && !this.#resolved.has(name);
   }
 
-  /** Undefined for an unknown name. An IP address is its own name. */
+  /**
+   * Returns the address entry for a host name, or undefined if the name is unknown. An IP address resolves to itself.
+   */
   find(name: string): Entry | undefined {
     const known = this.#entries.get(name);
     if (known !== undefined) return known;
@@ -66,12 +68,15 @@ export class Names {
       this.set(name, peer);
       this.#resolved.add(name);
     } catch {
-      // The name may have come from the network: a malformed one is only unreachable.
+      // Treat a malformed address as unreachable instead of throwing, because the name may have come from the network.
     }
     return this.#entries.get(name);
   }
 
-  /** The IP address for a datagram; null until a DNS name has been looked up. */
+  /**
+   * Returns the cached IP address of an entry, and refreshes it in the background. Null until its DNS name has been
+   * resolved.
+   */
   ipOf(entry: Entry): string | null {
     if (entry.ip === entry.address) return entry.ip;
     const nowMs = performance.now();
@@ -85,12 +90,15 @@ export class Names {
     return entry.ip;
   }
 
-  /** Starts to look up all DNS names, so that their datagrams are recognized. */
+  /** Starts resolving the DNS names of all peers, so that datagrams from those peers are recognized. */
   lookUpAll(): void {
     for (const entry of this.#entries.values()) this.ipOf(entry);
   }
 
-  /** The address that a program sees for a sender, and can answer. An unknown sender is named by its IP address. */
+  /**
+   * Maps a sender's real address to the address that the program sees and can reply to. An unknown sender is named by
+   * its IP address.
+   */
   nameOf(address: string, port: number, isDatagram: boolean): Address {
     const ip = address.startsWith("::ffff:") ? address.slice(7) : address;
     const candidates = this.#index().get(ip) ?? [];

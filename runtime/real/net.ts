@@ -31,7 +31,7 @@ export type NetInit = {
   readonly own: Place;
   readonly names: Names;
   readonly warn: (message: string) => void;
-  /** keyed/net.ts runs on top of it. */
+  /** True if the host has a cluster key, so that keyed/net.ts encrypts the traffic on top of this Net. */
   readonly hasKey?: boolean;
 };
 
@@ -40,14 +40,20 @@ export const CONNECT_TIMEOUT_US = 3_000_000;
 export class RealNet implements Net {
   readonly warnAbout: WarnAbout;
   readonly #init: NetInit;
-  /** Ports that were bound before the boot, by the program's number. They stay bound until the boot ends. */
+  /**
+   * Sockets that were bound before the boot, by the port number that the program uses. They stay bound until the boot
+   * ends.
+   */
   readonly #reservedTcp: Map<number, Binding<Server>> = new Map();
   readonly #reservedUdp: Map<number, Binding<UdpSocket>> = new Map();
   readonly #bound: Set<Server | UdpSocket> = new Set();
   readonly #used: Set<Server | UdpSocket> = new Set();
   readonly #sockets: Set<Socket> = new Set();
   readonly #oversizedTypes: Set<string> = new Set();
-  /** The codes that need no further warning. Closing a socket cancels its sends. */
+  /**
+   * Codes of send errors that are not logged (again). ECANCELED is never logged, because closing a socket cancels its
+   * sends.
+   */
   readonly #sendErrors: Set<unknown> = new Set(["ECANCELED"]);
   readonly #onSent = (error: Error | null): void => {
     if (!error || this.#sendErrors.has(codeOf(error))) return;
@@ -60,7 +66,7 @@ export class RealNet implements Net {
     this.warnAbout = keyWarnings(init.warn);
   }
 
-  /** Binds a port before the program asks for it. Rejects with StartError. */
+  /** Binds a port in advance, before the program opens it. Rejects with StartError. */
   async reserve(protocol: "TCP" | "UDP", port: number, ip: string): Promise<void> {
     const real = port + this.#init.own.portOffset;
     const keep = async <S extends Server | UdpSocket>(binding: Binding<S>): Promise<Binding<S>> => {
@@ -115,12 +121,12 @@ export class RealNet implements Net {
         const ip = peer === undefined ? null : names.ipOf(peer);
         const real = to.port + (peer?.portOffset ?? 0);
         if (ip === null || !isPort(real)) return;
-        // The answer from that port is then recognized as this peer's.
+        // Remember the destination port, so that a reply from it is attributed to this peer.
         if (to.host !== peer?.address && names.datagramPorts.size < 1_024) names.datagramPorts.add(to.port);
         const bytes = codec.encode(message);
         assertBytes(bytes, "The result of codec.encode");
         if (bytes.length > DATAGRAM_BYTES_MAX) this.reportOversized(codec.typeOf(message), bytes.length);
-        // A copy: the datagram may have to wait, and the codec may reuse its array.
+        // Copy the bytes: the datagram may be queued, and the codec may reuse its array.
         else socket.send(Buffer.from(bytes), real, isV6 && isIP(ip) === 4 ? `::ffff:${ip}` : ip, this.#onSent);
       },
       close: () => {
@@ -139,7 +145,7 @@ export class RealNet implements Net {
     const { socket: server, address, release } = this.#take(port, this.#reservedTcp, bind);
     const onConnection = (socket: Socket): void => {
       this.#track(socket);
-      // A connection that was reset in the backlog has no address.
+      // A connection that was reset while in the backlog has no remote address.
       if (socket.remoteAddress === undefined) socket.destroy();
       else this.#attach(socket, address, names.nameOf(socket.remoteAddress, socket.remotePort!, false), accept);
     };
@@ -167,14 +173,14 @@ export class RealNet implements Net {
         if (isWanted && life.isAlive) reject(toNetError(error, "EHOSTUNREACH"));
       };
       if (peer === undefined || !isPort(port)) {
-        // Not at once: a program that retries in a loop must let the event loop turn.
+        // Fail in a later iteration of the event loop, so that a program that retries in a loop does not starve it.
         setImmediate(fail, new NetError("EHOSTUNREACH", `${to.host}:${to.port} is not a known address`));
         options?.onStart?.(() => {
           isWanted = false;
         });
         return;
       }
-      // Linux would send from 127.0.0.1, whatever loopback address this host has.
+      // Bind the source address explicitly. Linux would send from 127.0.0.1, whichever loopback address this host has.
       const isLocal = own.address.startsWith("127.") && peer.ip?.startsWith("127.") === true;
       const from = isLocal && own.address !== "127.0.0.1" ? { localAddress: own.address } : {};
       const socket = connect({ host: peer.address, port, allowHalfOpen: true, noDelay: true, ...from });

@@ -9,41 +9,54 @@ import { keysOf } from "./keyed/keys.ts";
 import type { LogRecord } from "./log.ts";
 import { LOOPBACK, type Peer, type Place, placeOf } from "./names.ts";
 
-/** A port as the program names it. Its `address` replaces the host's. */
+/**
+ * A port number as the program uses it, before any `portOffset`. `address` overrides the host's listening address for
+ * this port.
+ */
 export type Port = number | { readonly port: number; readonly address?: string };
 
 /** The options of `runProgram` and `openHost`. */
 export type HostOptions = {
   /** The data directory. It is created if it is missing. */
   readonly directory: string;
-  /** `host.name`. A directory belongs to one name. Default: "local". */
+  /** The host's name (`host.name`). A data directory can be used under only one name. Default: "local". */
   readonly name?: string;
   /**
-   * The format of the program's files. Raise the version to keep older releases out. Default: `{ name: "program",
-   * version: 1 }`.
+   * The format of the program's files. Raise the version to stop older releases from opening them. Default: `{ name:
+   * "program", version: 1 }`.
    */
   readonly format?: DataFormat;
   /** The address to listen on. Default: this host's entry in `peers`, or else 127.0.0.1. */
   readonly address?: string;
-  /** Where each host is, by name. It may include this host. */
+  /** The address of each host, by name. It may include this host. */
   readonly peers?: { readonly [name: string]: Peer };
-  /** Asked for a name that is not in `peers`. `(name) => name` uses DNS. By default such a host is unreachable. */
+  /**
+   * Returns the address of a host that is not in `peers`. `(name) => name` uses DNS. By default such a host is
+   * unreachable.
+   */
   readonly resolve?: (name: string) => Peer | undefined;
   /** Ports to bind before the directory is touched. Other ports are bound when the program asks for them. */
   readonly ports?: { readonly tcp?: readonly Port[]; readonly udp?: readonly Port[] };
   /**
-   * The text of a key file: random keys of at least 32 characters, one in each line. All datagrams and connections are
-   * then authenticated and encrypted, and only hosts with a key get through. The first key sends; all are accepted.
+   * The text of a key file: random keys of at least 32 characters, one per line. All datagrams and connections are then
+   * authenticated and encrypted, and only hosts with a key can connect. The first key is used to send; all keys are
+   * accepted.
    */
   readonly clusterKey?: string | undefined;
-  /** Exempts ports from `clusterKey`: those of ordinary clients, and of other servers that it connects to. */
+  /**
+   * Returns true for ports that are exempt from `clusterKey`: ports for ordinary clients, and ports of other servers
+   * that the program connects to.
+   */
   readonly isPlainPort?: (port: number, protocol: "TCP" | "UDP") => boolean;
   /**
-   * Whether an empty directory means that the cluster is new; it has no effect on a used one. If false, an empty
-   * directory needs `incarnation`. Default: true unless `peers` names another host.
+   * Whether an empty data directory means that the cluster is new. If false, an empty directory requires `incarnation`.
+   * It has no effect on a directory that was used before. Default: true unless `peers` names another host.
    */
   readonly isClusterFirst?: boolean;
-  /** The lowest number for this boot: 1 for a name that is new, and above every earlier boot after a lost directory. */
+  /**
+   * The minimum incarnation (boot number) of this boot. Use 1 for a new host name, and a number above all earlier boots
+   * if the data directory was lost.
+   */
   readonly incarnation?: number;
   /**
    * Inspects the files of earlier boots before anything is written. If it rejects, so does the start, with the same
@@ -51,22 +64,23 @@ export type HostOptions = {
    */
   readonly verify?: (disk: Disk) => Promise<void>;
   /**
-   * False lets changes pass the sync of another file or of a directory. Campaigns do not test that order, so the
-   * program must await each operation that another one depends on. Default: true.
+   * If false, a disk modification may overtake the sync of another file or of a directory. Campaigns do not test that
+   * order, so the program must await each operation that another one depends on. Default: true.
    */
   readonly isDiskOrdered?: boolean;
   /**
-   * `host.clock.offsetUsMax`: the most by which the wall clocks of two hosts differ, including their resolution of 1
-   * ms. Your clock synchronization must keep it, because the host cannot (docs/simulation/clocks.md#offset).
+   * `host.clock.offsetUsMax`: the maximum difference between the wall clocks of two hosts, including their resolution
+   * of 1 ms. Your clock synchronization must guarantee this bound, because the host cannot
+   * (docs/simulation/clocks.md#offset).
    */
   readonly offsetUsMax?: number;
   /**
-   * `host.clock.driftPpmMax`: the most by which the monotonic clock is fast or slow. A time daemon slews that clock
-   * too. Default: 100,000, since chrony slews by up to 83,333 ppm. Lower it only together with chrony's `maxslewrate`.
+   * `host.clock.driftPpmMax`: the maximum rate error of the monotonic clock, which a time daemon slews too. Default:
+   * 100,000, since chrony slews by up to 83,333 ppm. Lower it only together with chrony's `maxslewrate`.
    */
   readonly driftPpmMax?: number;
   /**
-   * Whether `host.disk` has `freeBytes`, with which Raft and the range store keep a reserve
+   * Whether `host.disk` has `freeBytes`, which Raft and the range store use to keep free space in reserve
    * (docs/systems/serve.md#a-full-disk). Default: false.
    */
   readonly hasFreeBytes?: boolean;
@@ -78,11 +92,11 @@ export type HostOptions = {
   readonly onMark?: (name: string) => void;
 };
 
-/** With those that `runProgram` adds. */
+/** The names of all host options, including those that `runProgram` adds. Any other option causes a warning. */
 export const OPTION_NAMES = `directory name format address peers resolve ports clusterKey isPlainPort isClusterFirst
   incarnation verify isDiskOrdered offsetUsMax driftPpmMax hasFreeBytes onLog onObserve onMark stopTimeoutUs onEnd`;
 
-/** For a client, which keeps nothing between its boots. */
+/** The value of `directory` for a host without a disk, such as a client that keeps nothing between boots. */
 export const NO_DIRECTORY: unique symbol = Symbol("no directory");
 
 export type AnyHostOptions = Omit<HostOptions, "directory"> & { readonly directory: string | typeof NO_DIRECTORY };
@@ -105,7 +119,7 @@ function check(condition: boolean, message: string): void {
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
 
-/** The IP address on which to listen. Rejects with StartError. */
+/** Resolves the address `given` of the host `name` to the IP address on which to listen. Rejects with StartError. */
 export async function ipOf(name: string, given: string): Promise<string> {
   const { address } = placeOf(name, given);
   try {
@@ -143,7 +157,7 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
     }
   }
   const isAlone = Object.keys(peers).every((peer) => peer === name);
-  // The value often comes from the environment, and the text "false" must not pass for true.
+  // The value often comes from an environment variable, and the string "false" must not count as true.
   const isClusterFirst = /^(true|1|yes|on)$/i.test(String(options.isClusterFirst ?? isAlone));
   return { name, format, isClusterFirst, own, reservations, keys };
 }

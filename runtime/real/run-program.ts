@@ -1,4 +1,4 @@
-/** Runs a Program as the process: signals, uncaught errors, log lines and the exit code. */
+/** Runs a Program as the whole process: handles signals, uncaught errors, log lines and the exit code. */
 import type { PlainData, Program } from "../../sim/host.ts";
 import { StartError } from "./errors.ts";
 import { assemble, type OpenHost } from "./host.ts";
@@ -64,7 +64,7 @@ async function run(
   const onSignal = (): void => void (isStopping ? cutShort("A second signal ended the program.") : stop());
   const onException = (error: unknown): void => life.uncaught(error);
   const onRejection = (error: unknown, promise: Promise<unknown>): void => life.uncaught(error, promise);
-  // A log reader that has gone away must not end the server.
+  // Ignore errors on stderr: a log reader that closes its pipe must not crash the server.
   const ignore = (): void => {};
   const listen = (verb: "on" | "off"): void => {
     const events: NodeJS.EventEmitter = process;

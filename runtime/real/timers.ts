@@ -3,7 +3,10 @@ import { assertDelay } from "../../sim/arguments.ts";
 import type { Clock, Timer, Timers } from "../../sim/host.ts";
 import type { Life } from "./life.ts";
 
-/** The most by which Linux lets a time daemon slew the monotonic clock. chrony goes up to 83,333 by default. */
+/**
+ * The default bound on clock drift: the most that Linux lets a time daemon slew the monotonic clock. chrony slews by up
+ * to 83,333 ppm by default.
+ */
 const DRIFT_PPM_MAX = 100_000;
 const DELAY_MS_MAX = 0x7fff_ffff;
 
@@ -21,7 +24,10 @@ export function realClock({ offsetUsMax, driftPpmMax = DRIFT_PPM_MAX }: Bounds =
 
 export type RealTimers = { readonly timers: Timers; close(): void };
 
-/** With `isBackground`, a timer of `after` with a delay does not keep the process alive. */
+/**
+ * Implements a Host's timers with Node's. With `isBackground`, a timer of `after` with a delay does not keep the
+ * process alive.
+ */
 export function realTimers(life: Life, isBackground: boolean): RealTimers {
   const pending = new Set<Timer>();
   const start = (delayUs: number, callback: () => void | Promise<void>, isUnref: boolean): Timer => {
@@ -47,7 +53,8 @@ export function realTimers(life: Life, isBackground: boolean): RealTimers {
       timeout = setTimeout(check, Math.min(Math.ceil(leftMs), DELAY_MS_MAX));
       if (isUnref) timeout.unref();
     };
-    // Node counts whole milliseconds from the start of the loop's turn, so it can be early.
+    // Node's timers can fire early, because they count whole milliseconds from the start of the loop iteration. If so,
+    // wait again.
     const check = (): void => {
       const leftMs = dueMs - performance.now();
       if (leftMs > 0) wait(leftMs);

@@ -1,21 +1,30 @@
-/** Notices that the files of earlier boots have vanished from a data directory. */
+/** Detects that the files of earlier boots have vanished from a data directory. */
 import fs from "node:fs";
 import { join } from "node:path";
 import { codeOf, StartError } from "./errors.ts";
 
 export const IDENTITY = "seedbed.json";
 export const DATA = "data";
-/** An empty file next to `data`. Without it, a `data` that has no files may come from an interrupted first boot. */
+/**
+ * Name of an empty marker file next to `data`, which records that `data` has had files. Without the marker, an empty
+ * `data` may be due to an interrupted first boot.
+ */
 export const USED = "used";
 
-/** Whether the directory has had a boot, and `data` is gone, or has lost all the files that `USED` vouches for. */
+/**
+ * True if the directory was used before, and its `data` folder is gone, or has no files although the `USED` marker
+ * exists.
+ */
 export function wasWiped(directory: string): boolean {
   if (!fs.existsSync(join(directory, IDENTITY))) return false;
   const root = join(directory, DATA);
   return !fs.existsSync(root) || (fs.existsSync(join(directory, USED)) && !hasFiles(root));
 }
 
-/** For a server that has the only copy of its data. `flag` is the one that overrides this. Throws StartError. */
+/**
+ * Throws StartError if the directory's data has vanished. This is for a server that has the only copy of its data.
+ * `flag` names the option that overrides this check.
+ */
 export function refuseWiped(directory: string, flag: string): void {
   if (!wasWiped(directory)) return;
   throw new StartError(
@@ -24,7 +33,10 @@ export function refuseWiped(directory: string, flag: string): void {
   );
 }
 
-/** Records that `data` must have files from now on. They must be durable. If it fails, the next boot repeats it. */
+/**
+ * Creates the `USED` marker if `data` has files. Those files must already be durable. A failure is ignored, because the
+ * next boot tries again.
+ */
 export function noteUsed(directory: string): void {
   const root = join(directory, DATA);
   if (fs.existsSync(join(directory, USED)) || !fs.existsSync(root) || !hasFiles(root)) return;
@@ -35,7 +47,10 @@ export function noteUsed(directory: string): void {
   }
 }
 
-/** A folder that cannot be listed counts as full: opening it reports the cause. */
+/**
+ * True if a folder contains a file at any depth. Also true if it cannot be listed, so that opening it later reports the
+ * cause.
+ */
 function hasFiles(folder: string): boolean {
   try {
     const entries = fs.readdirSync(folder, { withFileTypes: true });

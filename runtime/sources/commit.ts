@@ -6,7 +6,7 @@ import { toolRoot, toolVersion } from "./version.ts";
 /** Where `npm run build` stores the commit, relative to dist/. */
 export const BUILT_COMMIT = "bundle/commit.txt";
 
-/** The commit goes to stderr, because scripts read the number from stdout. */
+/** Prints the version to stdout, and the commit to stderr, because scripts parse the version from stdout. */
 export async function printVersion(): Promise<void> {
   process.stdout.write(`${toolVersion()}\n`);
   const commit = await toolCommit();
@@ -17,7 +17,7 @@ export async function printVersion(): Promise<void> {
 export async function toolCommit(): Promise<string | null> {
   const built = path.join(toolRoot(), BUILT_COMMIT);
   if (fs.existsSync(built)) return fs.readFileSync(built, "utf8");
-  // Otherwise git would report the commit of the project that contains this copy.
+  // Without a .git folder of its own, git would report the commit of the project that contains this copy of Seedbed.
   if (!fs.existsSync(path.join(toolRoot(), ".git"))) return null;
   const commit = (await import("./sources.ts")).gitCommit(toolRoot());
   return commit && `${commit.id}${commit.isDirty ? "-dirty" : ""}`;

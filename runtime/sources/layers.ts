@@ -7,17 +7,22 @@ import { posix } from "node:path";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 
 export type Layer = {
-  /** A key of the source hashes in stored repros: it never changes. */
+  /** The layer's name. It must never change, because stored repros use it as the key of a source hash. */
   readonly name: string;
-  /** Its folder. A layer nested in another one's folder is not part of that layer. */
+  /** The layer's folder. A layer nested in another layer's folder is not part of the outer layer. */
   readonly path: string;
-  /** What its files may import besides their own layer: paths of layers, or globs of single files. */
+  /** What the layer's files may import from outside the layer: paths of layers, or globs of single files. */
   readonly imports: readonly string[];
-  /** False: it is pure, or part of the simulated world, and imports no `node:` module. */
+  /**
+   * True if the layer may import `node:` modules. False for pure code, and for code that runs in the simulated world.
+   */
   readonly usesNode: boolean;
-  /** Its code can change a run: it is hashed into every repro and copied into patched builds. */
+  /** True if the layer's code can affect a run. It is then hashed into every repro, and copied into patched builds. */
   readonly changesRuns: boolean;
-  /** It only passes on the calls of a scenario, so the place of an error is looked for outside of it. */
+  /**
+   * True if the layer only forwards a scenario's calls. Its stack frames are skipped when the source of an error is
+   * located.
+   */
   readonly carries: boolean;
 };
 
@@ -29,14 +34,17 @@ const DRIVER: Traits = { usesNode: true, changesRuns: true, carries: true };
 const SHIPPED: Traits = { usesNode: true, changesRuns: true, carries: false };
 const TOOL: Traits = { usesNode: true, changesRuns: false, carries: true };
 
-/** Runs and campaigns know no server and no service. They reach those through run/service.ts. */
+/**
+ * The layers that run/ and campaign/ may import. Servers and services are excluded, and are reached through
+ * run/service.ts.
+ */
 const RUN_IMPORTS = ["sim", "nemesis", "checkers", "tla", "runtime"];
 const CAMPAIGN_IMPORTS = [...RUN_IMPORTS, "systems", "run", "scenarios"];
 const GUEST_IMPORTS = [...RUN_IMPORTS, "servers", "run", "runtime/guests"];
 const REPORT_IMPORTS = [...CAMPAIGN_IMPORTS, "servers", "campaign", "explain", "tla/runner", "campaign/bugs"];
 const TESTING_IMPORTS = ["nemesis", "checkers", "run", "runtime"];
 
-/** What every system's node/ folder may import. A server therefore loads nothing of the simulator. */
+/** What every system's node/ folder may import. The list keeps the simulator out of production servers. */
 const NODE_IMPORTS = [
   "sim/host.ts",
   "systems",
@@ -48,7 +56,10 @@ const NODE_IMPORTS = [
   "runtime/text/printable.ts",
 ];
 
-/** The part of a system that needs Node or a package. It runs the system on the production host. */
+/**
+ * Returns the layer for a system's node/ folder: the code that needs Node or a package, and runs the system on the
+ * production host.
+ */
 function nodeLayerOf(system: string, imports: readonly string[] = []): Layer {
   return { name: `${system}-node`, path: `systems/${system}/node`, imports: [...NODE_IMPORTS, ...imports], ...SHIPPED };
 }
@@ -63,7 +74,8 @@ const NODE_LAYERS: readonly Layer[] = [
 export const LAYERS: readonly Layer[] = [
   { name: "sim", path: "sim", imports: [], ...SIMULATOR },
   { name: "checkers", path: "checkers", imports: ["sim/plain-data.ts"], ...CONTENT },
-  // From the record files they import only types: what systems observe and monitors check.
+  // From the checkers' record.ts files, systems import only the types of the records that they publish and monitors
+  // check.
   {
     name: "systems",
     path: "systems",
@@ -73,9 +85,9 @@ export const LAYERS: readonly Layer[] = [
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
   { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts", "nemesis/issue.ts"], ...DRIVER },
-  // It, "pglite" and "fauxqs" are guest programs that emulate a server.
+  // The layers "emulators" (Redis), "pglite" and "fauxqs" are guest programs that emulate a server.
   { name: "emulators", path: "servers/redis/emulator", imports: [], ...SHIPPED },
-  // The production host. Guests run it in simulation.
+  // The production host. It is also run as a guest, to test it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts", "sim/arguments.ts", "systems/kit/*.ts"], ...SHIPPED },
   ...NODE_LAYERS,
   {
@@ -108,7 +120,7 @@ export const LAYERS: readonly Layer[] = [
   },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   { name: "fauxqs", path: "servers/aws/emulator", imports: [], ...SHIPPED },
-  // A run loads these two files only to name requests, and for the `fetch` of a script.
+  // The run layer imports servers/traffic.ts only to name requests, and fetch/client.ts for the `fetch` of a script.
   {
     name: "run",
     path: "run",
@@ -117,7 +129,7 @@ export const LAYERS: readonly Layer[] = [
   },
   { name: "services", path: "services", imports: [...GUEST_IMPORTS, "runtime/real"], ...DRIVER },
   { name: "workloads", path: "workloads", imports: GUEST_IMPORTS, ...DRIVER },
-  // They read a user's project and its requests for `try` and `record`.
+  // The layers "project" and "importers" read a user's project and its requests, for the commands `try` and `record`.
   { name: "project", path: "services/project", imports: ["runtime", "servers", "run", "services"], ...TOOL },
   {
     name: "importers",
@@ -138,7 +150,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "report", path: "cli/report", imports: REPORT_IMPORTS, ...TOOL },
   // The process in which `crash-check` runs its scripts.
   { name: "crash", path: "cli/crash", imports: ["sim", "runtime", "runtime/guests", "run"], ...TOOL },
-  // Runs against real servers, and the built-in targets of `seedbed live`.
+  // "live" executes runs against real servers, and "targets" has the built-in targets of `seedbed live`.
   { name: "live", path: "run/live", imports: [...RUN_IMPORTS, "run", "runtime/real"], ...TOOL },
   {
     name: "targets",
@@ -164,7 +176,7 @@ export const LAYERS: readonly Layer[] = [
     ],
     ...TOOL,
   },
-  // It starts the command line as a child process, and reads what that has stored.
+  // The vitest integration starts the command line as a child process, and reads the results that it stored.
   {
     name: "vitest",
     path: "cli/vitest",
@@ -192,14 +204,17 @@ export function layerOf(file: string): Layer | undefined {
   return around.sort((a, b) => b.path.length - a.path.length)[0];
 }
 
-/** The layer whose runs a file or folder can change. Tests, their support and the bug catalogue change none. */
+/**
+ * Returns the layer of a file or folder if it can affect runs, and undefined otherwise. Tests, fixtures and the bug
+ * catalogue never count.
+ */
 export function runLayerOf(file: string): Layer | undefined {
   const layer = layerOf(file);
   const isExcluded = /\.(test|fixture)\.[jt]s$|\/(fixtures|node_modules)(\/|$)|^scenarios\/([^/]+\/)?bugs\b/.test(file);
   return layer?.changesRuns === true && !isExcluded ? layer : undefined;
 }
 
-/** What users import, and the folder whose index.ts it is. */
+/** Maps each specifier that users can import to the folder of its index.ts. */
 export const ENTRY_POINTS: { readonly [specifier: string]: string } = {
   seedbed: ".",
   "seedbed/sim": "sim",

@@ -1,13 +1,22 @@
-/** Git may check code out with CRLF, so hashes of code ignore it. Those that 0.5.0 and earlier recorded do not. */
+/**
+ * Makes hashes of code independent of line endings, because git may check files out with CRLF. Hashes that 0.5.0 and
+ * earlier recorded do depend on them, and are still accepted.
+ */
 
-/** For each hash that this process has made of code with CRLF, the hash of the same code byte for byte. */
+/**
+ * Maps the normalised hash of code with CRLF to the hash of its exact bytes, for all such code that this process has
+ * hashed.
+ */
 const verbatimHashes = new Map<string, string>();
 
 export function withLineFeeds(text: string): string {
   return text.replaceAll("\r\n", "\n");
 }
 
-/** Returns `hash`, which `isSameHash` from now on also accepts for `verbatim`. */
+/**
+ * Records that `verbatim` is the byte-exact form of the normalised `hash`, so that `isSameHash` accepts both. Returns
+ * `hash`.
+ */
 export function standingFor(hash: string, verbatim: string): string {
   if (hash !== verbatim) verbatimHashes.set(hash, verbatim);
   return hash;

@@ -1,6 +1,6 @@
 /**
- * What the code was: a SHA-256 for each layer and each file of a user's scenario, the version of the tool, the commit
- * where there is one.
+ * Identifies the code of a run: a SHA-256 for each layer of Seedbed and each file of a user's scenario, and the git
+ * commit if there is one.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -13,7 +13,7 @@ import { isSameHash, standingFor, withLineFeeds } from "./line-endings.ts";
 
 export type Sources = { readonly [layerOrFile: string]: string };
 
-/** What an entry says of an import that nobody could follow, instead of a hash. */
+/** The value that is stored instead of a hash for an import that could not be resolved. */
 const NOT_HASHED = "not hashed";
 
 /** Where `npm run build` stores the hashes of the files that it has bundled, relative to dist/. */
@@ -22,8 +22,8 @@ export const BUILT_HASHES = "bundle/hashes.json";
 let hashed: Sources | null = null;
 
 /**
- * A hash for each layer of the tool: tests and documents do not count. Made once, since a process runs the code that it
- * began with.
+ * Returns a hash for each layer of Seedbed that can affect runs, excluding tests and documents. The result is cached,
+ * because a process keeps running the code that it started with.
  */
 export function hashSources(): Sources {
   const built = path.join(toolRoot(), BUILT_HASHES);
@@ -31,7 +31,7 @@ export function hashSources(): Sources {
   return hashed;
 }
 
-/** Reads all code below `root`. */
+/** Computes the hash of each layer that can affect runs, by reading its files below `root`. */
 export function hashLayers(root: string): Sources {
   const sources: Record<string, string> = {};
   for (const layer of LAYERS.filter(({ changesRuns }) => changesRuns))
@@ -40,8 +40,8 @@ export function hashLayers(root: string): Sources {
 }
 
 /**
- * Hashes a file of a user and all that it imports (imports.ts). Names are relative to `base`, with slashes: a project
- * that is moved or copied as a whole has the same names and hashes.
+ * Hashes a user's file and everything that it imports (user-code/imports.ts). The keys are paths relative to `base`,
+ * with slashes, so a project that is moved or copied has the same keys and hashes.
  */
 export function hashUserFile(file: string, base: string = path.dirname(file)): Sources {
   const { files, packages, unknown } = importsOf(file);
@@ -52,12 +52,15 @@ export function hashUserFile(file: string, base: string = path.dirname(file)): S
   return sources;
 }
 
-/** A path as it is written into files, the same on every system. */
+/** Converts a path to forward slashes, so that stored paths are the same on every platform. */
 export function portable(file: string): string {
   return file.split(path.sep).join("/");
 }
 
-/** The code of a layer below `folder`, which is relative to `root`. The package has no folder for unused code. */
+/**
+ * Lists the code files of a layer below `folder`, which is relative to `root`. The folder may be missing, because the
+ * package omits unused code.
+ */
 function codeOf(layer: Layer, root: string, folder: string): string[] {
   if (!fs.existsSync(path.join(root, folder))) return [];
   return fs.readdirSync(path.join(root, folder), { withFileTypes: true }).flatMap((entry) => {
@@ -68,7 +71,7 @@ function codeOf(layer: Layer, root: string, folder: string): string[] {
   });
 }
 
-/** Specifications are code: runs are checked against them. */
+/** True for source files. TLA+ specifications count as code, because runs are checked against them. */
 function isCode(name: string): boolean {
   return /(?<!\.d)\.[cm]?[jt]s$/.test(name) || name.endsWith(".tla");
 }
@@ -82,14 +85,14 @@ function hashFiles(files: readonly string[], base: string): string {
   );
 }
 
-/** Compare the result with `isSameHash`. */
+/** Returns the SHA-256 of source code, treating CRLF as LF. Compare such hashes with `isSameHash`. */
 export function hashCode(bytes: Buffer): string {
   const sha256 = (text: string): string => createHash("sha256").update(text, "latin1").digest("hex");
   const text = bytes.toString("latin1");
   return text.includes("\r\n") ? standingFor(sha256(withLineFeeds(text)), sha256(text)) : sha256(text);
 }
 
-/** Names what differs between two sets of hashes, in order. */
+/** Returns the sorted names of the layers and files whose hashes differ between `then` and `now`. */
 export function changedSources(then: Sources, now: Sources): string[] {
   const names = new Set([...Object.keys(then), ...Object.keys(now)]);
   // An unresolved import that is gone is not a change by itself: if it was removed, its file has another hash.
@@ -97,7 +100,7 @@ export function changedSources(then: Sources, now: Sources): string[] {
   return [...names].filter((name) => !isSameHash(then[name], now[name]) && !isGone(name)).sort();
 }
 
-/** Names what has no hash: of these parts nobody can say whether they are the same. */
+/** Returns the sorted names of the entries without a hash. Changes to those imports cannot be detected. */
 export function unhashed(sources: Sources): string[] {
   return Object.keys(sources)
     .filter((name) => sources[name] === NOT_HASHED)
@@ -106,7 +109,7 @@ export function unhashed(sources: Sources): string[] {
 
 export type Commit = { readonly id: string; readonly isDirty: boolean };
 
-/** The commit of a folder; null outside a git checkout or without git. */
+/** Returns the git commit that is checked out in a folder. Null outside a git checkout, or if git is missing. */
 export function gitCommit(cwd: string = "."): Commit | null {
   try {
     const git = (...args: string[]): string =>

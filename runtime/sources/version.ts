@@ -1,9 +1,9 @@
-/** Where the tool is, and which version: what every command needs, apart from what only few do. */
+/** The location and version of this copy of Seedbed. Every command needs them, so this file imports little. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The folder that holds the rooms: the repository, or dist/ of the package. */
+/** Returns the folder that contains Seedbed's layers: the repository, or dist/ of the installed package. */
 export function toolRoot(): string {
   return path.resolve(path.dirname(fileURLToPath(import.meta.url)), "..", "..");
 }

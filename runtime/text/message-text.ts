@@ -1,16 +1,21 @@
-/** What a program sent without a known protocol, as one line for the trace. */
+/** Formats a message of an unknown protocol as one line for the trace. */
 import { withEnds, withShortLists } from "../../sim/short-text.ts";
 
 const TEXT_MAX = 2_000;
 const NAME = /^[\w .:/-]{1,40}$/;
 
-/** Null unless the bytes are UTF-8 without control characters. */
+/**
+ * Decodes bytes as text. Returns null unless they are UTF-8 without control characters other than tabs and line breaks.
+ */
 export function plainText(bytes: Uint8Array): string | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
   return /[^\P{Cc}\t\r\n]|\ufffd/u.test(text) ? null : text;
 }
 
-/** Text as it is, and other bytes by their size and the words in them: "<41 bytes: items e23>". */
+/**
+ * Summarises a message in one line. Text is shortened, and binary data is shown by its size and readable words: "<41
+ * bytes: items e23>".
+ */
 export function messageText(bytes: Uint8Array): string {
   const text = plainText(bytes);
   if (text !== null) return shortLine(text);
@@ -19,7 +24,10 @@ export function messageText(bytes: Uint8Array): string {
   return `<${bytes.length} bytes${words === "" ? "" : `: ${shortLine(words)}`}>`;
 }
 
-/** The field `type` of a JSON object, or of an object in it, such as `body`. */
+/**
+ * Derives a name for a JSON message from its field `type`, or from that of a directly nested object such as `body`.
+ * Undefined if there is none.
+ */
 export function messageName(text: string): string | undefined {
   if (!text.includes('"type"')) return undefined;
   try {
@@ -31,7 +39,7 @@ export function messageName(text: string): string | undefined {
   }
 }
 
-/** For `Codec.describe`. */
+/** Returns the one-line text and the name of a text message, in the form that `Codec.describe` returns. */
 export function describeText(text: string): { readonly text: string; readonly name: string | undefined } {
   return { text: shortLine(text), name: messageName(text) };
 }

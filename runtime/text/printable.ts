@@ -3,25 +3,41 @@
  * JSON document stays valid and keeps its value.
  */
 
-/** Control characters other than tab and line feed, line separators, and the marks that reorder text. */
+/**
+ * Matches control characters other than tab and line feed, Unicode line separators, and bidirectional formatting
+ * characters.
+ */
 const CONTROL = /[^\P{Cc}\t\n]|[\u2028\u2029\u202A-\u202E\u2066-\u2069]/gu;
-/** GitHub's runner trims a line before it looks for "::". */
+/** Matches the start of a GitHub Actions workflow command, "::". The runner ignores whitespace before it. */
 const WORKFLOW_COMMAND = /^([^\S\n]*):(?=:)/gm;
-/** GitHub's older `##[error]`, Azure's `##vso[` and TeamCity's `##teamcity[` act anywhere in a line. */
+/**
+ * Matches CI commands that take effect anywhere in a line: GitHub's older `##[error]`, Azure's `##vso[` and TeamCity's
+ * `##teamcity[`.
+ */
 const SERVICE_MESSAGE = /(##\w{0,16})\[/g;
-/** Up to the last "@" of the authority, as URL parsers read it, or up to the ellipsis of a line that was cut. */
+/**
+ * Matches the password in a URL. It extends to the last "@" of the authority, as in URL parsers, or to the ellipsis of
+ * a truncated line.
+ */
 const URL_PASSWORD =
   /(:\/\/[^\s"\\/:[]{0,256}:)(?:[^\s"\\/]{1,1024}(?=@)|(?!\d+(?:…|\.\.\.))[^\s"\\/]{1,1024}?(?=…|\.\.\.))/g;
-/** A password with an unencoded "/", as base64 makes them. Digits before the "/" are a port. */
+/**
+ * Matches a URL's password that contains an unencoded "/", as base64 may. If only digits precede the "/", they are a
+ * port instead.
+ */
 const SLASHED_PASSWORD = /(:\/\/[^\s"\\/:[@]{0,256}:)(?!\d*\/)[^\s"\\@]{1,1024}(?=@)/g;
 const QUERY_PASSWORD = /([?&](?:\w{0,16}password|passwd|pwd)=)[^\s"'\\&#]+/gi;
 
-/** For a terminal or a CI log: no control characters, no workflow commands, no passwords of URLs. */
+/**
+ * Makes text safe for a terminal or a CI log: escapes control characters and CI commands, and masks passwords in URLs.
+ */
 export function printable(text: string): string {
   return escapeCommands(maskPasswords(text));
 }
 
-/** As `printable`, for data that must keep its value. */
+/**
+ * Escapes control characters and CI commands. Unlike `printable`, it masks no passwords, so JSON data keeps its value.
+ */
 export function escapeCommands(text: string): string {
   return escapeControls(text)
     .replace(WORKFLOW_COMMAND, (_, indent: string) => indent + escapeCharacter(":"))
@@ -37,8 +53,9 @@ export function maskPasswords(text: string): string {
 }
 
 /**
- * Masks the passwords of addresses among `words` wherever the text repeats them. An address that was typed in the wrong
- * place may have no scheme, or a password that is not percent-encoded.
+ * Finds passwords in the addresses among the command-line arguments `words`, and masks them in `text`. This also
+ * catches an address without a scheme, or with a password that is not percent-encoded, as when it was typed in the
+ * wrong place.
  */
 export function maskArguments(text: string, words: readonly string[]): string {
   const passwords = words.flatMap((word) => /^(?:--[\w-]+=)?(?:\w+:\/\/)?[\w.-]*:(?!\/\/)(.+)@/.exec(word)?.[1] ?? []);

@@ -1,7 +1,10 @@
 /** Quotes the arguments of commands that are printed to be pasted into a POSIX shell, cmd.exe or PowerShell. */
 import { escapeCommands } from "./printable.ts";
 
-/** One argument. The result needs no escape of `printable`, which would change what the shell reads. */
+/**
+ * Quotes one shell argument. On POSIX the result contains nothing that `printable` would escape, since that would
+ * change what the shell reads.
+ */
 export function shellWord(text: string): string {
   if (process.platform === "win32") return windowsWord(text);
   if (/^[\w./@%+,-][\w./:@%+=,-]*$/.test(text)) return text;
@@ -10,24 +13,33 @@ export function shellWord(text: string): string {
   return `$'${bytes.replace(/[^\w ./=-]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`)}'`;
 }
 
-/** Both shells read double quotes. Where PowerShell would expand something in them, single quotes stop it. */
+/**
+ * Quotes an argument for Windows. cmd.exe and PowerShell both accept double quotes, but single quotes are used if
+ * PowerShell would expand something.
+ */
 function windowsWord(text: string): string {
   if (/^[\w./%+-][\w./:@%+=-]*$/.test(text)) return text;
   if (/`|\$./.test(text)) return `'${text.replaceAll("'", "''")}'`;
   return `"${text.replace(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
 }
 
-/** A command to be run in another folder. PowerShell 5 has no `&&`. */
+/**
+ * Prefixes a command with a `cd` to `folder`. On Windows the two are on separate lines, because PowerShell 5 has no
+ * `&&`.
+ */
 export function shellIn(folder: string, command: string): string {
   return `cd ${shellPath(folder)}${process.platform === "win32" ? "\n" : " && "}${command}`;
 }
 
-/** A flag with its value. A value that starts with a hyphen would be read as another flag unless it follows "=". */
+/**
+ * Formats a flag with its quoted value. A value that starts with a hyphen is attached with "=", or it would be read as
+ * another flag.
+ */
 export function shellFlag(flag: string, value: string): string {
   return `${flag}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`;
 }
 
-/** A path as a positional argument. */
+/** Quotes a path as a positional shell argument, so that it cannot be mistaken for a flag. */
 export function shellPath(file: string): string {
   const plain = process.platform === "win32" ? file.replaceAll("\\", "/") : file;
   return shellWord(plain.startsWith("-") ? `./${plain}` : plain);

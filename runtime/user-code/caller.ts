@@ -1,12 +1,15 @@
-/** Which file a call came from. */
+/** Parses stack traces to find the file that made a call. */
 import { fileURLToPath } from "node:url";
 
-/** "at name (PLACE)" or "at PLACE". The path itself may hold parentheses, as in "Program Files (x86)". */
+/**
+ * Matches a stack frame, "at name (PLACE)" or "at PLACE". The path may contain parentheses, as in "Program Files
+ * (x86)".
+ */
 const FRAME = /^\s*at (?:async )?(?:(?!eval ).*? \()??((?:file:\/\/|\/|[A-Za-z]:[\\/]).*):(\d+):(\d+)\)?$/;
 
 export type Frame = { readonly file: string; readonly line: string; readonly column: string };
 
-/** The place that a line of a stack names; null for a line that is no frame, or a frame without a file. */
+/** Parses one line of a stack trace into its location. Null if the line is not a frame, or names no file. */
 export function frameAt(text: string): Frame | null {
   const [, place, line, column] = FRAME.exec(text) ?? [];
   if (place === undefined) return null;
@@ -14,7 +17,7 @@ export function frameAt(text: string): Frame | null {
   return { file: bare.startsWith("file:") ? fileURLToPath(bare) : bare, line: line!, column: column! };
 }
 
-/** The first file of a stack that is not one of `own`; null where the stack names none. */
+/** Returns the innermost file in a stack trace for which `isOwn` is false, or null if there is none. */
 export function callerIn(stack: string, isOwn: (file: string) => boolean): string | null {
   for (const line of stack.split("\n").slice(1)) {
     const file = frameAt(line)?.file ?? null;
@@ -24,15 +27,16 @@ export function callerIn(stack: string, isOwn: (file: string) => boolean): strin
 }
 
 /**
- * The file that was being loaded when a call was made, also through functions of other files: the last one before the
- * frames of the module loader. Null where the stack names none.
+ * Returns the module whose top-level code made a call, possibly through functions of other files. That is the last file
+ * in the stack trace before the module loader's frames. Null if the trace names no such file.
  */
 export function loadedIn(stack: string, isOwn: (file: string) => boolean): string | null {
   let loaded: string | null = null;
   for (const line of stack.split("\n").slice(1)) {
     const file = frameAt(line)?.file ?? null;
     if (file !== null && isOwn(file)) continue;
-    // Node's loader, a file that waits for its imports, or another package, which is the loader of a test runner.
+    // Stop at Node's loader, at a module that awaits its imports, or at another package, such as a test runner's
+    // loader.
     const isOtherPackage = ![undefined, packageOf(loaded)].includes(packageOf(file));
     if (loaded !== null && (isOtherPackage || /^\s+at async |\(?node:/.test(line))) break;
     loaded = file ?? loaded;
@@ -40,7 +44,7 @@ export function loadedIn(stack: string, isOwn: (file: string) => boolean): strin
   return loaded;
 }
 
-/** The folder of the installed package that has this file. */
+/** Returns the folder of the package in node_modules that contains this file, or undefined. */
 export function packageOf(file: string | null): string | undefined {
   return /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(file ?? "")?.[0];
 }

@@ -13,12 +13,14 @@ export const INSIGNIFICANT: ReadonlySet<string> = new Set([
 const LITERALS = new Set(["StringLiteral", "NoSubstitutionTemplate"]);
 const JSX_TAG_END = /<\/|\/>/;
 
-/** Each restart may read to the end of the file, so their number is limited. */
+/**
+ * Maximum number of times that lexing restarts after an unclosed token. Each restart may read to the end of the file.
+ */
 const RESTARTS_MAX = 100;
 
 /** The specifiers of `import`, `export … from`, `import()` and `require()`, each once. Never throws for any text. */
 export function specifiersOf(text: string, { mayHaveJsx }: { readonly mayHaveJsx: boolean }): string[] {
-  // JSX text derails the plain lexer, and `<T,>() => …` or an unclosed tag derails the JSX lexer, so both are asked.
+  // Lex in both modes: JSX text confuses the plain lexer, and `<T,>() => …` or an unclosed tag confuses the JSX lexer.
   const modes = mayHaveJsx && JSX_TAG_END.test(text) ? [true, false] : [false];
   const found = new Set<string>();
   for (const jsx of modes) {
@@ -35,9 +37,12 @@ export function specifiersOf(text: string, { mayHaveJsx }: { readonly mayHaveJsx
   return [...found];
 }
 
-/** An unclosed comment, string or template would hide the imports after it: lexing restarts after its first character. */
+/**
+ * Yields the tokens of JavaScript source. An unclosed comment, string or template would hide later imports, so lexing
+ * restarts after its first character.
+ */
 export function* tokensOf(text: string, jsx: boolean): Generator<Token> {
-  // Loaded on first use, and synchronously: built-in scenarios never need it.
+  // Load the lexer synchronously at first use, because built-in scenarios never need it.
   const lex = createRequire(import.meta.url)("js-tokens") as Lexer;
   let offset = 0;
   for (let restarts = 0; offset < text.length && restarts <= RESTARTS_MAX; restarts++) {

@@ -1,10 +1,10 @@
 /**
- * The files that a user's scenario is made of: what it imports, and what that imports, read from their text.
+ * Finds the files that a user's scenario imports, directly or indirectly, by reading their text.
  *
- * Nothing is executed, so that a file can be hashed also when it no longer loads. Relative imports and those of a
- * package's own `imports` field are followed; a package in node_modules counts by its package.json, a linked one (a
- * workspace) by its code. An import that cannot be resolved, such as an alias of tsconfig.json, is reported by name
- * and has no hash. An import of a variable is not seen.
+ * Nothing is executed, so a file can be hashed even if it no longer loads. Relative imports and those of a package's
+ * own `imports` field are followed. A package in node_modules is represented by its package.json, and a linked one (a
+ * workspace) by its code. An import that cannot be resolved, such as an alias of tsconfig.json, is reported by name and
+ * has no hash. An import with a computed specifier is not detected.
  */
 import * as fs from "node:fs";
 import { builtinModules, createRequire } from "node:module";
@@ -13,20 +13,20 @@ import { specifiersOf } from "./imports-lexer.ts";
 import { ENTRY_POINTS } from "../sources/layers.ts";
 
 export type ImportClosure = {
-  /** Absolute paths, the file itself first, then in the order of discovery. */
+  /** Absolute paths of the starting file and of the files that it imports, in the order of discovery. */
   readonly files: readonly string[];
-  /** Names of packages with the path of their package.json. */
+  /** Maps the name of each imported package to the path of its package.json. */
   readonly packages: ReadonlyMap<string, string>;
-  /** What could not be followed, as it is written. */
+  /** The import specifiers that could not be resolved. */
   readonly unknown: readonly string[];
 };
 
-/** More than any project of one's own has; a link that leads into a whole disk ends here. */
+/** Maximum number of files to follow. It exceeds any real project, and stops a link that leads into a whole disk. */
 const FILES_MAX = 20_000;
 
 const CODE = /\.(?:[cm]?[jt]sx?|json)$/;
 const EXTENSIONS = ["", ".ts", ".tsx", ".mts", ".cts", ".js", ".mjs", ".cjs", ".json", "/index.ts", "/index.js"];
-/** TypeScript lets one import what the file will be once it is compiled. */
+/** The source extensions for each compiled extension. In TypeScript, an import of "./a.js" may refer to a.ts. */
 const WRITTEN_AS: { readonly [extension: string]: readonly string[] } = {
   ".js": [".ts", ".tsx"],
   ".mjs": [".mts"],
@@ -51,12 +51,13 @@ export function importsOf(file: string): ImportClosure {
   return { files: [...files], packages, unknown: [...unknown].sort() };
 }
 
-/** Where such a call leads is not certain before it is executed. */
+/** Matches dynamic imports and uses of `require`, whose targets are not known without executing the code. */
 const LOADS_LATER = /\bimport\s*[(/]|\bimport\.meta\.resolve\b|\b(?:require|createRequire)\b/;
 
 /**
- * The specifiers of Seedbed that a file and its imports use, if all of them are .mjs files that import only each other,
- * Seedbed and `node:` modules. Node needs no compiler for those. Otherwise null.
+ * Returns the entry points of Seedbed that a file uses, directly or through its imports, if it needs no compiler. That
+ * holds if all these files are .mjs files that import only each other, Seedbed and `node:` modules. Otherwise returns
+ * null.
  */
 export function entryPointsOfPlain(file: string): string[] | null {
   const files = new Set([fs.realpathSync(file)]);
@@ -105,7 +106,10 @@ function follow(specifier: string, from: string): ImportTarget | null {
   return packageOf(specifier, from);
 }
 
-/** Every file that may be meant: which of them is loaded is up to who loads. */
+/**
+ * Returns every existing file that an import of the path `base` may refer to. Which one is loaded depends on the
+ * loader.
+ */
 function filesMeant(base: string): string[] {
   const candidates = EXTENSIONS.map((extension) => base + extension);
   for (const [extension, written] of Object.entries(WRITTEN_AS)) {

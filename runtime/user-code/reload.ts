@@ -1,9 +1,9 @@
-/** Lets a process read the files of users again. What it has compiled of Seedbed and of packages stays. */
+/** Lets a process reload users' files, while the modules of Seedbed and of packages stay loaded and compiled. */
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { collectGarbage } from "../processes/garbage.ts";
 import { MIB } from "../files/text-file.ts";
 
-/** Node never frees a module, so a process that has grown by this much should be replaced. */
+/** Heap growth after which a process that reloads files should be replaced. Node never frees a loaded module. */
 const GROWTH_BYTES_MAX = 150 * MIB;
 
 const listeners: (() => void)[] = [];
@@ -15,25 +15,29 @@ export function forgetUserFiles(): void {
   for (const listener of listeners) listener();
 }
 
-/** For a module that keeps anything which depends on the files of users. */
+/** Registers a listener that `forgetUserFiles` calls, for modules that cache anything derived from users' files. */
 export function onForget(listener: () => void): void {
   listeners.push(listener);
 }
 
-/** Returns the cache, which `forgetUserFiles` empties. */
+/** Registers a cache to be cleared by `forgetUserFiles`, and returns it. */
 export function forgettable<Cache extends { clear(): void }>(cache: Cache): Cache {
   onForget(() => cache.clear());
   return cache;
 }
 
-/** Ends the URL of a user's module, since Node keeps one module for each URL. loader/self.mjs passes it on to imports. */
+/**
+ * Returns the query to append to the URL of a user's module. It changes with each reload, because Node caches modules
+ * by URL. loader/self.mjs passes it on to the module's imports.
+ */
 export function loadQuery(): string {
   return count === 0 ? "" : `?load=${count}`;
 }
 
 /**
- * Whether the heap has grown too much since the first call. It collects garbage only as a last resort: between runs,
- * that frees the hidden classes of a run's objects, and V8 then discards nearly all optimized code.
+ * True if the heap has grown by `GROWTH_BYTES_MAX` since the first call. It collects garbage only as a last resort:
+ * between runs, a collection frees the hidden classes of a run's objects, and V8 then discards nearly all optimized
+ * code.
  */
 export function hasGrown(): boolean {
   firstBytes ??= oldBytes();

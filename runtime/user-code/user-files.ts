@@ -1,9 +1,9 @@
 /**
- * Prepares this process for importing files of users: TypeScript goes through tsx, and "seedbed" is the tool that is
- * running.
+ * Prepares this process for importing users' files: TypeScript is loaded through tsx, and "seedbed" resolves to the
+ * running copy of Seedbed.
  *
- * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx only at the first
- * file that may need it: that takes a third of a worker's start.
+ * Seedbed itself runs compiled, from the package or from its own bundle (loader/build.mjs). It registers tsx only for
+ * the first file that may need it, because that takes a third of a worker's start-up time.
  */
 import { readFileSync } from "node:fs";
 import Module from "node:module";
@@ -29,7 +29,10 @@ if (IS_NOTING) noteRealReads(OWN_URL);
 let readyForPlain: Promise<void> | null = null;
 let readyForAll: Promise<void> | null = null;
 
-/** Prepares for `file`, or without one for any file. Later calls wait for work that is already under way. */
+/**
+ * Prepares this process to import the user's `file`, or any file if it is omitted. Later calls wait for preparation
+ * that is under way.
+ */
 export async function prepareForUserFiles(file?: string): Promise<void> {
   const mayPreload = readyForAll === null && file !== undefined && bundleUrl !== null && overlayFolder() === null;
   const entryPoints = mayPreload ? entryPointsOfPlain(file) : null;
@@ -38,7 +41,10 @@ export async function prepareForUserFiles(file?: string): Promise<void> {
   await (readyForAll ?? readyForPlain);
 }
 
-/** `require` cannot load the tool's TypeScript. Without a bundle, this imports what `file` and its imports will require. */
+/**
+ * Puts the entry points of Seedbed that `file` and its imports `require` into the CommonJS cache. This is needed when
+ * Seedbed runs without a bundle, because `require` cannot load its TypeScript.
+ */
 export async function preloadRequired(file: string): Promise<void> {
   if (!isBuilt() || bundleUrl !== null) return;
   const text = importsOf(file).files.map((each) => readFileSync(each, "utf8"));
@@ -50,29 +56,34 @@ export async function preloadRequired(file: string): Promise<void> {
 }
 
 async function prepareForAll(specifiers: readonly string[]): Promise<void> {
-  // Before the first of them is loaded, and for good: what a module takes at its top, such as `const later =
-  // setTimeout`, is then guarded in runs, and passes through outside of them.
+  // Install the guards permanently, before any user file is loaded. A reference that a module saves at load time, such
+  // as `const later = setTimeout`, is then guarded in runs, and calls the real function outside of them.
   installGuards();
   await readyForPlain;
   await preload(specifiers);
   if (readyForPlain === null) await registerRealReads();
   if (IS_COMPILED || isBuilt()) await registerTypeScript();
-  // The last hook is asked first, so this one follows tsx even if it is already registered.
+  // Node calls the most recently registered hook first, so register our hook after tsx, even if it was registered
+  // before.
   await registerSelf();
 }
 
 async function prepareForPlain(entryPoints: readonly string[]): Promise<void> {
   installGuards();
   await preload(entryPoints);
-  // tsx does this too, and a stack trace must not depend on whether it is there.
+  // tsx enables source maps too, and stack traces must be the same with and without tsx.
   process.setSourceMapsEnabled(true);
   await registerRealReads();
   await registerSelf();
 }
 
-/** Once there is a hook, each import of the bundle costs a message to the loader's thread. */
+/**
+ * Imports the entry points of Seedbed among `specifiers` before loader hooks are registered. Afterwards, each import
+ * within the bundle costs a message to the loader's thread.
+ */
 async function preload(specifiers: readonly string[]): Promise<void> {
-  // The hook replaces seedbed/vitest. An entry point that cannot be loaded throws again when the user's file imports it.
+  // Skip seedbed/vitest, which the loader hook replaces. Errors are ignored here: they recur when the user's file
+  // imports the entry point.
   const urls = Object.entries(entryUrls()).filter(([name]) => specifiers.includes(name) && name !== "seedbed/vitest");
   for (const [, url] of urls) await import(url).catch(() => {});
 }
@@ -94,7 +105,10 @@ async function registerSelf(): Promise<void> {
   if (isBuilt()) redirectRequire(faces);
 }
 
-/** `require` passes no hook in the loader's thread, and would load a second, unbundled copy of the tool. */
+/**
+ * Makes `require("seedbed")` resolve to the running bundle. `require` bypasses hooks in the loader's thread, and would
+ * load a second, unbundled copy of Seedbed.
+ */
 function redirectRequire(faces: Record<string, string>): void {
   const loader = Module as unknown as { _resolveFilename(request: string, ...rest: unknown[]): string };
   const resolve = loader._resolveFilename.bind(loader);

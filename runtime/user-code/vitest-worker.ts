@@ -1,6 +1,6 @@
 /**
- * What vitest knows in the worker that runs a test. It has no public way to ask for this, so the little that is needed is
- * read in this one place, and tested with each major that the package accepts.
+ * Reads vitest's internal state in the worker that runs a test. vitest has no public API for it, so all access is in
+ * this file, which is tested with each supported major version.
  */
 import { UsageError } from "../command/errors.ts";
 
@@ -13,7 +13,7 @@ export type EvaluatedModule = {
 type Modules = ReadonlyMap<string, EvaluatedModule>;
 
 export type WorkerState = {
-  /** Of the project, where there are several. */
+  /** The vitest configuration. With several vitest projects, it is that of the running test's project. */
   readonly config: { readonly root: string; readonly maxWorkers?: number };
   readonly modules: Modules;
 };
@@ -21,9 +21,9 @@ export type WorkerState = {
 type InternalState = {
   readonly config?: WorkerState["config"];
   readonly filepath?: string;
-  /** Since vitest 4. */
+  /** The loaded modules, in vitest 4 and later. */
   readonly evaluatedModules?: { readonly idToModuleMap: Modules };
-  /** In vitest 3. */
+  /** The loaded modules, in vitest 3. */
   readonly moduleCache?: Modules;
 };
 
@@ -31,7 +31,10 @@ function internalState(): InternalState {
   return (Reflect.get(globalThis, "__vitest_worker__") as InternalState | undefined) ?? {};
 }
 
-/** Throws UsageError in a vitest that keeps it elsewhere. */
+/**
+ * Returns the vitest worker's configuration and loaded modules. Throws UsageError if this version of vitest does not
+ * expose them.
+ */
 export function workerState(): WorkerState {
   const { config, evaluatedModules, moduleCache } = internalState();
   const modules = evaluatedModules?.idToModuleMap ?? moduleCache;

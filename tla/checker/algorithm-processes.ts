@@ -8,7 +8,10 @@ import type { Value } from "../values/types.ts";
 import { attempt } from "./algorithm-steps.ts";
 import { inState, NOWHERE } from "./checks.ts";
 
-/** A configuration may leave a set of processes empty on purpose, so that is only a warning. */
+/**
+ * Messages about PlusCal processes that never start. An empty set of identifiers is only a warning, because a
+ * configuration may intend it.
+ */
 type IdleProcesses = { readonly notChecked: Set<string>; readonly warnings: Set<string> };
 
 export function idleProcesses(model: Model): IdleProcesses {
@@ -21,7 +24,7 @@ export function idleProcesses(model: Model): IdleProcesses {
 
 function inspect(model: Model, { status, origins }: LoadedAlgorithm, scope: Scope, found: IdleProcesses): void {
   const init = scope.names.get("Init");
-  // The arguments of a parameterized instance are not known here.
+  // Skip a parameterized instance of the module, because its arguments are not known here.
   if (init?.kind !== "definition" || init.up !== undefined) return;
   const processes = new Map(origins.flatMap((origin) => origin.processes.map(({ name, ids }) => [name, ids] as const)));
   const owners = new Map<Value, string>();
@@ -33,7 +36,8 @@ function inspect(model: Model, { status, origins }: LoadedAlgorithm, scope: Scop
     const subject = `process ${name} of module ${status.module}`;
     if (all.length === 0) found.warnings.add(`${subject} never runs: its set of identifiers is empty`);
     const shared = all.find((id) => owners.has(id));
-    // `pc` has one label for each identifier. Without `pc`, both processes run.
+    // `pc` holds one label per identifier, so only one of two processes with the same identifier starts. Without `pc`,
+    // both run.
     if (shared !== undefined && scope.names.has("pc"))
       found.notChecked.add(
         `${subject} never starts as ${showValue(shared)}: process ${owners.get(shared)} has the same identifier`,

@@ -1,4 +1,7 @@
-/** A behaviour in the terms of a PlusCal algorithm: which process took each step, at which label, and what it changed. */
+/**
+ * Describes a behaviour in terms of its PlusCal algorithm: which process took each step, at which label, and what it
+ * changed.
+ */
 import { undo } from "../eval/machine.ts";
 import { formulaAt, type Model } from "../eval/model.ts";
 import type { Scope } from "../eval/scope.ts";
@@ -12,15 +15,20 @@ import { inState, inStep } from "./checks.ts";
 import { asTlaError } from "./explore.ts";
 
 export type AlgorithmStep = {
-  /** The name and identifier of the process; null if the algorithm has none, or the process is not known. */
+  /**
+   * The name of the process that took the step; `self` is its identifier. Null if the algorithm has no processes, or
+   * the process is unknown.
+   */
   readonly process: string | null;
   readonly self: string | null;
   readonly procedure: string | null;
-  /** For a step that is not the algorithm's, the name of the TLA+ action. */
+  /** The PlusCal label at which the step starts. For a step from outside the algorithm, the name of the TLA+ action. */
   readonly label: string;
   readonly module: string;
   readonly line: number;
-  /** New values by variable, or by element such as `pc[1]`. Null for a last step that failed with an error. */
+  /**
+   * The new values, keyed by variable or by element, such as `pc[1]`. Null for a last step that failed with an error.
+   */
   readonly changes: { readonly [target: string]: string } | null;
 };
 
@@ -29,13 +37,16 @@ type Candidate = { readonly origin: StepOrigin; readonly scope: Scope; readonly 
 type Actor = Omit<AlgorithmStep, "changes">;
 type Test = (action: NamedAction, args: readonly Value[]) => boolean;
 
-/** Undefined unless an algorithm takes a step. `failure` is the message of the error that ended the behaviour. */
+/**
+ * Describes each step of a behaviour in PlusCal terms. Undefined if no step belongs to an algorithm. `failure` is the
+ * message of the error that ended the behaviour.
+ */
 export function algorithmSteps(model: Model, states: readonly State[], failure?: string): AlgorithmStep[] | undefined {
   const candidates = candidatesOf(model);
   if (candidates.length === 0 || states.length === 0) return undefined;
   const m = model.machine;
   const { print } = m.surroundings;
-  // The steps are evaluated again, and must not print again.
+  // Silence Print, because the steps are evaluated a second time.
   Object.assign(m.surroundings, { print: () => {} });
   const actors = states.slice(1).map(({ action, values }, i) => {
     const from = states[i]!.values;
@@ -45,7 +56,8 @@ export function algorithmSteps(model: Model, states: readonly State[], failure?:
     const isTaken: Test = ({ holds, frame }, args) =>
       attempt(() => inStep(model, from, values, () => holds(frame(args)))) === true;
     if (named.length > 0) return findActor(model, named, from, isTaken) ?? actorOf(named[0]!.origin);
-    // A wrapper's action, such as `Next /\ UNCHANGED history`, hides the label.
+    // An action that wraps the algorithm, such as `Next /\ UNCHANGED history`, hides the label. Try every label
+    // instead.
     return findActor(
       model,
       candidates.filter(({ isInRoot }) => isInRoot),
@@ -83,7 +95,7 @@ function actorOf({ label, procedure }: Pick<StepOrigin, "label" | "procedure">):
   return { process: null, self: null, procedure: procedure ?? null, label: label.name, module, line };
 }
 
-/** The result, or the message of the evaluation error. */
+/** Returns the result of `evaluate`, or the error's message if it throws a TLA+ evaluation error. */
 export function attempt<T>(evaluate: () => T): T | string {
   try {
     return evaluate();
@@ -100,7 +112,7 @@ function findActor(
 ): Actor | undefined {
   for (const { origin, scope } of candidates) {
     const entity = scope.names.get(origin.action);
-    // The arguments of a parameterized instance are not known here.
+    // Skip a parameterized instance of the module, because its arguments are not known here.
     if (entity?.kind !== "definition" || entity.up !== undefined) continue;
     const action = attempt(() => namedAction({ ...model, scope }, origin.action));
     if (typeof action === "string") continue;
@@ -128,7 +140,10 @@ function failsWith({ machine: m }: Model, state: readonly Value[], failure: stri
   };
 }
 
-/** A function in which one element changed is shown by that element. */
+/**
+ * Returns the change to a variable as [target, new value] pairs. If only one element of a function changed, the target
+ * is that element.
+ */
 function changesOf(target: string, before: Value, after: Value): [string, string][] {
   if (before === after) return [];
   const isFunction = (value: Value) => typeof value === "object" && value.kind === "fcn";

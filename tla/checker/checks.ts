@@ -1,4 +1,4 @@
-/** What is checked in every state and step, compiled from the configuration. */
+/** Compiles the formulas that the configuration names into the checks for every state and step. */
 import { describeSpan, TlaError } from "../errors.ts";
 import { levelNames } from "../eval/level-rules.ts";
 import { entityLevel } from "../eval/levels.ts";
@@ -27,7 +27,7 @@ import {
   splitTemporal,
 } from "./specification.ts";
 
-/** A property that needs whole behaviours: checked on the finished graph. */
+/** A temporal property that depends on whole behaviours. It is checked on the complete state graph. */
 export type LivenessProperty = { readonly name: string; readonly parts: readonly PlacedFormula[] };
 export type Checks = {
   readonly behaviour: Behaviour;
@@ -36,7 +36,10 @@ export type Checks = {
   readonly invariants: readonly Predicate[];
   readonly constraints: readonly Predicate[];
   readonly actionConstraints: readonly Predicate[];
-  /** Conjuncts of properties that speak of the first state, of every state, and of every step. */
+  /**
+   * The conjuncts of properties that must hold in the initial states. `impliedAlways` must hold in every state, and
+   * `impliedSteps` in every step.
+   */
   readonly impliedInitial: readonly Predicate[];
   readonly impliedAlways: readonly Predicate[];
   readonly impliedSteps: readonly Predicate[];
@@ -46,7 +49,7 @@ export type Checks = {
   readonly postconditions: readonly Predicate[];
 };
 
-/** Without `hasNext`, the next-state relation is not compiled. */
+/** Compiles the configuration's formulas. With `hasNext: false`, the next-state relation is left out. */
 export function createChecks(model: Model, { hasNext = true }: { readonly hasNext?: boolean } = {}): Checks {
   const { config } = model;
   demandSettingLevels(model);
@@ -81,7 +84,10 @@ export function createChecks(model: Model, { hasNext = true }: { readonly hasNex
   };
 }
 
-/** Throws TlaError (config) for what speaks of more than it may where the configuration names it. */
+/**
+ * Throws TlaError (config) if a configured formula has too high a level for its role, such as an action used as an
+ * invariant.
+ */
 function demandSettingLevels(model: Model): void {
   const { config } = model;
   const single = (setting: NamedSetting | undefined): readonly NamedSetting[] =>
@@ -112,8 +118,8 @@ function demandSettingLevels(model: Model): void {
 }
 
 /**
- * Throws TlaError (config) if the configuration names no behaviour, but something that could only be checked with one,
- * or if nothing at all would be checked.
+ * Throws TlaError (config) if the configuration has checks but no SPECIFICATION or INIT and NEXT, or if there is
+ * nothing to check at all.
  */
 export function demandBehaviour(model: Model, checks: Checks): void {
   if (checks.init !== undefined) return;
@@ -132,7 +138,7 @@ export function demandBehaviour(model: Model, checks: Checks): void {
     );
 }
 
-/** Evaluates something about one step. */
+/** Runs a callback with `from` as the machine's current state and `to` as its next state. */
 export function inStep<T>(
   model: Model,
   from: readonly (Value | undefined)[],
@@ -157,7 +163,7 @@ export function inStep<T>(
   }
 }
 
-/** Checks ASSUMEs; returns the first that is false. */
+/** Evaluates the ASSUMEs, and returns the first that is false, or undefined. */
 export function failedAssumption(model: Model): Predicate | undefined {
   for (const { unit, scope } of model.compiler.library.assumptions) {
     const predicate = predicateOf(formulaAt(model, unit.name ?? "ASSUME", unit.body, scope));
@@ -166,7 +172,10 @@ export function failedAssumption(model: Model): Predicate | undefined {
   return undefined;
 }
 
-/** Evaluates something about one state: LETs and thunks may keep state-level values while it lasts. */
+/**
+ * Runs a callback with `state` as the machine's current state and no next state. State-level values may be cached
+ * during the call.
+ */
 export function inState<T>(model: Model, state: readonly (Value | undefined)[], look: () => T): T {
   const m = model.machine;
   const { current, next, target, epoch, nextEpoch } = m;
@@ -186,5 +195,5 @@ export function inState<T>(model: Model, state: readonly (Value | undefined)[], 
   }
 }
 
-/** The next state of a state predicate: none. */
+/** An empty placeholder for a missing state, such as the next state while a state predicate is evaluated. */
 export const NOWHERE: Value[] = [];

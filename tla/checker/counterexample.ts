@@ -1,4 +1,4 @@
-/** Counterexamples: made from the explored graph, printed as TLC prints them, and as ITF JSON. */
+/** Builds counterexamples from the explored state graph, and formats them as TLC does or as ITF JSON. */
 import { describeError, describeRange, fail } from "../errors.ts";
 import type { ActionLabel } from "../eval/compiler.ts";
 import type { Formula, Model } from "../eval/model.ts";
@@ -15,13 +15,16 @@ export type TraceState = { readonly action: ActionLabel | undefined; readonly va
 export type Counterexample = {
   readonly variables: readonly string[];
   readonly states: readonly TraceState[];
-  /** For liveness: the index of the state that follows the last one. The last index means stuttering. */
+  /**
+   * For a liveness violation, the index of the state that follows the last state. If it is the last index, the
+   * behaviour stutters forever.
+   */
   readonly loopsTo: number | undefined;
-  /** Each state as ALIAS maps it, if the configuration has one. */
+  /** The fields of the ALIAS record for each state. Undefined if the configuration has no ALIAS. */
   readonly aliases: readonly (readonly (readonly [string, Value])[])[] | undefined;
   /** A caveat, such as why ALIAS could not be evaluated. */
   readonly note?: string | undefined;
-  /** The steps in the terms of a PlusCal algorithm, if it took them. Absent with an ALIAS. */
+  /** The steps in PlusCal terms, if they belong to a PlusCal algorithm. Absent if an ALIAS is shown. */
   readonly steps?: readonly AlgorithmStep[] | undefined;
 };
 
@@ -59,7 +62,7 @@ function traceState(model: Model, codes: Int32Array, label: number): TraceState 
   return { action: label < 0 ? undefined : model.labels[label], values: Array.from(codes, (code) => u.decode(code)) };
 }
 
-/** The label of a step between two kept states, found by making the successors again. */
+/** Returns the action that leads from one stored state to another, by regenerating the successors of the first. */
 function labelBetween(exploration: Exploration, from: number, to: number): ActionLabel | undefined {
   const { model, checks, store } = exploration;
   const m = model.machine;
@@ -92,7 +95,7 @@ function finish(
   try {
     return { ...plain, aliases: states.map((_state, i) => aliasOf(model, alias, states, i, loopsTo)) };
   } catch (error) {
-    // A behaviour is worth more than its decoration: it is told as it is, with the reason.
+    // If the ALIAS fails, still report the counterexample, with plain states and a note.
     return { ...plain, note: `ALIAS ${alias.name} cannot be shown: ${describeError(asTlaError(error))}` };
   }
 }
@@ -154,7 +157,10 @@ export function showSteps(counterexample: Counterexample): string | undefined {
   return ["State 1: initial", ...initial, ...lines, ...loopLines(counterexample)].join("\n");
 }
 
-/** A value in Apalache's Informal Trace Format, which allows no JSON numbers and reserves keys that begin with "#". */
+/**
+ * Converts a value to Apalache's Informal Trace Format (ITF), which allows no JSON numbers and reserves keys that begin
+ * with "#".
+ */
 export function toItf(value: Value): unknown {
   if (typeof value === "number") return { "#bigint": String(value) };
   if (typeof value !== "object") return value;
@@ -182,7 +188,7 @@ export function toItf(value: Value): unknown {
   }
 }
 
-/** What ITF says of a behaviour. */
+/** The parts of a behaviour that an ITF document contains. */
 type PlainBehaviour = Pick<Counterexample, "variables"> & {
   readonly states: readonly {
     readonly action: { readonly name: string } | undefined;
@@ -191,7 +197,7 @@ type PlainBehaviour = Pick<Counterexample, "variables"> & {
   readonly loopsTo?: number | undefined;
 };
 
-/** The behaviour as an ITF document. */
+/** Converts a behaviour to a JSON document in Apalache's Informal Trace Format (ITF). */
 export function counterexampleToItf({ variables, states, loopsTo }: PlainBehaviour): unknown {
   return {
     "#meta": { format: "ITF", "format-description": "https://apalache-mc.org/docs/adr/015adr-trace.html" },

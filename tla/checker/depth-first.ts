@@ -1,5 +1,6 @@
 /**
- * Depth-first exploration: the same states and checks as breadth first, in another order; counterexamples may be long.
+ * Depth-first exploration of the state space. It visits and checks the same states as breadth-first search, but its
+ * counterexamples may be long.
  */
 import { createVisitor, type Exploration, type ExploreOptions } from "./explore.ts";
 

@@ -1,10 +1,10 @@
 /**
- * Breadth-first exploration, and what all ways of exploring share: making successors, judging states, counting as TLC
- * does.
+ * Breadth-first exploration, and the parts that all search orders share: generating successors, checking states, and
+ * counting as TLC does.
  *
- * Counts (reference: TLC's ModelChecker): every generated state counts in `total`, initial ones and duplicates
- * included, before constraints are looked at; only states that satisfy the constraints are kept. Invariants are judged
- * on new states even outside the constraints; implied steps on every step.
+ * The counts follow TLC's ModelChecker. `total` counts every generated state, including initial states and duplicates,
+ * before constraints apply. Only states that satisfy the constraints are stored. Invariants are checked on new states
+ * even outside the constraints, and action properties on every step.
  */
 import { failAt, isStackOverflow, RECURSES_TOO_DEEP, TlaError } from "../errors.ts";
 import { undo } from "../eval/machine.ts";
@@ -19,7 +19,7 @@ export type Budget = {
   readonly distinctMax?: number | undefined;
   /** Stop when this many states have been generated. */
   readonly generatedMax?: number | undefined;
-  /** Stop when the store and the values together are estimated to need more bytes than this. */
+  /** Stop when the stored states and their values are estimated to need more than this many bytes. */
   readonly memoryBytesMax?: number | undefined;
   /** Do not go deeper than this many levels. */
   readonly depthMax?: number | undefined;
@@ -43,13 +43,14 @@ export type ViolationKind =
   | "evaluation"
   | "postcondition";
 /**
- * Something false, and the last known state of the way there: an index in the store, then states that are not in it.
+ * A violation found during the search. Its counterexample is the path to the stored state with index `at` (-1 for
+ * none), followed by `last` if present.
  */
 export type Violation = {
   readonly kind: ViolationKind;
   readonly name: string;
   readonly error?: TlaError | undefined;
-  /** How often it was found; the rest is about the first time. */
+  /** How often this violation was found. The other fields describe the first occurrence. */
   count: number;
   readonly at: number;
   readonly last?: { readonly codes: Int32Array; readonly label: number } | undefined;
@@ -64,18 +65,18 @@ export type Exploration = {
   depth: number;
   readonly violations: Violation[];
   stopped: string | undefined;
-  /** Steps between kept states; only recorded when liveness will be checked. */
+  /** The transitions between stored states. Recorded only if liveness will be checked. */
   readonly edges: Edges | undefined;
-  /** Generated and new states by action label. */
+  /** Number of states that each action generated, indexed by the action's label + 1. `fresh` counts only new states. */
   readonly taken: number[];
   readonly fresh: number[];
   initialCount: number;
-  /** How many states have been taken from the queue. */
+  /** Number of states whose successors have been generated. */
   expanded: number;
 };
 export type ExploreOptions = {
   readonly budget: Budget;
-  /** Go on after a violation, to count everything. */
+  /** True to keep searching after a violation, in order to count all states and violations. */
   readonly continueAfterViolation: boolean;
   readonly onProgress: ((progress: Progress) => void) | undefined;
 };
@@ -103,7 +104,7 @@ export function createExploration(model: Model, checks: Checks): Exploration {
   };
 }
 
-/** Explores breadth first until done, violated or out of budget. */
+/** Explores breadth first until all states are visited, a violation is found, or the budget is exhausted. */
 export function exploreBreadthFirst(exploration: Exploration, options: ExploreOptions): void {
   const { checks, store } = exploration;
   if (checks.init === undefined || checks.next === undefined) return;
@@ -130,17 +131,17 @@ export function exploreBreadthFirst(exploration: Exploration, options: ExploreOp
         queued: store.count - index - 1,
       });
   }
-  // A violating state found from the last level lies one level deeper.
+  // If the search stopped early with new states in the next level, count that level too.
   if (visitor.isDone() && store.count > levelEnd) exploration.depth++;
 }
 
-/** Why a search stops that its own specification ends. */
+/** The reason reported when the specification itself stops the search. */
 export const EXIT_REQUESTED = 'stopped: TLCSet("exit", TRUE) was evaluated';
 
 export type Visitor = {
-  /** Makes and judges the initial states. */
+  /** Generates and checks the initial states. */
   readonly initial: () => void;
-  /** Makes and judges the successors of a kept state, which stands at a level; returns how many there were. */
+  /** Generates and checks the successors of the stored state `index`, whose depth is `level`. Returns their number. */
   readonly expand: (index: number, level: number, onSuccessor?: (index: number) => void) => number;
   readonly isDone: () => boolean;
 };
@@ -155,7 +156,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
   const keyOf = createKey(exploration, codes, (look) => judged(m.target, look));
   const { distinctMax = Number.POSITIVE_INFINITY, generatedMax = Number.POSITIVE_INFINITY } = options.budget;
   let lookAt = CHECK_EVERY;
-  /** The state being expanded, or -1, and where it stands. */
+  /** Index of the stored state whose successors are being generated, or -1. `source` holds its values. */
   let expanded = -1;
   let source: readonly (Value | undefined)[] = NOWHERE;
   m.trace = () => {
@@ -169,7 +170,10 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
     diameter: exploration.depth,
   });
   let isDone = false;
-  /** Whether `codes` holds a whole state that is being judged: an error is then about it, not about its making. */
+  /**
+   * True while the complete state in `codes` is being checked. An evaluation error then belongs to that state, not to
+   * the step that generates it.
+   */
   let isJudging = false;
 
   const violate = (kind: ViolationKind, name: string, at: number): void => {
@@ -177,7 +181,10 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
     record(exploration, { kind, name, at, count: 1, last });
     if (!options.continueAfterViolation) isDone = true;
   };
-  /** Judges the state in `codes`, standing in `target`; parent is -1 for an initial state. Returns its index or -1. */
+  /**
+   * Stores the generated state in `codes` if the constraints allow it, and checks its invariants if it is new. `parent`
+   * is -1 for an initial state. Returns the state's index, or -1 if it is not stored.
+   */
   const meet = (parent: number, isAllowed: boolean): number => {
     let index = -1;
     if (isAllowed) {
@@ -272,7 +279,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
   const inConstraints = (state: readonly (Value | undefined)[]): boolean => {
     return checks.constraints.length === 0 || judged(state, () => holdsAll(checks.constraints));
   };
-  /** Looks at a state that was made: it stands one level below the one it was made from. */
+  /** Runs a callback in a newly generated state, whose TLCGet("level") is one more than that of its predecessor. */
   function judged<T>(state: readonly (Value | undefined)[], look: () => T): T {
     m.level++;
     try {
@@ -289,7 +296,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
       codes[i] = u.encode(value);
     }
   };
-  /** Turns an error of the specification into a violation at the state it came from. */
+  /** Runs a step of the search, and records an evaluation error as a violation at the stored state `index`. */
   const guard = (index: number, run: () => unknown): void => {
     try {
       if (options.continueAfterViolation) m.onAssertion = (error) => wentWrong(error, index);
@@ -372,7 +379,7 @@ function failUnassigned(exploration: Exploration, variable: number, what: string
 
 export function asTlaError(error: unknown): TlaError {
   if (error instanceof TlaError) {
-    if (error.kind !== "evaluation") throw error; // a name or configuration that cannot be resolved is not a violation
+    if (error.kind !== "evaluation") throw error; // errors in names or in the configuration are not violations
     return error;
   }
   if (isStackOverflow(error)) return new TlaError("evaluation", RECURSES_TOO_DEEP);

@@ -1,9 +1,14 @@
-/** Graphs in compressed rows, and their strongly connected components (Tarjan's algorithm without recursion). */
+/**
+ * Directed graphs in compressed sparse row form, and their strongly connected components (Tarjan's algorithm, without
+ * recursion).
+ */
 
-/** Edges of node n are at positions starts[n] to starts[n + 1]. */
+/** A directed graph. The successors of node n are in `to`, from index starts[n] up to but excluding starts[n + 1]. */
 export type Graph = { readonly starts: Int32Array; readonly to: Int32Array };
 
-/** Calls `onComponent` with each component's nodes; nodes for which `isIn` is false are left out. */
+/**
+ * Calls `onComponent` with the nodes of each strongly connected component. Nodes for which `isIn` is false are ignored.
+ */
 export function eachComponent(
   graph: Graph,
   nodes: readonly number[],
@@ -50,7 +55,8 @@ export function eachComponent(
 }
 
 /**
- * A shortest path from one node inside a set to the first edge that fits; the edges' positions, the last being the one.
+ * Returns the edge indices of a shortest path that starts at `from` and ends with an edge for which `fits` is true. The
+ * path uses only nodes for which `isIn` is true. Undefined if there is no such path.
  */
 export function pathToEdge(
   graph: Graph,

@@ -1,11 +1,11 @@
 /**
- * Liveness: is there a behaviour that satisfies the specification's fairness and violates the property?
+ * Checks liveness: searches for a behaviour that satisfies the specification's fairness and violates the property.
  *
- * The explored state graph (with a stuttering step in every state) is combined with the automaton of the negated
- * property; a strongly connected part that postpones no eventuality forever and is fair is a counterexample. Weak
- * fairness fails in a component where an action is always enabled and never taken; strong fairness where it is enabled
- * somewhere and never taken: then those states are removed and the rest is looked at again (Streett). Steps are judged
- * only when asked for.
+ * It builds the product of the state graph (with a stuttering step in every state) and the automaton of the negated
+ * property. A strongly connected component that is fair and postpones no eventuality forever is a counterexample. A
+ * component violates weak fairness if an action is always enabled in it and never taken. It violates strong fairness if
+ * the action is enabled somewhere and never taken; then the states that enable it are removed and the rest is searched
+ * again (Streett). Formulas are evaluated on states and steps only on demand.
  */
 import { mentionsImpure } from "../eval/levels.ts";
 import type { Model } from "../eval/model.ts";
@@ -25,10 +25,16 @@ import {
 } from "./temporal.ts";
 import type { PlacedFormula } from "./sites.ts";
 
-/** State indices of a counterexample; after the last state the behaviour goes on at position `loopsTo` forever. */
+/**
+ * A liveness counterexample, as indices of stored states. After the last state, the behaviour returns to position
+ * `loopsTo`, forever.
+ */
 export type Lasso = { readonly property: string; readonly states: readonly number[]; readonly loopsTo: number };
 
-/** The first property with a counterexample, or undefined. Throws TlaError for formulas that cannot be checked. */
+/**
+ * Returns a counterexample to the first violated liveness property, or undefined. Throws TlaError for formulas that
+ * cannot be checked.
+ */
 export function checkLiveness(exploration: Exploration): Lasso | undefined {
   const { model, checks } = exploration;
   if (checks.liveness.length === 0) return undefined;
@@ -48,7 +54,7 @@ export function checkLiveness(exploration: Exploration): Lasso | undefined {
   return undefined;
 }
 
-/** Whether a formula can be translated; the reason if not. */
+/** Returns the reason why a liveness property cannot be checked, or undefined if it can. */
 export function whyNotCheckable(model: Model, parts: readonly PlacedFormula[]): string | undefined {
   const translator = { c: model.compiler, atoms: [] as Atom[] };
   if (parts.some(({ node, site }) => mentionsImpure(node, site.place.scope)))
@@ -62,14 +68,14 @@ export function whyNotCheckable(model: Model, parts: readonly PlacedFormula[]): 
   }
 }
 
-/** The state graph without duplicate edges, each state with a stuttering step as its first edge. */
+/** Builds the state graph without duplicate edges. Each state gets a stuttering step as its first edge. */
 function createSteps(exploration: Exploration): Graph {
   const { store, edges } = exploration;
   const n = store.count;
   const bySource: number[][] = Array.from({ length: n }, (_unused, state) => [state]);
   const seen = new Int32Array(n).fill(-1);
   if (edges !== undefined) {
-    // Edges of one source are recorded together, so one mark per target suffices.
+    // Edges with the same source are adjacent, so remembering the last source of each target finds all duplicates.
     for (let i = 0; i < edges.count; i++) {
       const from = edges.from[i]!;
       const to = edges.to[i]!;
@@ -85,7 +91,7 @@ function createSteps(exploration: Exploration): Graph {
   return { starts, to };
 }
 
-/** Judges atoms on steps (by position of the edge) and remembers the answers. */
+/** Evaluates atomic formulas on states and on edges of the state graph, and caches the results. */
 type Judge = {
   readonly onState: (atom: number, state: number) => boolean;
   readonly onStep: (atom: number, state: number, edge: number) => boolean;
@@ -124,14 +130,17 @@ function createJudge(model: Model, store: Store, steps: Graph, atoms: readonly A
   return { onState, onStep };
 }
 
-/** The product of state graph and automaton, as far as it can be reached. */
+/** The reachable part of the product of the state graph and the property's automaton. */
 type Product = {
   readonly graph: Graph;
   readonly states: readonly number[];
-  /** For each edge of the product: the edge of the state graph, and the eventualities it postpones. */
+  /**
+   * For each edge of the product, the corresponding edge of the state graph. `postponed` has the bits of the
+   * eventualities that it postpones.
+   */
   readonly steps: Int32Array;
   readonly postponed: Int32Array;
-  /** The node each node was first reached from, or -1. */
+  /** For each node of the product, the node from which it was first reached, or -1 for an initial node. */
   readonly parents: readonly number[];
 };
 
@@ -193,7 +202,7 @@ function createProduct(exploration: Exploration, steps: Graph, judge: Judge, aut
   };
 }
 
-/** Nodes of a strongly connected part with an accepted, fair cycle. */
+/** Returns the nodes of a strongly connected component that has a fair, accepting cycle, or undefined. */
 function findFair(
   product: Product,
   judge: Judge,
@@ -209,7 +218,7 @@ function findFair(
     (node) => within.has(node),
     (component) => candidates.push(component),
   );
-  // Components come out last first; the one nearest the start makes the shorter counterexample.
+  // Try the components nearest to the initial states first, because they give shorter counterexamples.
   candidates.sort((a, b) => Math.min(...a.slice(0, 64)) - Math.min(...b.slice(0, 64)));
   for (const component of candidates) {
     const inside = new Set(component);
@@ -275,7 +284,10 @@ function judgeFairness(
   return broken ?? "fair";
 }
 
-/** A path from an initial state into the component and a cycle there that does everything fairness asks for. */
+/**
+ * Builds the counterexample: a path from an initial state into the component, and a cycle in it that meets every
+ * eventuality and fairness condition.
+ */
 function layOut(
   product: Product,
   judge: Judge,
@@ -308,11 +320,11 @@ function layOut(
   const steady = withoutRepeats(prefix);
   const turning = withoutRepeats([steady[steady.length - 1]!, ...cycle]).slice(1);
   if (turning.length === 0) return { states: steady, loopsTo: steady.length - 1 };
-  // The cycle ends where it began: the last state repeats the entry and is left out.
+  // The cycle's last state repeats its entry state, so leave it out.
   return { states: [...steady, ...turning.slice(0, -1)], loopsTo: steady.length - 1 };
 }
 
-/** Stuttering steps tell the reader nothing: a behaviour without them is the same behaviour. */
+/** Removes stuttering steps (consecutive equal states), which do not change a behaviour's meaning. */
 function withoutRepeats(states: readonly number[]): number[] {
   return states.filter((state, i) => i === 0 || state !== states[i - 1]);
 }

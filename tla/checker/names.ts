@@ -1,7 +1,7 @@
 /**
- * Names and arities of a whole specification: a check compiles only what it needs, so a definition that nothing uses
- * could hold anything. Looks at every definition of the user's modules that the root module can see, not inside
- * temporal formulas.
+ * Checks names and arities throughout a specification. Model checking compiles only what it needs, so it would miss
+ * errors in unused definitions. This covers every definition of the user's modules that the root module can see, except
+ * the insides of temporal formulas.
  */
 import { TlaError } from "../errors.ts";
 import { codeOf } from "../eval/calls.ts";
@@ -16,7 +16,7 @@ export function checkNames(source: ModelSource): void {
     try {
       codeOf(model.compiler, entity);
     } catch (error) {
-      // What has no value (1 + "a") is an error only where it is evaluated.
+      // Ignore evaluation errors: an expression such as 1 + "a" is an error only if it is evaluated.
       if (!(error instanceof TlaError) || error.kind !== "evaluation") throw error;
     }
   }

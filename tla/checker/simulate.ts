@@ -1,7 +1,8 @@
 /**
- * Random simulation: walks of random steps from random initial states, each state and step judged as when exploring.
+ * Random simulation: takes random walks from random initial states, and checks each state and step as the full search
+ * does.
  *
- * Proves nothing; finds deep errors in models too large to explore. Same seed, same walks.
+ * It proves nothing, but finds deep errors in models that are too large to explore. The same seed gives the same walks.
  */
 import { describeError, fail, type TlaError } from "../errors.ts";
 import { drawBelow, undo } from "../eval/machine.ts";
@@ -14,9 +15,9 @@ import { asTlaError, EXIT_REQUESTED, type ViolationKind } from "./explore.ts";
 
 export type SimulationOptions = ModelSource & {
   readonly walks: number;
-  /** Longest walk, in states. */
+  /** Maximum length of a walk, in states. */
   readonly depthMax: number;
-  /** Any integer; the walks depend on nothing else. */
+  /** The random seed, any integer. The same seed gives the same walks. */
   readonly seed: number;
   /** Called after every walk. Return a reason to stop. */
   readonly shouldStop?: (() => string | undefined) | undefined;
@@ -149,7 +150,7 @@ function judge(model: Model, checks: Checks, walk: readonly TraceState[]): Probl
   return step && { kind: "step", name: step.name, message: `Action property ${step.name} is violated.` };
 }
 
-/** Every outcome of a generator: the initial states, or the successors of a state. */
+/** Returns all states that `generate` produces: the initial states, or the successors of `from`. */
 function outcomes(model: Model, generate: Generator | undefined, from: readonly Value[] | undefined): Outcome[] {
   const m = model.machine;
   const found: Outcome[] = [];
@@ -171,7 +172,7 @@ function unassigned(name: string): never {
 }
 
 function pick(model: Model, checks: Checks, from: readonly Outcome[]): Outcome | undefined {
-  // These states would stand one level below the last of the walk.
+  // For TLCGet("level"), the candidate states are one level deeper than the last state of the walk.
   model.machine.level++;
   const allowed = from.filter((outcome) =>
     inState(model, outcome.values, () => checks.constraints.every((predicate) => predicate.holds())),

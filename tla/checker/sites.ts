@@ -1,9 +1,9 @@
 /**
- * Where a formula stands when it outlives the definitions it was found in: its names, and a frame with the arguments of
- * the operators and instances that were opened on the way to it.
+ * Keeps the context of a subformula that is extracted from its enclosing definitions. A site is the subformula's scope,
+ * and a frame with the arguments of the operators and instances that were expanded to reach it.
  *
- * Such a frame is used for state after state, so nothing in it may remember a value: thunks forget, LET slots are
- * cleared.
+ * Such a frame is reused for many states, so it must cache no value: its thunks are not cacheable, and its LET slots
+ * are cleared.
  */
 import { bodyPlace, compileFrame, resolve } from "../eval/calls.ts";
 import { type Compiler, hopsTo, outer, type Place } from "../eval/compiler.ts";
@@ -19,12 +19,12 @@ type Clear = { readonly frame: Frame; readonly slots: readonly number[] };
 export type Site = {
   readonly place: Place;
   readonly frame: Frame;
-  /** LET slots to clear before each look. */
+  /** The slots of cached LET values, which must be cleared before each evaluation. */
   readonly clears: readonly Clear[];
-  /** What the parameters of the opened operators stand for. */
+  /** The argument expression for each parameter of the operators that were expanded to reach this site. */
   readonly standsFor: ReadonlyMap<SlotEntity, PlacedFormula>;
 };
-/** A formula and where it stands. */
+/** A formula together with the scope and frame in which to evaluate it. */
 export type PlacedFormula = { readonly node: Node; readonly site: Site };
 export type Junction = { readonly kind: "and" | "or"; readonly parts: readonly PlacedFormula[] };
 
@@ -33,13 +33,15 @@ export function rootSite(scope: Scope): Site {
   return { place, frame: [undefined], clears: [], standsFor: new Map() };
 }
 
-/** The frame to evaluate in: a copy, so that what one look keeps is gone at the next. */
+/** Returns a copy of a site's frame for one evaluation, so that values cached in it do not leak into the next. */
 export function freshFrame({ frame, clears }: Site): Frame {
   for (const clear of clears) for (const slot of clear.slots) clear.frame[slot] = undefined;
   return frame.slice();
 }
 
-/** A formula of the root module, evaluated in the machine's current state (and next, if it speaks of it). */
+/**
+ * Compiles a formula for evaluation in the machine's current state, and in its next state if the formula has primes.
+ */
 export function formulaOf(model: Model, name: string, { node, site }: PlacedFormula): Formula {
   const evaluate = compile(model.compiler, node, site.place);
   return { name, node, place: site.place, evaluate: () => evaluate(freshFrame(site)) };
@@ -49,7 +51,10 @@ export function levelAt({ node, site }: PlacedFormula): number {
   return levelOf(node, site.place.scope);
 }
 
-/** A conjunction or disjunction seen through names, arguments, LET and bounded quantifiers over constant sets. */
+/**
+ * Splits a formula one level into its conjuncts or disjuncts. It expands names, parameters, LET, and quantifiers over
+ * constant sets. Undefined if the formula cannot be split.
+ */
 export function openFormula(c: Compiler, { node, site }: PlacedFormula): Junction | undefined {
   switch (node.kind) {
     case "and":
@@ -74,7 +79,10 @@ function only(part: PlacedFormula): Junction {
   return { kind: "and", parts: [part] };
 }
 
-/** Undefined where the set varies: then the quantifier is not the same conjunction in every state. */
+/**
+ * Expands a bounded quantifier into one part per element. Undefined if the set is not constant, since the parts would
+ * differ between states.
+ */
 function openQuantifier(c: Compiler, node: NodeOf<"forall"> | NodeOf<"exists">, site: Site): Junction | undefined {
   const { frame, clears } = site;
   if (node.bounds.some(({ set }) => levelOf(set, site.place.scope) > 0)) return undefined;
@@ -82,7 +90,8 @@ function openQuantifier(c: Compiler, node: NodeOf<"forall"> | NodeOf<"exists">, 
   const parts: PlacedFormula[] = [];
   eachBinding(c, binders, frame, () => {
     const copy = frame.slice();
-    // What is kept in the copy has to be cleared too: operators of an enclosing LET hang on it.
+    // The copied frame's LET slots must be cleared too, because the operators of an enclosing LET cache their values
+    // there.
     const more = clears.filter((clear) => clear.frame === frame).map(({ slots }) => ({ frame: copy, slots }));
     parts.push({ node: node.body, site: { ...site, place, frame: copy, clears: [...clears, ...more] } });
     return false;
@@ -121,7 +130,7 @@ function openName(c: Compiler, node: NodeOf<"apply">, site: Site): Junction | un
   return only({ node: entity.body, site: { place: body, frame: own, clears: site.clears, standsFor } });
 }
 
-/** Makes the thunks of a frame, and of the frames of the instances it was reached through, keep no values. */
+/** Disables caching in the thunks of a frame and of its enclosing frames, such as those of instances. */
 function forget(frame: Frame): void {
   for (let at: Slot = frame; Array.isArray(at); at = at[0])
     for (let i = 1; i < at.length; i++) at[i] = forgetful(at[i]);

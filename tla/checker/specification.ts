@@ -1,9 +1,9 @@
 /**
- * Temporal formulas taken apart: a specification into Init, Next and fairness; a property into what can be checked
- * where.
+ * Splits temporal formulas: a specification into Init, Next and fairness, and a property into parts for initial states,
+ * all states, steps and liveness.
  *
- * `Init /\ [][Next]_v /\ L` may be spread over definitions, their arguments and instances; these are followed as far as
- * they are conjunctions.
+ * `Init /\ [][Next]_v /\ L` may be spread over definitions, their arguments and instances. These are expanded as long
+ * as they are conjunctions.
  */
 import { describeSpan, TlaError } from "../errors.ts";
 import type { Compiler } from "../eval/compiler.ts";
@@ -13,13 +13,13 @@ import type { NamedSetting } from "../syntax/config.ts";
 import { freshFrame, levelAt, openFormula, rootSite, type PlacedFormula } from "./sites.ts";
 
 export type TemporalParts = {
-  /** State predicates: what holds in the first state. */
+  /** The conjuncts without temporal operators, which apply to the initial state. */
   readonly initial: PlacedFormula[];
-  /** `[]P` with P about one state. */
+  /** The state predicate P of each conjunct `[]P`. */
   readonly always: PlacedFormula[];
-  /** `[][A]_v`: the node is `[A]_v`. */
+  /** The formula `[A]_v` of each conjunct `[][A]_v`. */
   readonly steps: PlacedFormula[];
-  /** Fairness, eventualities and everything else. */
+  /** All other temporal conjuncts, such as fairness and eventualities. */
   readonly temporal: PlacedFormula[];
 };
 
@@ -63,19 +63,21 @@ function collect(c: Compiler, formula: PlacedFormula, parts: TemporalParts): voi
   parts.temporal.push(formula);
 }
 
-/** The formulas whose conjunction this one is, seen through names and the like; undefined if it is none of these. */
+/**
+ * Returns the conjuncts of a formula, expanding a name, a LET or a quantifier. Undefined if it is not a conjunction.
+ */
 function conjunctsOf(c: Compiler, formula: PlacedFormula): readonly PlacedFormula[] | undefined {
   try {
     const opened = openFormula(c, formula);
     return opened !== undefined && (opened.kind === "and" || opened.parts.length === 1) ? opened.parts : undefined;
   } catch (error) {
-    // A set that cannot be evaluated is told by whoever judges the formula as a whole.
+    // If a quantifier's set cannot be evaluated, leave the formula whole. The error is reported when it is checked.
     if (error instanceof TlaError && error.kind === "evaluation") return undefined;
     throw error;
   }
 }
 
-/** Follows names to a formula that is not a plain name. */
+/** Expands names and LETs until the formula is something else. */
 function openTo(c: Compiler, formula: PlacedFormula): PlacedFormula {
   const opened = formula.node.kind === "apply" || formula.node.kind === "let" ? openFormula(c, formula) : undefined;
   return opened === undefined ? formula : openTo(c, opened.parts[0]!);
@@ -89,7 +91,10 @@ export type Behaviour = {
   readonly fairness: readonly PlacedFormula[];
 };
 
-/** Init, Next and fairness from SPECIFICATION, or INIT and NEXT. All undefined if the model only states assumptions. */
+/**
+ * Extracts Init, Next and fairness from SPECIFICATION, or from INIT and NEXT. `init` and `next` are undefined if the
+ * model only states assumptions.
+ */
 export function behaviourOf(model: Model): Behaviour {
   const { config } = model;
   if (config.specification !== undefined) return specifiedBehaviour(model, config.specification);
@@ -118,7 +123,9 @@ function specifiedBehaviour(model: Model, setting: NamedSetting): Behaviour {
   return { init: initial, next, name: action?.kind === "apply" ? action.name : "Next", fairness: temporal };
 }
 
-/** Throws TlaError (config) for an action outside of [][A]_v: it would be about the first step only. */
+/**
+ * Throws TlaError (config) if a conjunct is an action outside of [][A]_v, which would constrain only the first step.
+ */
 export function demandNoAction(setting: NamedSetting, initial: readonly PlacedFormula[], what: string): void {
   const action = initial.find((part) => levelAt(part) === 2);
   if (action === undefined) return;
@@ -130,13 +137,13 @@ export function demandNoAction(setting: NamedSetting, initial: readonly PlacedFo
   );
 }
 
-/** What a setting of the configuration names. */
+/** Returns the body of the definition that a setting of the configuration names. */
 export function defined(model: Model, setting: NamedSetting): PlacedFormula {
   const definition = requireDefinition(model, setting);
   return { node: definition.body, site: rootSite(definition.scope) };
 }
 
-/** The initial states: those that satisfy every conjunct. */
+/** Returns a generator of the initial states, which satisfy all conjuncts in `init`. */
 export function initOf(model: Model, init: readonly PlacedFormula[]): Generator {
   const [first, ...rest] = init.map((part) => actionAt(model, part, { mode: "init", owner: "Initial predicate" }));
   const from = (i: number, then: () => boolean): boolean =>

@@ -1,9 +1,9 @@
 /**
- * The visited states, exact: each state is kept as the codes of its values, so two different states are never taken for
- * one another (TLC keeps 64-bit fingerprints and states a probability instead).
+ * The set of visited states. Each state is stored exactly, as the integer codes of its values, so two different states
+ * are never confused. (TLC stores 64-bit fingerprints, and reports a collision probability.)
  *
- * With VIEW or SYMMETRY a state is looked up by a key of its own. Memory: 4 bytes for each variable, 8 for predecessor
- * and action, 16 to 32 for the hash table, for each distinct state. Limit: 2^29 states.
+ * With VIEW or SYMMETRY, a state is looked up by a separate key. Each distinct state takes 4 bytes per variable, 8 for
+ * its predecessor and action, and 16 to 32 for the hash table. The limit is 2^29 states.
  */
 
 export type Store = {
@@ -11,19 +11,22 @@ export type Store = {
   /** Number of distinct states. */
   count: number;
   states: Int32Array;
-  /** Index of the state this one was first reached from, or -1. */
+  /** For each state, the index of the state from which it was first reached, or -1 for an initial state. */
   parents: Int32Array;
-  /** Index of the action label that led here, or -1. */
+  /** For each state, the label index of the action that first reached it, or -1. */
   labels: Int32Array;
   readonly keyWidth: number;
-  /** Same array as `states` unless keys differ from states. */
+  /** The lookup keys of all states. This is the same array as `states`, unless there is a VIEW or SYMMETRY. */
   keys: Int32Array;
   readonly hasOwnKeys: boolean;
-  /** Pairs (index + 1, hash); 0 marks an empty place. */
+  /** An open-addressing hash table of pairs (state index + 1, hash). Zero marks an empty slot. */
   table: Int32Array;
 };
 
-/** `keyWidth` is undefined when the state is its own key. */
+/**
+ * Creates an empty store for states with `width` variables. `keyWidth` is undefined if each state is its own lookup
+ * key.
+ */
 export function createStore(width: number, keyWidth?: number): Store {
   const states = new Int32Array(1024 * Math.max(1, width));
   const hasOwnKeys = keyWidth !== undefined;
@@ -61,7 +64,7 @@ export function findState(store: Store, key: Int32Array): number {
   }
 }
 
-/** Adds a state; the caller has seen that its key is new. Returns its index. */
+/** Adds a state and returns its index. The caller must have checked that its key is new. */
 export function addState(store: Store, codes: Int32Array, key: Int32Array, parent: number, label: number): number {
   const index = store.count++;
   if (index === store.parents.length) growStore(store);
@@ -80,7 +83,7 @@ export function readState(store: Store, index: number, into: Int32Array): void {
   for (let i = 0; i < width; i++) into[i] = states[index * width + i]!;
 }
 
-/** The states that lead to one, the first being initial; none for -1. */
+/** Returns the states on the path from an initial state to the state `index`, inclusive. Empty for -1. */
 export function pathTo(store: Store, index: number): Int32Array[] {
   const path: Int32Array[] = [];
   for (let at = index; at !== -1; at = store.parents[at]!) {

@@ -1,8 +1,9 @@
 /**
- * Symmetry reduction: states that differ only by a permutation of model values count as one.
+ * Symmetry reduction: states that differ only by a permutation of model values count as one state.
  *
- * SYMMETRY names a set of permutations; the group they generate is used. The key of a state is the least of its images
- * (as a tuple of codes), so which image is least does not matter as long as it is the same for all of them.
+ * SYMMETRY names a set of permutations, and the group that they generate is used. A state's key is the least of its
+ * images, compared as tuples of codes. Any fixed order works, since it selects the same image for all equivalent
+ * states.
  */
 import { TlaError } from "../errors.ts";
 import { definedFormula, type Model, requireDefinition } from "../eval/model.ts";
@@ -12,10 +13,13 @@ import type { FcnValue, Value } from "../values/types.ts";
 import type { Universe } from "../values/universe.ts";
 
 type Moves = ReadonlyMap<Value, Value>;
-/** A permutation and the images it has made so far. */
+/** A permutation of model values, with caches of the images that it has computed, for codes and for values. */
 type Permutation = { readonly moves: Moves; readonly codes: Map<number, number>; readonly things: Map<Value, Value> };
 
-/** Writes the key of a state into `key`; undefined if the model has no SYMMETRY. */
+/**
+ * Returns a function that writes a state's canonical form under SYMMETRY into `key`. Undefined if the model has no
+ * SYMMETRY.
+ */
 export function createSymmetry(model: Model): ((codes: Int32Array, key: Int32Array) => void) | undefined {
   const setting = model.config.symmetry;
   if (setting === undefined) return undefined;
@@ -31,7 +35,7 @@ export function createSymmetry(model: Model): ((codes: Int32Array, key: Int32Arr
     order ??= cheapFirst(u, codes);
     key.set(codes);
     for (const permutation of group) {
-      // Variable by variable: as soon as the image is larger than the least one so far, the rest need not be made.
+      // Compute the image one variable at a time, and stop as soon as it exceeds the least image so far.
       let isLess = false;
       for (let at = 0; at < order.length; at++) {
         const i = order[at]!;
@@ -45,7 +49,10 @@ export function createSymmetry(model: Model): ((codes: Int32Array, key: Int32Arr
   };
 }
 
-/** Sets (of messages, usually) last: they cost most to permute, and the other variables often decide. */
+/**
+ * Returns the order in which to compare variables. Sets (usually of messages) come last, because they are the most
+ * expensive to permute, and the other variables often decide the comparison.
+ */
 function cheapFirst(u: Universe, codes: Int32Array): number[] {
   const isSet = (i: number): boolean => {
     const value = u.decode(codes[i]!);
@@ -67,7 +74,8 @@ function permuteCode(u: Universe, code: number, permutation: Permutation): numbe
 function readPermutation(u: Universe, value: Value, name: string): Moves {
   const fcn = u.normalise(value);
   const isPermutation = typeof fcn === "object" && fcn.kind === "fcn" && u.equal(u.set(fcn.values), fcn.domain);
-  // A specification can write strings and numbers, and so tell them apart; only model values can be told to be alike.
+  // Only model values may be permuted. A specification can name particular strings and numbers, so they are not
+  // interchangeable.
   if (!isPermutation || !fcn.values.every((item) => typeof item === "object" && item.kind === "model"))
     return refuse(name, value);
   return new Map(fcn.domain.elements.map((from, i) => [from, fcn.values[i]!]));
@@ -78,7 +86,7 @@ function refuse(name: string, found: Value): never {
   throw new TlaError("config", message);
 }
 
-/** The group generated, without the identity. */
+/** Returns the group that the given permutations generate, without the identity. */
 function closure(generators: readonly Moves[]): Moves[] {
   const moved = [...new Set(generators.flatMap((generator) => [...generator.keys()]))];
   const ids = new Map(moved.map((value, i) => [value, i]));
@@ -123,7 +131,7 @@ function permute(u: Universe, value: Value, permutation: Permutation): Value {
 function permuteFcn(u: Universe, fcn: FcnValue, permutation: Permutation): Value {
   const domain = permute(u, fcn.domain, permutation);
   const values = fcn.values.map((value) => permute(u, value, permutation));
-  // Records and tuples keep their domain, so only the values move.
+  // If the permutation fixes the domain, as for records and tuples, only the values change.
   if (domain === fcn.domain && fcn.domain.elements.every((argument) => permute(u, argument, permutation) === argument))
     return u.fcn(fcn.domain, values);
   return u.fcnOf(fcn.domain.elements.map((argument, i) => [permute(u, argument, permutation), values[i]!]));

@@ -1,11 +1,11 @@
 /**
- * Temporal formulas in negation normal form over atoms, and their automaton.
+ * Translates temporal formulas to negation normal form over atoms, and then to an automaton.
  *
- * An atom is a state predicate or an action; a behaviour is read as its sequence of steps (s, t), a state predicate
- * being judged at s. The automaton is a transition-based generalized Büchi automaton: a state is a set of formulas
- * still owed; a transition demands literals of the current step and says which eventualities it postpones. A run is
- * accepted if no eventuality is postponed forever. Source: J.-M. Couvreur, On-the-fly verification of linear temporal
- * logic (FM'99).
+ * An atom is a state predicate or an action. A behaviour is read as its sequence of steps (s, t), and a state predicate
+ * is evaluated at s. The automaton is a transition-based generalized Büchi automaton. Each of its states is a set of
+ * formulas that remain to be satisfied. A transition requires literals of the current step, and lists the eventualities
+ * that it postpones. A run is accepted if no eventuality is postponed forever. Source: J.-M. Couvreur, On-the-fly
+ * verification of linear temporal logic (FM'99).
  */
 import { TlaError } from "../errors.ts";
 import { compileAction } from "../eval/actions.ts";
@@ -14,7 +14,10 @@ import { compileTest } from "../eval/expressions.ts";
 import type { Node, NodeOf } from "../syntax/ast.ts";
 import { freshFrame, levelAt, openFormula, type PlacedFormula, type Site } from "./sites.ts";
 
-/** Judged in the machine: `current` and, for actions, `next`. */
+/**
+ * A state predicate or an action within a temporal formula. `holds` evaluates it in the machine's `current` state and,
+ * for an action, its `next` state.
+ */
 export type Atom = { readonly isAction: boolean; readonly holds: () => boolean };
 export type Fairness = { readonly isStrong: boolean; readonly enabled: number; readonly taken: number };
 export type Temporal =
@@ -25,7 +28,10 @@ export type Temporal =
 
 export type Translator = { readonly c: Compiler; readonly atoms: Atom[] };
 
-/** Conjuncts WF and SF go to `fairness`; the rest is returned as one formula. */
+/**
+ * Translates a temporal conjunct of the specification. WF and SF conditions are appended to `fairness`, and the rest is
+ * returned as one formula.
+ */
 export function translateAssumption(t: Translator, formula: PlacedFormula, fairness: Fairness[]): Temporal {
   const { node, site } = formula;
   if (node.kind === "fairness") {
@@ -41,7 +47,10 @@ export function translateAssumption(t: Translator, formula: PlacedFormula, fairn
   return translate(t, node, site, false);
 }
 
-/** The formula (negated if asked) in negation normal form. Throws TlaError for what has no such form. */
+/**
+ * Converts a formula, or with `isNegated` its negation, to negation normal form. Throws TlaError for unsupported
+ * formulas.
+ */
 export function translate(t: Translator, node: Node, site: Site, isNegated: boolean): Temporal {
   if (levelAt({ node, site }) < 3) return atomOf(t, node, site, isNegated);
   const opened = openFormula(t.c, { node, site });
@@ -124,13 +133,16 @@ function addAtom(t: Translator, node: Node, site: Site): number {
 
 function readFairness(t: Translator, node: NodeOf<"fairness">, site: Site): Fairness {
   const taken: Node = { kind: "angleAction", body: node.action, subscript: node.subscript, span: node.span };
-  // Compiled once here so that a fault in the action is reported before the search.
+  // Compile the action now, so that errors in it are reported before the search.
   compileAction(t.c, taken, site.place, { mode: "next", owner: undefined });
   const enabled: Node = { kind: "enabled", body: taken, span: node.span };
   return { isStrong: node.strong, enabled: addAtom(t, enabled, site), taken: addAtom(t, taken, site) };
 }
 
-/** WF: []<>~ENABLED \/ []<>taken. SF: <>[]~ENABLED \/ []<>taken. */
+/**
+ * Expands a fairness condition into a temporal formula. WF is []<>~ENABLED \/ []<>taken, and SF is <>[]~ENABLED \/
+ * []<>taken.
+ */
 function fairnessFormula(fairness: Fairness, isNegated: boolean): Temporal {
   const atom = (index: number, negated: boolean): Temporal => ({ kind: "atom", atom: index, isNegated: negated });
   const always = (body: Temporal): Temporal => ({ kind: "always", body });
@@ -145,10 +157,10 @@ function fairnessFormula(fairness: Fairness, isNegated: boolean): Temporal {
 }
 
 export type Transition = {
-  /** What the step must satisfy: atom index, and whether it must be false. */
+  /** The conditions on the current step: each atom must hold, or must not hold if `isNegated`. */
   readonly literals: readonly { readonly atom: number; readonly isNegated: boolean }[];
   readonly to: number;
-  /** Bit i is set if eventuality i is put off. */
+  /** Bit i is set if this transition postpones eventuality i. */
   readonly postponed: number;
 };
 export type Automaton = { readonly transitions: readonly (readonly Transition[])[]; readonly eventualities: number };
@@ -156,7 +168,9 @@ export type Automaton = { readonly transitions: readonly (readonly Transition[])
 const EVENTUALITIES_MAX = 30;
 const STATES_MAX = 4096;
 
-/** State 0 is the initial one. Throws TlaError beyond 30 eventualities or 4,096 states. */
+/**
+ * Builds the Büchi automaton of a formula; state 0 is initial. Throws TlaError beyond 30 eventualities or 4,096 states.
+ */
 export function buildAutomaton(formula: Temporal): Automaton {
   const ids = new Map<string, number>();
   const formulas: Temporal[] = [];
@@ -204,7 +218,10 @@ type Cover = {
   readonly postponed: number;
 };
 
-/** Every way to satisfy a set of formulas now: demands on this step, what is owed afterwards, what was put off. */
+/**
+ * Returns every way to satisfy a set of formulas: the literals for this step, the formulas that remain for later steps,
+ * and the postponed eventualities.
+ */
 function covers(
   state: readonly number[],
   formulas: readonly Temporal[],

@@ -1,10 +1,10 @@
 /**
- * Actions: next-state relations and initial predicates to successor generators.
+ * Compiles actions (next-state relations and initial predicates) to generators of successor states.
  *
- * A generator calls its continuation once for each way to make the formula true, in TLC's order and number: conjuncts
- * from left to right; every disjunct and every element of a bounded \E is an alternative, primed or not; the first `x'
- * = e` or `x' \in S` assigns, later ones test (reference: TLC's Tool.getNextStates). Whoever tries alternatives takes
- * back what the last one assigned. In mode "init" the unprimed variables are assigned.
+ * A generator calls its continuation once for each way to make the formula true, in the same order and number as TLC
+ * (Tool.getNextStates). Conjuncts are evaluated from left to right. Every disjunct and every element of a bounded \E is
+ * an alternative, primed or not. The first `x' = e` or `x' \in S` assigns the variable, and later ones test it. The
+ * code that tries alternatives undoes the assignments of each. In mode "init" the unprimed variables are assigned.
  */
 import { failAt } from "../errors.ts";
 import type { Node, NodeOf } from "../syntax/ast.ts";
@@ -20,7 +20,10 @@ import { eachBinding, openBounds, visitLocated } from "./quantifiers.ts";
 import { type DefinitionEntity, lookup } from "./scope.ts";
 import { selectedCall } from "./selectors.ts";
 
-/** `owner` names the definition whose disjuncts are actions of their own; undefined below that level. */
+/**
+ * How an action is compiled. `owner` names the enclosing definition if its disjuncts are labelled as separate actions,
+ * and is undefined in deeper subformulas.
+ */
 export type ActionMode = { readonly mode: "init" | "next"; readonly owner: string | undefined };
 
 export function compileAction(c: Compiler, node: Node, place: Place, mode: ActionMode): Action {
@@ -139,7 +142,10 @@ function existential(c: Compiler, node: NodeOf<"exists">, place: Place, mode: Ac
   };
 }
 
-/** A conjunction over the elements; each gets its own frame, so that a choice made for one outlives the next. */
+/**
+ * Compiles a bounded \A as a conjunction over the elements. Each element gets its own frame, so that backtracking into
+ * an earlier conjunct finds its binding intact.
+ */
 function universal(c: Compiler, node: NodeOf<"forall">, place: Place, mode: ActionMode): Action {
   const { place: inner, binders } = openBounds(c, node.bounds, place);
   const body = compileAction(c, node.body, inner, mode);
@@ -183,7 +189,7 @@ function conditional(
   return { step: undefined, run: (frame, then) => choose(frame).run(frame, then) };
 }
 
-/** The label index of a place in the next-state relation. */
+/** Returns the index of the action label for this name and source location, and creates the label if necessary. */
 function labelOf(c: Compiler, name: string, node: Node, mode: ActionMode): number {
   const { line, column, module } = node.span;
   const known = c.labels.findIndex(
@@ -193,7 +199,10 @@ function labelOf(c: Compiler, name: string, node: Node, mode: ActionMode): numbe
   return known >= 0 ? known : c.labels.push({ name, span: node.span, isInitial: mode.mode === "init" }) - 1;
 }
 
-/** Whether a definition only chooses among actions, which have labels of their own. */
+/**
+ * True if a definition's body only dispatches to other actions. It then needs no label, because those actions have
+ * their own.
+ */
 function isContainer(node: Node, entity: DefinitionEntity): boolean {
   if (node.kind === "or" || node.kind === "exists") return true;
   if (node.kind === "let") return isContainer(node.body, entity);
@@ -202,7 +211,10 @@ function isContainer(node: Node, entity: DefinitionEntity): boolean {
   return named?.kind === "definition" && named.bounds === undefined && named.value === undefined;
 }
 
-/** Marks a disjunct that is neither a call nor a further disjunction as an action of its owner. */
+/**
+ * Labels a disjunct with the name of the enclosing definition, unless it is a call or a further choice, which gets
+ * labels of its own.
+ */
 function labelled(c: Compiler, node: Node, action: Action, mode: ActionMode): Action {
   if (mode.owner === undefined || node.kind === "or" || node.kind === "exists" || node.kind === "let") return action;
   if (node.kind === "apply" && node.name !== "=" && node.name !== "\\in" && node.name !== "\\cdot") return action;
@@ -295,7 +307,10 @@ function enterDefinition(
   return withLabel(c, labelOf(c, entity.name, entity.body, mode), called);
 }
 
-/** The action of a definition's body, made once for each mode; `isReady` is false while it is being made. */
+/**
+ * Compiles a definition's body as an action, once per mode. `isReady` is false in a recursive use, while it is still
+ * being compiled.
+ */
 function definitionAction(
   c: Compiler,
   entity: DefinitionEntity,
@@ -315,7 +330,7 @@ function definitionAction(
   return { isReady: true, action: () => made };
 }
 
-/** `A(x)` where A is a parameter: entered as an action if it came from a definition. */
+/** Compiles `A(x)`, where A is an operator parameter. If A is a definition or a LAMBDA, its body runs as an action. */
 function operatorParameter(c: Compiler, node: NodeOf<"apply">, place: Place, mode: ActionMode): Action {
   const operator = compile(c, { ...node, args: [] }, place);
   const args = node.args.map((arg) => compile(c, arg, place));
@@ -331,7 +346,10 @@ function operatorParameter(c: Compiler, node: NodeOf<"apply">, place: Place, mod
   };
 }
 
-/** `f[x]` where f is still a formula is entered like an operator (and so counts its alternatives, as in TLC). */
+/**
+ * Compiles `f[x]` as an action. If f is an unevaluated function definition, its body runs as an action, so that its
+ * alternatives count as in TLC.
+ */
 function functionCall(c: Compiler, node: NodeOf<"index">, place: Place, mode: ActionMode): Action {
   const fcn = compile(c, node.fcn, place);
   const index = compile(c, node.index, place);
@@ -348,7 +366,7 @@ function functionCall(c: Compiler, node: NodeOf<"index">, place: Place, mode: Ac
   };
 }
 
-/** `A \cdot B`: a step of A and then a step of B, seen as one. */
+/** Compiles action composition, `A \cdot B`: a step of A followed by a step of B, taken as one step. */
 function composition(c: Compiler, node: NodeOf<"apply">, place: Place): Action {
   const { m } = c;
   const first = compileAction(c, node.args[0]!, place, { mode: "next", owner: undefined });
@@ -359,7 +377,7 @@ function composition(c: Compiler, node: NodeOf<"apply">, place: Place): Action {
       const { current, next } = m;
       const mark = m.trail.length;
       const stopped = first.run(frame, () => {
-        // The state between: complete, or the second step would start from nothing.
+        // The intermediate state, in which B starts. A must have assigned every variable that B reads.
         const between = m.next.slice();
         m.composed++;
         m.current = between;

@@ -1,7 +1,9 @@
 /**
- * Assignments: `x' = e`, `x' \in S`, UNCHANGED, and the actions everything else is put together from.
+ * Compiles the basic actions from which all others are built: `x' = e`, `x' \in S`, UNCHANGED, predicates and
+ * conjunction.
  *
- * The first equation for a variable assigns it, later ones test. In mode "init" the unprimed variables are assigned.
+ * The first equation for a variable assigns it, and later ones test it. In mode "init" the unprimed variables are
+ * assigned.
  */
 import { compile, compilePrime, compileTest, variableIndex } from "./expressions.ts";
 import { parameterThunk, resolve } from "./calls.ts";
@@ -14,7 +16,7 @@ import { type Action, type Continue, type Frame, undo } from "./machine.ts";
 import { visitLocated } from "./quantifiers.ts";
 import { lookup } from "./scope.ts";
 
-/** An action with at most one outcome. */
+/** Builds an action that has at most one outcome, from its `step` function. */
 export function single(step: (frame: Frame) => boolean): Action {
   return { step, run: (frame, then) => step(frame) && then() };
 }
@@ -43,7 +45,10 @@ export function conjunction(items: readonly Action[]): Action {
   return { step: undefined, run: (frame, then) => from(0, frame, then) };
 }
 
-/** Which variable an assignment's left side names: fixed, or found through a parameter. */
+/**
+ * Returns a function that gives the index of the variable that an equation's left side assigns, or -1 for none. It
+ * takes the frame because the left side may be a parameter. Undefined if the left side can never be a variable.
+ */
 function assignable(c: Compiler, node: Node, place: Place, mode: ActionMode): ((frame: Frame) => number) | undefined {
   const named = mode.mode === "init" ? node : node.kind === "prime" ? node.body : undefined;
   if (named === undefined) {
@@ -71,7 +76,10 @@ function assignable(c: Compiler, node: Node, place: Place, mode: ActionMode): ((
   return thunk && ((frame) => thunk(frame)?.code.variable ?? -1);
 }
 
-/** `x' = e`, `x' \in S` (or unprimed in an initial predicate): assigns the first time, tests afterwards. */
+/**
+ * Compiles `x' = e` or `x' \in S` (unprimed in an initial predicate). It assigns the variable if that has no value yet,
+ * and tests it otherwise.
+ */
 export function assignment(c: Compiler, node: NodeOf<"apply">, place: Place, mode: ActionMode): Action {
   const { m } = c;
   const left = node.args[0]!;
@@ -138,7 +146,10 @@ function normaliseAt(c: Compiler, value: Value, node: Node): Value {
   }
 }
 
-/** The variables that an UNCHANGED or a subscript speaks of, if it is made of variables and tuples only. */
+/**
+ * Returns the indices of the variables in an UNCHANGED or a subscript. Undefined unless it consists only of variables
+ * and tuples.
+ */
 export function unchangedVariables(c: Compiler, node: Node, place: Place): number[] | undefined {
   if (node.kind === "tuple") {
     const lists = node.items.map((item) => unchangedVariables(c, item, place));

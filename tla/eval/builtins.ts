@@ -1,7 +1,7 @@
 /**
- * The operators of the language itself, and the arithmetic of Naturals and Integers in direct form.
+ * Compiles the operators of the language itself, and inlines the arithmetic of Naturals and Integers.
  *
- * Arithmetic is compiled directly only where the name still stands for the library's operator.
+ * Arithmetic is inlined only where the name still refers to the standard module's operator.
  */
 import { fail, failAt } from "../errors.ts";
 import { divide, modulo } from "../modules/arithmetic.ts";
@@ -27,7 +27,7 @@ const strings: LazySet = {
   normal: undefined,
 };
 
-/** The closure for a built-in operator, or undefined if the name is not one. */
+/** Compiles an application of a built-in operator. Returns undefined if the name is not built in. */
 export function compileBuiltin(c: Compiler, node: NodeOf<"apply">, place: Place): Evaluate | undefined {
   const { u } = c.m;
   if (node.args.length === 0) {
@@ -66,7 +66,10 @@ function compileUnary(c: Compiler, node: NodeOf<"apply">, place: Place): Evaluat
   }
 }
 
-/** Parts that are written out are joined without being enumerated: `x \in UNION {[S -> T]}` needs no [S -> T]. */
+/**
+ * Compiles UNION. If the operand lists its sets, they are joined without being enumerated, so `x \in UNION {[S -> T]}`
+ * never builds [S -> T].
+ */
 function compileUnion(c: Compiler, node: NodeOf<"apply">, operand: Node, place: Place): Evaluate {
   const { u } = c.m;
   if (operand.kind === "set") {
@@ -216,7 +219,7 @@ function compileArithmetic(c: Compiler, node: NodeOf<"apply">, place: Place): Ev
   }
 }
 
-/** For specialised arithmetic: a number or an error at the operand. */
+/** Returns an arithmetic operand as a number, or throws an error at the operand's location. */
 function numberAt(value: Value, node: Node, operator: string): number {
   if (typeof value === "number") return value;
   try {

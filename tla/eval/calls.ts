@@ -1,9 +1,9 @@
 /**
- * Names and calls: built-in operators, variables, constants, parameters, LET definitions, definitions, natives,
- * instances.
+ * Compiles names and calls: built-in operators, variables, constants, parameters, LET definitions, definitions, native
+ * operators and instances.
  *
- * Arguments are passed by need: a literal or bound variable as its value, anything else as a thunk. A parameter that is
- * primed or used as an action needs the expression, so thunks keep it.
+ * Arguments are passed by need: a literal or a bound variable as its value, and anything else as a thunk. Thunks keep
+ * the expression, because a parameter that is primed or used as an action needs it.
  */
 import { failAt, throughCall, TlaError } from "../errors.ts";
 import type { InstancePrefix, Node, NodeOf } from "../syntax/ast.ts";
@@ -31,7 +31,10 @@ import {
   type SlotEntity,
 } from "./scope.ts";
 
-/** A name found, and how to reach the frame its definitions hang on. */
+/**
+ * A resolved name. If it is reached through a parameterized instance, `enter` builds the frame with that instance's
+ * arguments.
+ */
 export type Callee = {
   readonly entity: Entity;
   readonly place: Place;
@@ -54,7 +57,7 @@ export function compileApply(c: Compiler, node: NodeOf<"apply">, place: Place): 
   return compileEntity(c, node, entity, place, place, undefined);
 }
 
-/** Finds what a possibly prefixed name stands for. */
+/** Resolves a name, which may have an instance prefix such as `I!Op`. Throws TlaError if it is unknown. */
 export function resolve(c: Compiler, node: NodeOf<"apply">, place: Place): Callee {
   let inside = place;
   let enter: ((frame: Frame) => Frame) | undefined;
@@ -96,7 +99,8 @@ function checkArity(node: NodeOf<"apply">, arity: number): void {
 }
 
 /**
- * `inner` is where the entity was found, `place` where the arguments stand; they differ behind an instance's prefix.
+ * Compiles a use of a resolved name. `inner` is the context in which the name was found, and `place` is that of the
+ * arguments. They differ after an instance prefix.
  */
 function compileEntity(
   c: Compiler,
@@ -171,7 +175,7 @@ function force(m: Machine, thunk: Thunk): Value {
   if (thunk.value !== undefined) return thunk.value;
   const reads = m.u.nextReads;
   const value = thunk.code.evaluate(thunk.frame);
-  // While an initial state is being made, its variables still change under the thunk.
+  // Do not cache while an initial state is being built (`target` is `current`), because its variables still change.
   if (thunk.code.isCacheable && m.target !== m.current && m.u.nextReads === reads) thunk.value = value;
   return value;
 }
@@ -198,7 +202,10 @@ function compileSlot(c: Compiler, node: NodeOf<"apply">, entity: SlotEntity, pla
   return (frame) => read(outer(frame, hops)[slot]);
 }
 
-/** The thunk behind a parameter, if it has one: for primes, UNCHANGED and actions. */
+/**
+ * If `node` is a parameter, returns a function that finds its argument's thunk in a frame. Primes, UNCHANGED and
+ * actions need that unevaluated argument.
+ */
 export function parameterThunk(node: Node, place: Place): ((frame: Frame) => Thunk | undefined) | undefined {
   if (node.kind !== "apply" || node.args.length > 0 || node.prefix.length > 0) return undefined;
   const entity = lookup(place.scope, node.name);
@@ -226,7 +233,8 @@ function compileLetUse(c: Compiler, entity: LetEntity, place: Place): Evaluate {
   const { slot } = entity;
   const level = entityLevel(entity);
   if (entity.evaluate === undefined) {
-    // Set first, so that a definition that mentions itself wrongly is caught when evaluated, not here.
+    // Set a placeholder first, so that a definition that refers to itself fails at evaluation, not by endless
+    // compilation.
     entity.evaluate = () => failAt(entity.body.span, `${entity.name} is defined by itself`);
     const own: Place = { scope: entity.scope, layout: entity.layout, isPrimed: false };
     const { bounds } = entity;
@@ -246,7 +254,10 @@ function compileLetUse(c: Compiler, entity: LetEntity, place: Place): Evaluate {
   };
 }
 
-/** The compiled form of a definition; recursion finds the entry that is being made. */
+/**
+ * Returns the compiled form of a definition, compiling it at first use. A recursive use gets the entry that is still
+ * being compiled.
+ */
 export function codeOf(c: Compiler, definition: DefinitionEntity): Code {
   if (definition.code !== undefined) return definition.code;
   const layout: Layout = { up: definition.up, size: 1 };
@@ -268,7 +279,7 @@ export function codeOf(c: Compiler, definition: DefinitionEntity): Code {
   return code;
 }
 
-/** The scope and layout of a definition's body: its parameters in the first slots. */
+/** Creates the scope for a definition's body, and assigns its parameters to the first slots of `layout`. */
 export function bodyPlace(definition: DefinitionEntity, layout: Layout): Place {
   const scope = childScope(definition.scope);
   definition.params.forEach((param, i) => {
@@ -298,7 +309,7 @@ function compileCall(c: Compiler, node: NodeOf<"apply">, definition: DefinitionE
   };
 }
 
-/** A definition without parameters; a constant one is evaluated once and for all. */
+/** Compiles a use of a definition without parameters. A constant definition is evaluated only once. */
 function compilePlainCall(c: Compiler, node: NodeOf<"apply">, definition: DefinitionEntity, site: CallSite): Evaluate {
   const code = codeOf(c, definition);
   const { name } = definition;
@@ -308,7 +319,7 @@ function compilePlainCall(c: Compiler, node: NodeOf<"apply">, definition: Defini
   const virtual = virtualIndex(c, definition);
   const kept = mayBeKept(definition) ? keptValues() : undefined;
   return (frame) => {
-    // Under a prime inside ENABLED, the variable this stands for has a value of its own.
+    // Under a prime inside ENABLED, a substituted variable has its own next value, instead of that of its expression.
     if (virtual >= 0 && m.enabledDepth > 0 && m.current === m.next) {
       return m.next[virtual] ?? failAt(node.span, `${name}' is used before the step has given it a value`);
     }
@@ -332,8 +343,8 @@ function compilePlainCall(c: Compiler, node: NodeOf<"apply">, definition: Defini
 }
 
 /**
- * Makes the frame for a call: the link to the enclosing scope, then the arguments. `isForValue` is false where the body is
- * entered as an action, which needs the expressions of its arguments.
+ * Returns a function that builds the frame for a call: the link to the enclosing frame, then the arguments.
+ * `isForValue` is false if the body runs as an action, which needs its arguments unevaluated.
  */
 export function compileFrame(
   c: Compiler,
@@ -375,7 +386,10 @@ function compileArguments(
   );
 }
 
-/** Values that are at hand are passed as such, parameters as they came, everything else as a thunk. */
+/**
+ * Compiles an argument. Literals, constants and bound variables are passed by value, parameters are forwarded, and
+ * anything else becomes a thunk.
+ */
 function compileArgument(c: Compiler, arg: Node, place: Place): (frame: Frame) => Slot {
   if (arg.kind === "number" || arg.kind === "string" || arg.kind === "boolean") return compile(c, arg, place);
   if (arg.kind === "apply" && arg.args.length === 0 && arg.prefix.length === 0) {

@@ -1,4 +1,4 @@
-/** What the parts of the compiler share: its state, where an expression stands, and small helpers. */
+/** Types and helpers that all parts of the TLA+ compiler share. */
 import { failAt, type Span, TlaError } from "../errors.ts";
 import { whereMissing } from "../modules/missing.ts";
 import type { Node } from "../syntax/ast.ts";
@@ -12,10 +12,10 @@ import type { DefinitionEntity, Layout, Scope } from "./scope.ts";
 export type ActionLabel = { readonly name: string; readonly span: Span; readonly isInitial: boolean };
 export type Compiler = { readonly m: Machine; readonly library: Library; readonly labels: ActionLabel[] };
 
-/** Where an expression stands: its names, its frame's layout, and whether it is under a prime. */
+/** The compile-time context of an expression: its scope, its frame's layout, and whether it is under a prime. */
 export type Place = { readonly scope: Scope; readonly layout: Layout; readonly isPrimed: boolean };
 
-/** How many frames outwards the target layout is. The target always encloses the current layout. */
+/** Returns the number of parent links from the layout `from` to `target`, which must enclose it. */
 export function hopsTo(from: Layout, target: Layout): number {
   let hops = 0;
   for (let at: Layout | undefined = from; at !== undefined; at = at.up) {
@@ -31,14 +31,14 @@ export function outer(frame: Frame, hops: number): Frame {
   return at;
 }
 
-/** The frame a definition hangs on, seen from a place. */
+/** Returns a function that finds a definition's enclosing frame (whose layout is `up`) from a frame of `place`. */
 export function linkTo(place: Place, up: Layout | undefined): (frame: Frame) => Frame | undefined {
   if (up === undefined) return () => undefined;
   const hops = hopsTo(place.layout, up);
   return (frame) => outer(frame, hops);
 }
 
-/** A copy of a frame and those around it, for values that outlive the loop that made them. */
+/** Copies a frame and its enclosing frames, for lazy values that outlive the current bindings of loop variables. */
 export function snapshot(frame: Frame): Frame {
   const copy = frame.slice();
   if (copy[0] !== undefined) copy[0] = snapshot(copy[0] as Frame);
@@ -50,7 +50,7 @@ export function truth(value: Value, node: Node): boolean {
   return failAt(node.span, `expected TRUE or FALSE, found ${showValue(value)}`);
 }
 
-/** Gives an error that natives or values raised the place of the expression it belongs to. */
+/** Wraps `evaluate` so that an error without a source location gets the location of `node`. */
 export function located(node: Node, evaluate: Evaluate): Evaluate {
   return (frame) => {
     try {
@@ -77,8 +77,9 @@ export function unknownName(name: string, span: Span): TlaError {
 }
 
 /**
- * Where ENABLED keeps the next value of an instantiated module's variable that stands for an expression; -1 for all
- * else. ENABLED A speaks of the variables of A's own module, before substitution (Specifying Systems, section 17.8).
+ * Returns the extra state slot in which ENABLED keeps the next value of an instance's variable that is substituted by
+ * an expression. Returns -1 for any other definition. ENABLED A refers to the variables of A's own module, before
+ * substitution (Specifying Systems, section 17.8).
  */
 export function virtualIndex(c: Compiler, definition: DefinitionEntity): number {
   if (!definition.standsForVariable) return -1;

@@ -1,7 +1,7 @@
 /**
- * Calls of operators whose result depends on their arguments alone.
+ * Optimizes calls of operators whose result depends only on their arguments.
  *
- * Such an operator cannot prime a parameter, so an argument that needs only to be looked up is passed by value. If the
+ * Such an operator cannot prime a parameter, so an argument that needs only a look-up is passed by value. If the
  * operator iterates or recurses, its results are memoized on the interned arguments.
  */
 import type { Node } from "../syntax/ast.ts";
@@ -12,12 +12,15 @@ import { type Compiler, hopsTo, outer, type Place } from "./compiler.ts";
 import type { Evaluate, Frame, Thunk } from "./machine.ts";
 import { type DefinitionEntity, lookup } from "./scope.ts";
 
-/** The slots of one operator's memo table; a power of two. A new result replaces the one in its slot. */
+/** Size of each operator's memo table; a power of two. A new result overwrites the previous entry in its slot. */
 const MEMO_SLOTS = 4096;
 const LOOPS: ReadonlySet<Node["kind"]> = new Set(["forall", "exists", "choose", "filter", "map", "fcn"]);
 const STEPS: ReadonlySet<Node["kind"]> = new Set(["prime", "unchanged", "enabled", "boxAction", "angleAction"]);
 
-/** Undefined if the operator, or one that it calls, may read anything but its arguments and constants, or has effects. */
+/**
+ * Classifies an operator that depends only on its arguments and constants: "costly" if it iterates or recurses, and
+ * otherwise "cheap". Undefined if it may read anything else, or has side effects.
+ */
 export function constantCost(operator: DefinitionEntity): "cheap" | "costly" | undefined {
   const seen = new Set<DefinitionEntity>();
   const open = new Set<DefinitionEntity>();
@@ -56,7 +59,7 @@ export function memoized(arity: number, evaluate: Evaluate): Evaluate {
       if (typeof arg === "object" && arg.hash === undefined) return evaluate(frame);
       hash ^= hashAt(i, arg);
     }
-    // An entry is the result and then the arguments, in the slots that they have in the frame.
+    // An entry holds the result at index 0, and the arguments at the same indices as in the frame.
     const known = (table ??= new Array(MEMO_SLOTS))[hash & (MEMO_SLOTS - 1)];
     let same = 0;
     while (known !== undefined && same < arity && known[same + 1] === frame[same + 1]) same++;
@@ -71,7 +74,10 @@ export function memoized(arity: number, evaluate: Evaluate): Evaluate {
 /** Returns an expression's value if that takes only look-ups, and undefined otherwise. It never throws. */
 type Peek = (frame: Frame) => Value | undefined;
 
-/** Undefined unless the expression is a name followed by indexes and fields, such as `log[i][n].term`. */
+/**
+ * Compiles an expression to a cheap look-up. Undefined unless it is a number, or a name followed by indexes and fields,
+ * such as `log[i][n].term`.
+ */
 export function compilePeek(c: Compiler, node: Node, place: Place): Peek | undefined {
   const { m } = c;
   if (node.kind === "number") return () => node.value;

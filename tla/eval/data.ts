@@ -1,4 +1,4 @@
-/** Tuples, records, functions, EXCEPT, application and the set constructors that stay lazy. */
+/** Compiles tuples, records, functions, EXCEPT, function application, set literals and the lazy set constructors. */
 import { failAt } from "../errors.ts";
 import type { Bound, ExceptUpdate, Node, NodeOf } from "../syntax/ast.ts";
 import { mentions } from "../syntax/walk.ts";
@@ -88,7 +88,7 @@ export function compileRecord(c: Compiler, node: NodeOf<"record">, place: Place)
 export function compileField(c: Compiler, node: NodeOf<"field">, place: Place): Evaluate {
   const record = compile(c, node.record, place);
   const name = c.m.u.string(node.field);
-  // The last domain seen and the field's place in it: records of one shape share their domain.
+  // Cache the last domain and the field's position in it. Records with the same fields share one domain object.
   let known: FcnValue["domain"] | undefined;
   let at = -1;
   return (frame) => {
@@ -123,7 +123,10 @@ export function compileIndex(c: Compiler, node: NodeOf<"index">, place: Place): 
   };
 }
 
-/** How the arguments of a function constructor map to bound variables: one element, or a tuple of them. */
+/**
+ * Compiles the bounds of a function constructor. With several bound variables, the domain is their product, and `bind`
+ * unpacks a tuple.
+ */
 function openArguments(
   c: Compiler,
   bounds: readonly Bound[],
@@ -146,8 +149,8 @@ function openArguments(
 }
 
 /**
- * `[x \in S |-> e]`; with a name, the definition `f[x \in S] == e`, which may mention f and is evaluated argument by
- * argument.
+ * Compiles `[x \in S |-> e]`. If `recursive` is a name, it compiles the definition `f[x \in S] == e` instead, which may
+ * refer to f and is evaluated lazily for each argument.
  */
 export function compileFunction(
   c: Compiler,
@@ -223,7 +226,7 @@ function compileLazy(c: Compiler, bounds: readonly Bound[], body: Node, place: P
 }
 
 type ActionEntry = { readonly action: Action; readonly frame: Frame };
-/** A function whose body can be entered as an action. */
+/** A lazily evaluated TLA+ function whose body can also run as an action, through `enter`. */
 export type FormulaFunction = LazyFcn & {
   readonly enter?: (self: LazyFcn, argument: Value, mode: "init" | "next") => ActionEntry;
 };
@@ -270,7 +273,7 @@ function compileUpdate(c: Compiler, update: ExceptUpdate, place: Place): Update 
   return { keys, value: compile(c, update.value, { ...place, scope }), slot };
 }
 
-/** An update outside the domain changes nothing, as the meaning of EXCEPT says. */
+/** Applies one EXCEPT update. An update outside the function's domain changes nothing, as TLA+ defines it. */
 function applyUpdate(c: Compiler, update: Update, depth: number, target: Value, frame: Frame, node: Node): Value {
   const { u } = c.m;
   const fcn = u.normalise(target);

@@ -1,8 +1,8 @@
 /**
- * Expressions to closures: the dispatch, logic, IF, CASE, LET, primes and ENABLED.
+ * Compiles expressions to closures. This file has the dispatch, logic, IF, CASE, LET, primes and ENABLED.
  *
- * Every expression becomes a function from a frame to a value, made once. Names, calls and arguments are in calls.ts;
- * sets, functions and records in data.ts; quantifiers in quantifiers.ts; actions in actions.ts.
+ * Every expression is compiled once into a function from a frame to a value. Names, calls and arguments are in
+ * calls.ts; sets, functions and records in data.ts; quantifiers in quantifiers.ts; actions in actions.ts.
  */
 import { failAt } from "../errors.ts";
 import type { Node, NodeOf, Unit } from "../syntax/ast.ts";
@@ -26,7 +26,7 @@ import { isClosed } from "./levels.ts";
 import { compileChoose, compileFilter, compileMap, compileQuantifier } from "./quantifiers.ts";
 import { childScope, define, lookup, reserve } from "./scope.ts";
 
-/** The closure of an expression; one that depends on nothing is evaluated once, when first needed. */
+/** Compiles an expression to a closure. A constant expression is evaluated at first use, and then cached. */
 export function compile(c: Compiler, node: Node, place: Place): Evaluate {
   const evaluate = compileNode(c, node, place);
   if (!foldable.has(node.kind) || !isClosed(node, place.scope)) return evaluate;
@@ -166,7 +166,10 @@ function compileCase(c: Compiler, node: NodeOf<"case">, place: Place): Evaluate 
   };
 }
 
-/** Declares the definitions of a LET; returns the place of its body and the slots to clear on entry. */
+/**
+ * Declares the definitions of a LET. Returns the context for its body, and the cache slots to clear each time the LET
+ * is entered.
+ */
 export function openLet(c: Compiler, units: readonly Unit[], place: Place): { place: Place; slots: number[] } {
   const scope = childScope(place.scope);
   const slots: number[] = [];
@@ -204,7 +207,7 @@ function compileLet(c: Compiler, node: NodeOf<"let">, place: Place): Evaluate {
   };
 }
 
-/** The index of the variable a node names, or -1. */
+/** Returns the index of the state variable that `node` names, or -1 if it is not a variable. */
 export function variableIndex(node: Node, place: Place): number {
   if (node.kind !== "apply" || node.args.length > 0 || node.prefix.length > 0) return -1;
   const entity = lookup(place.scope, node.name);
@@ -261,7 +264,7 @@ function compileStep(c: Compiler, node: NodeOf<"boxAction"> | NodeOf<"angleActio
   return (frame) => !(unchanged(frame) as boolean) && action(frame);
 }
 
-/** ENABLED A: whether some next state makes A true; the search stops at the first. */
+/** Compiles ENABLED A, which is true if some next state satisfies A. The search stops at the first such state. */
 function compileEnabled(c: Compiler, node: NodeOf<"enabled">, place: Place): Evaluate {
   const { m } = c;
   const action = compileAction(c, node.body, place, { mode: "next", owner: undefined });
@@ -276,7 +279,8 @@ function compileEnabled(c: Compiler, node: NodeOf<"enabled">, place: Place): Eva
       return action.run(frame, () => true);
     } finally {
       m.enabledDepth--;
-      // The next states tried here are nobody else's, so what is enabled depends on the current state alone.
+      // Restore the count of next-state reads. ENABLED uses its own trial states, so its value depends only on the
+      // current state and may be cached.
       m.u.nextReads = nextReads;
       undo(m, mark);
       m.next = next;

@@ -1,28 +1,31 @@
 /**
- * State-level definitions without parameters are evaluated once for a state while it is judged: the formulas that an
- * INSTANCE gives for variables are mentioned again and again.
+ * Caches state-level definitions without parameters, so that each is evaluated once per state being checked. This
+ * matters for the expressions that an INSTANCE substitutes for variables, which are used many times.
  *
- * A value is kept for the array that holds the state and for the machine's epoch, which changes whenever what such an
- * array holds may have changed. Never kept: what asks for more than the state, and states that are still being made.
+ * A cached value is valid for one state array and one epoch of the machine. The epoch changes whenever such an array's
+ * contents may have changed. Impure definitions, and states that are still being built, are never cached.
  */
 import type { Value } from "../values/types.ts";
 import { entityLevel, isImpure } from "./levels.ts";
 import type { Machine, State } from "./machine.ts";
 import type { DefinitionEntity } from "./scope.ts";
 
-/** The value of a state-level definition in the state (and while it stays what it is) that it was last evaluated in. */
+/** The last value of a state-level definition, with the state and the epoch for which it is valid. */
 export type CachedValue = { state: State | undefined; epoch: number; value: Value | undefined };
 
 export function mayBeKept(definition: DefinitionEntity): boolean {
   return definition.up === undefined && entityLevel(definition) === 1 && !isImpure(definition);
 }
 
-/** For the state that a step starts from, the one it leads to, and one that is looked at alone. */
+/**
+ * Creates a definition's three cache entries: for a step's current state, for its next state, and for a state evaluated
+ * without a step.
+ */
 export function keptValues(): readonly CachedValue[] {
   return [0, 1, 2].map(() => ({ state: undefined, epoch: 0, value: undefined }));
 }
 
-/** Which of them the machine is looking at; -1 if that state may still change. */
+/** Returns the index of the cache entry for the state being evaluated, or -1 if that state may still change. */
 export function placeOf(m: Machine): number {
   const { current } = m;
   if (current === m.target) return -1;
@@ -31,7 +34,7 @@ export function placeOf(m: Machine): number {
   return m.next.length === 0 ? 2 : 0;
 }
 
-/** What is kept for the state that the machine is looking at. */
+/** Returns the cached value if it is valid for the state being evaluated, and undefined otherwise. */
 export function keptValue(kept: CachedValue, m: Machine, at: number): Value | undefined {
   return kept.state === m.current && kept.epoch === epochOf(m, at) ? kept.value : undefined;
 }

@@ -1,9 +1,10 @@
 /**
- * What SANY refuses in the levels of a module (Specifying Systems, section 17.2): a prime under a prime, `[]` before an
- * action that is not `[A]_v`, an action joined with a temporal formula, an assumption about a state, and the like.
+ * Checks the level rules that SANY, the standard TLA+ parser, enforces (Specifying Systems, section 17.2). It rejects a
+ * prime under a prime, `[]` before an action that is not `[A]_v`, an action joined with a temporal formula, an
+ * assumption about a state, and similar errors.
  *
- * Looks at definitions with the levels of their arguments, so `F(x')` is refused where F primes its parameter. What is
- * not known (parameters of instances, operators as arguments) counts as constant: what is legal is never refused.
+ * Definitions are checked with the levels of their arguments, so `F(x')` is rejected if F primes its parameter. Unknown
+ * levels (parameters of instances, operators as arguments) count as constant, so a legal module is never rejected.
  */
 import { type Span, TlaError } from "../errors.ts";
 import type { Node, NodeOf, Unit } from "../syntax/ast.ts";
@@ -16,7 +17,7 @@ const ACTION = 2;
 const TEMPORAL = 3;
 export const levelNames: readonly string[] = ["a constant", "a state predicate", "an action", "a temporal formula"];
 
-/** An operator whose level follows from those of its arguments. */
+/** An operator definition for level checking. `known` caches its level for each combination of argument levels. */
 type Operator = {
   readonly name: string;
   readonly params: readonly string[];
@@ -26,11 +27,11 @@ type Operator = {
 };
 type Within = {
   readonly scope: Scope;
-  /** Bound variables and parameters with their levels; definitions of a LET. */
+  /** The local names in scope: bound variables and parameters with their levels, and LET definitions as operators. */
   readonly locals: ReadonlyMap<string, number | Operator>;
 };
 
-/** Throws TlaError (resolve) at the first formula whose levels do not fit. */
+/** Throws TlaError (resolve) at the first formula that violates a level rule. */
 export function demandLevels({ scopesOf, assumptions }: Library): void {
   const operators = new Map<DefinitionEntity, Operator>();
   for (const [module, scopes] of scopesOf)
@@ -69,7 +70,7 @@ function levelOfCall(operators: Operators, operator: Operator, given: readonly n
   const key = levels.join();
   const known = operator.known.get(key);
   if (known !== undefined) return known;
-  operator.known.set(key, 0); // a recursive mention adds nothing
+  operator.known.set(key, 0); // provisional: a recursive use does not raise the level
   const locals = new Map(operator.within.locals);
   for (const [i, param] of operator.params.entries()) locals.set(param, levels[i]!);
   const within = { scope: operator.within.scope, locals };
@@ -132,8 +133,8 @@ function levelOfTemporal(operators: Operators, node: NodeOf<"always" | "eventual
 }
 
 /**
- * Whether a formula is of the form that may stand under `[]` or `<>`, or made of such formulas, or not known well
- * enough.
+ * True if an action may follow `[]` or `<>`: it has the subscripted form `kind`, or is built from such forms, or its
+ * form is unknown.
  */
 function isSubscripted(node: Node, kind: "boxAction" | "angleAction", within: Within): boolean {
   switch (node.kind) {
@@ -142,7 +143,8 @@ function isSubscripted(node: Node, kind: "boxAction" | "angleAction", within: Wi
       return node.items.every((item) => isSubscripted(item, kind, within));
     case "apply": {
       const entity = resolve(node, within);
-      // An operator of the language or of a library makes no such formula.
+      // An unresolved name is either a built-in operator, which is never subscripted, or a local or instance name of
+      // unknown form.
       if (entity === undefined) return node.prefix.length > 0 || within.locals.has(node.name);
       if (entity.kind === "param") return true;
       return (
@@ -159,8 +161,8 @@ function isSubscripted(node: Node, kind: "boxAction" | "angleAction", within: Wi
 }
 
 /**
- * The level of a conjunction and the like of parts: temporal formulas are joined with each other and with state
- * predicates only. `own` is TEMPORAL for an operator that makes a temporal formula of whatever it joins.
+ * Returns the level of formulas joined by a logical operator. Throws if an action is joined with a temporal formula.
+ * `own` is the operator's own level, which is TEMPORAL for `~>` and `-+->`.
  */
 function joined(items: readonly Node[], inside: (node: Node) => number, own = 0): number {
   const levels = items.map(inside);
@@ -226,7 +228,7 @@ function withUnits(operators: Operators, units: readonly Unit[], within: Within)
       locals.set(unit.name, operatorFrom(unit.name, [], inner, [...boundSets(unit.bounds), unit.body]));
     else if (unit.kind === "instance" && unit.name !== undefined) locals.set(unit.name, 0);
   }
-  // Judged although nothing may use them.
+  // Check every LET definition, even if it is unused.
   for (const unit of units) {
     const made = "name" in unit && unit.name !== undefined ? locals.get(unit.name) : undefined;
     if (typeof made === "object") levelOfCall(operators, made, []);

@@ -1,9 +1,9 @@
 /**
- * Levels (Specifying Systems, section 17.2): 0 constant, 1 state, 2 action (speaks of the next state), 3 temporal.
+ * Computes the level of an expression (Specifying Systems, section 17.2): 0 constant, 1 state, 2 action, 3 temporal.
  *
- * Used to decide what may be kept: constants forever, state-level LETs during one evaluation, actions never. Names
- * bound inside an expression count as constants, and so do parameters whose arguments are not known (what they stand
- * for is seen when it is evaluated: `Universe.nextReads`). Otherwise the result may be too high, never too low.
+ * The level decides what may be cached: constants forever, state-level LETs during one evaluation, and actions never.
+ * Names bound inside an expression count as constants. So do parameters with unknown arguments, whose reads of the next
+ * state are detected at evaluation (`Universe.nextReads`). Otherwise the result may be too high, but never too low.
  */
 import type { Node, NodeOf } from "../syntax/ast.ts";
 import { childrenOf, boundSets } from "../syntax/walk.ts";
@@ -42,8 +42,8 @@ export function levelOf(node: Node, scope: Scope): number {
 const letScopes = new WeakMap<Node, WeakMap<Scope, Scope>>();
 
 /**
- * The scope of a LET as far as levels need it: with the instances made in it, whose definitions stand in no node below.
- * (Its other definitions count with their bodies.)
+ * Returns a LET's scope for computing levels. It adds only the LET's instances, whose definitions are not in its syntax
+ * tree. The other definitions count through their bodies.
  */
 function letScope(node: NodeOf<"let">, scope: Scope): Scope {
   if (!node.units.some((unit) => unit.kind === "instance")) return scope;
@@ -84,7 +84,10 @@ function mentionsNoSlot(node: Node, scope: Scope): boolean {
   );
 }
 
-/** What a name stands for, through the instances before it; where one of them is none, that one. */
+/**
+ * Resolves a name through its instance prefix. If a part of the prefix is not an instance, returns that part's entity
+ * instead.
+ */
 function resolve(prefix: readonly { readonly name: string }[], name: string, scope: Scope): Entity | undefined {
   let inside = scope;
   for (const step of prefix) {
@@ -113,19 +116,19 @@ export function entityLevel(entity: Entity | undefined): number {
 }
 
 /**
- * Whether evaluating a definition may do or ask more than the state says (chance, registers, printing): then it must be
- * evaluated each time. Memoised; like the level, the result may be too high, never too low.
+ * True if a definition may have side effects or depend on more than the state (randomness, registers, printing), so
+ * that its value must not be cached. The result is memoized and conservative.
  */
 export function isImpure(definition: DefinitionEntity | LetEntity): boolean {
   if (definition.isImpure !== undefined) return definition.isImpure;
-  definition.isImpure = false; // a recursive mention adds nothing
+  definition.isImpure = false; // provisional: a recursive use does not make it impure
   definition.isImpure =
     mentionsImpure(definition.body, definition.scope) ||
     boundSets(definition.bounds ?? []).some((set) => mentionsImpure(set, definition.scope));
   return definition.isImpure;
 }
 
-/** The same of an expression. */
+/** True if an expression may use an impure operator, such as randomness, registers or printing. */
 export function mentionsImpure(node: Node, scope: Scope): boolean {
   if (node.kind === "apply") {
     const entity = resolve(node.prefix, node.name, scope);
@@ -139,7 +142,7 @@ export function mentionsImpure(node: Node, scope: Scope): boolean {
 
 function bodyLevel(entity: DefinitionEntity | LetEntity): number {
   if (entity.level !== undefined) return entity.level;
-  entity.level = 0; // a recursive mention adds nothing
+  entity.level = 0; // provisional: a recursive use does not raise the level
   let level = levelOf(entity.body, entity.scope);
   for (const set of boundSets(entity.bounds ?? [])) level = Math.max(level, levelOf(set, entity.scope));
   entity.level = level;

@@ -1,15 +1,18 @@
 /**
- * The machine: what compiled specifications run on. One per model; nothing here is shared between models.
+ * The machine is the mutable state on which a compiled specification runs. Each model has its own.
  *
- * A frame holds one activation of an operator: slot 0 is the frame of the enclosing scope, the rest are parameters,
- * bound variables and LET definitions. Assigned variables are recorded on a trail, so that whoever tries alternatives
- * can take them back.
+ * A frame holds one activation of an operator. Slot 0 is the frame of the enclosing scope, and the other slots are
+ * parameters, bound variables and LET definitions. Assigned variables are recorded on a trail, so that backtracking can
+ * undo them.
  */
 import type { TlaError } from "../errors.ts";
 import type { Value } from "../values/types.ts";
 import { Universe } from "../values/universe.ts";
 
-/** An argument not yet evaluated: by need for values, by name for actions and under a prime. */
+/**
+ * An unevaluated argument. It is evaluated once when used as a value (call by need), and each time when used as an
+ * action or under a prime (call by name).
+ */
 export type Thunk = {
   readonly kind: "thunk";
   readonly code: ThunkCode;
@@ -18,23 +21,23 @@ export type Thunk = {
 };
 export type ThunkCode = {
   readonly evaluate: Evaluate;
-  /** Whether the value may be kept: false if it depends on the next state. */
+  /** True if the argument's value may be cached. False if it depends on the next state. */
   readonly isCacheable: boolean;
-  /** The argument as an action; made when first needed. */
+  /** Returns the argument compiled as an action, which happens at first use. */
   readonly action: (mode: "init" | "next") => Action;
-  /** The index of the variable the argument names, or -1. */
+  /** If the argument is a state variable, that variable's index. Otherwise -1. */
   readonly variable: number;
-  /** The index of the variable whose prime the argument is, or -1. */
+  /** If the argument is a primed variable, such as x', that variable's index. Otherwise -1. */
   readonly primed: number;
 };
 export type Slot = Value | Thunk | Frame | undefined;
 export type Frame = Slot[];
 export type Evaluate = (frame: Frame) => Value;
-/** Goes on with the rest of an action; true stops the search. */
+/** A continuation that evaluates the rest of an action. It returns true to stop the search for further outcomes. */
 export type Continue = () => boolean;
 /**
- * An action. `step` exists when the action has at most one outcome: it assigns what it assigns and says whether it
- * held. `run` calls the continuation once for each outcome.
+ * A compiled action. `run` calls the continuation once for each outcome. `step` is a faster form that exists if there
+ * is at most one outcome: it makes the assignments, and returns whether the action holds.
  */
 export type Action = {
   readonly step: ((frame: Frame) => boolean) | undefined;
@@ -46,14 +49,17 @@ export type State = (Value | undefined)[];
 export type Surroundings = {
   readonly print: (text: string) => void;
   readonly readText: (name: string) => string | undefined;
-  /** Throws the caller's own error for a data file that is missing or invalid; without it, that is an evaluation error. */
+  /**
+   * Called for a data file that is missing or invalid, to throw the caller's own error. By default, that is an
+   * evaluation error.
+   */
   readonly rejectFile?: ((message: string) => never) | undefined;
   readonly environment: Readonly<Record<string, string>>;
-  /** Whole seconds since the check began, for TLCGet("duration"); without it, that is refused. */
+  /** Returns the whole seconds since the check began, for TLCGet("duration"). If absent, that query is an error. */
   readonly secondsElapsed?: (() => number) | undefined;
 };
 
-/** Counts of the search so far. */
+/** Statistics of the search so far, which TLCGet reports. */
 export type Figures = {
   readonly distinct: number;
   readonly generated: number;
@@ -64,20 +70,20 @@ export type Figures = {
 export type Machine = {
   readonly u: Universe;
   readonly surroundings: Surroundings;
-  /** The variables' names, in the order of a state. */
+  /** The names of the variables, in the order of their values in a state. */
   names: readonly string[];
   current: State;
   next: State;
-  /** The state under construction: `current` while initial states are made, else `next`. */
+  /** The state that is being assigned: `current` while initial states are generated, and otherwise `next`. */
   target: State;
   /** Indices of the variables assigned in `target`, in order. */
   readonly trail: number[];
-  /** The action being taken, an index into `labels`, or -1. */
+  /** The action that is being evaluated, as an index into the compiler's `labels`, or -1. */
   label: number;
   readonly registers: Map<number, Value>;
   /** The level of the state in `current` (1 for initial states; 0 where there is none yet), for TLCGet("level"). */
   level: number;
-  /** What TLCGet("distinct") and its like report. */
+  /** Returns the search statistics for TLCGet("distinct") and similar queries. */
   figures: () => Figures;
   /** How the specification is checked, for TLCGet("config"). */
   mode: "bfs" | "simulate";
@@ -85,20 +91,20 @@ export type Machine = {
   /** State of the generator behind RandomElement and Randomization. */
   random: number;
   /**
-   * While one of these is not 0 and stays the same, `current` (or `next`, unless it is under construction) keeps what
-   * it holds, so that state-level definitions are evaluated once for it. 0 wherever nobody promises that.
+   * A version number for the contents of `current`; `nextEpoch` is that of `next`. State-level definitions are cached
+   * while it stays the same. Zero disables caching, because the state may change.
    */
   epoch: number;
   nextEpoch: number;
-  /** The last epoch that was given out. */
+  /** The last epoch number that was assigned. */
   epochCount: number;
   /** The behaviour up to the state in `current`, for TLCExt!Trace; undefined where no behaviour is known. */
   trace: (() => readonly (readonly (Value | undefined)[])[]) | undefined;
-  /** How many ENABLED are being evaluated, one inside another. */
+  /** Nesting depth of the ENABLED expressions that are being evaluated. */
   enabledDepth: number;
-  /** States between the two halves of `A \\cdot B`, which TLC counts as generated. */
+  /** Number of intermediate states of `A \cdot B` steps, which TLC counts as generated states. */
   composed: number;
-  /** Notes an Assert that is false, which is then passed over; without it, it is an error. */
+  /** If set, a failed Assert is reported to this callback, and evaluation continues. Otherwise it throws. */
   onAssertion: ((error: TlaError) => void) | undefined;
   /** Set by TLCSet("exit", TRUE). */
   isExitRequested: boolean;
@@ -132,13 +138,13 @@ export function createMachine(surroundings: Surroundings): Machine {
   };
 }
 
-/** Takes back the assignments made since the trail had the given length. */
+/** Undoes the variable assignments made since the trail had the length `mark`. */
 export function undo(m: Machine, mark: number): void {
   const { trail, target } = m;
   while (trail.length > mark) target[trail.pop()!] = undefined;
 }
 
-/** An integer below the bound from the model's own generator (xorshift32). */
+/** Returns a random integer in [0, bound) from the model's own generator (xorshift32). */
 export function drawBelow(m: Machine, bound: number): number {
   let x = m.random;
   x ^= x << 13;

@@ -1,35 +1,42 @@
 /**
- * What SANY refuses in the names of a module: two definitions of one symbol, a bound variable or parameter that hides
- * one, use before definition (and so recursion without RECURSIVE), RECURSIVE without a definition, labels with
- * parameters that are not bound. Without these checks it would be left open which meaning was checked.
+ * Checks the naming rules that SANY, the standard TLA+ parser, enforces. It rejects two definitions of one symbol, a
+ * bound variable or parameter that shadows a name, use before definition (and so recursion without RECURSIVE),
+ * RECURSIVE without a definition, and labels with unbound parameters. Without these checks a specification could be
+ * ambiguous.
  *
- * Looks at a module as it is written, in the order of its units; names that it is unknown are found when they are
+ * It visits a module's units in source order. Names that are not defined at all are reported later, when they are
  * resolved.
  */
 import { describeSpan, type Span, TlaError } from "../errors.ts";
 import type { Bound, Module, Node, Pattern, Unit } from "../syntax/ast.ts";
 import { childrenOf, namesOf } from "../syntax/walk.ts";
 
-/** What the module gets from elsewhere. */
+/** The names that a module inherits from the modules that it extends or is nested in. */
 export type Surrounding = {
-  /** Whether a name is known from a module that is extended, or from one around this one. */
+  /** True if an extended or enclosing module defines the name. */
   readonly isKnown: (name: string) => boolean;
-  /** Where a name comes from that must not be defined again; undefined for all others. */
+  /** Returns the module that defines an inherited name which must not be redefined. Undefined for any other name. */
   readonly owner: (name: string) => string | undefined;
 };
 
 type Names = {
   readonly surrounding: Surrounding;
-  /** Names of the module (or of a LET) that have been defined, and those that will be. */
+  /**
+   * The names of the module or LET that are defined so far. `later` has all of its names, including those defined
+   * further on.
+   */
   readonly defined: Map<string, Span>;
   readonly later: Map<string, Span>;
-  /** Declared by RECURSIVE and not yet defined. */
+  /** The names that are declared RECURSIVE and not yet defined. */
   readonly recursive: Map<string, Span>;
-  /** Parameters and bound variables around; true for the latter, which labels may name. */
+  /**
+   * The parameters and bound variables in scope. The value is true for a bound variable, which a label may take as a
+   * parameter.
+   */
   readonly bound: ReadonlyMap<string, boolean>;
 };
 
-/** Throws TlaError (resolve) naming both places. */
+/** Checks a module's names for duplicates, shadowing and use before definition. Throws TlaError (resolve). */
 export function demandMeaning(module: Module, surrounding: Surrounding): void {
   const names: Names = {
     surrounding,
@@ -42,7 +49,10 @@ export function demandMeaning(module: Module, surrounding: Surrounding): void {
   demandDefined(names);
 }
 
-/** Those declared further out are defined further on. */
+/**
+ * Throws if a RECURSIVE declaration has no definition. Declarations of an enclosing scope (`outer`) are exempt, since
+ * they may be defined later.
+ */
 function demandDefined({ recursive }: Names, outer: ReadonlyMap<string, Span> = new Map()): void {
   for (const [name, span] of recursive)
     if (!outer.has(name)) throw new TlaError("resolve", `${name} is declared RECURSIVE, but is not defined`, span);
@@ -58,7 +68,7 @@ function visitUnit(names: Names, unit: Unit): void {
   }
   for (const name of namesOf(unit)) {
     demandFree(names, name, unit.span);
-    // A function may mention itself.
+    // A function definition or a RECURSIVE operator may refer to itself.
     if (unit.kind === "function" || names.recursive.has(name)) names.defined.set(name, unit.span);
   }
   if (unit.kind === "operator" || unit.kind === "instance") {
@@ -88,7 +98,7 @@ function demandFree({ defined, surrounding, bound }: Names, name: string, span: 
   if (bound.has(name)) throw new TlaError("resolve", `${name} is already bound here and cannot be redefined`, span);
 }
 
-/** The names inside a binding. Throws if one of them hides another. */
+/** Returns the scope with the `added` names bound. Throws if one of them shadows an existing name. */
 function bind(names: Names, added: readonly string[], span: Span, isVariable: boolean): Names {
   if (added.length === 0) return names;
   const bound = new Map(names.bound);

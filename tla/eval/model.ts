@@ -15,7 +15,7 @@ import { type Continue, createMachine, type Frame, type Machine, type Surroundin
 import { createLibrary, type Library, loadRoot } from "./modules.ts";
 import { type DefinitionEntity, type Entity, type Layout, lookup, type Scope } from "./scope.ts";
 
-/** A formula of the root module that can be evaluated in the machine's current state (and next, if it speaks of it). */
+/** A compiled formula, which is evaluated in the machine's current state, and in its next state if it has primes. */
 export type Formula = {
   readonly name: string;
   readonly node: Node;
@@ -31,7 +31,7 @@ export type Model = {
   readonly scope: Scope;
   readonly variables: readonly string[];
   readonly labels: readonly ActionLabel[];
-  /** What a reader of the result should know, and is not an error. */
+  /** Caveats about the model that should be reported with the result, but are not errors. */
   readonly warnings: readonly string[];
 };
 export type ModelSource = {
@@ -47,7 +47,9 @@ export type ModelSource = {
   readonly onAlgorithm?: ((status: TranslationStatus) => void) | undefined;
 };
 
-/** Loads, resolves and configures. Throws TlaError (syntax, resolve or config). */
+/**
+ * Loads a specification, resolves its names and applies the configuration. Throws TlaError (syntax, resolve or config).
+ */
 export function createModel(source: ModelSource): Model {
   const config = parseConfig(source.config, source.configName ?? `${source.spec}.cfg`);
   const machine = createMachine({
@@ -71,8 +73,9 @@ export function createModel(source: ModelSource): Model {
 }
 
 /**
- * Gives strings their order, which is TLC's: that of their first mention, where the names in a specification count as
- * well: the strings of the configuration, the identifiers of all files, then the strings in them.
+ * Interns strings in the order that TLC uses to sort them, which is the order of first mention, including as an
+ * identifier: first the configuration's strings, then the identifiers of all files, and then the strings in those
+ * files.
  */
 function internStrings({ u }: Machine, config: Config, library: Library): void {
   const inValue = (value: ConfigValue | undefined): void => {
@@ -91,7 +94,7 @@ function configure(config: Config, library: Library, scope: Scope, m: Machine): 
     if (targets.length === 0) {
       // `r1 = r1` without a declaration just names a model value.
       if (setting.value?.kind === "model" && setting.value.text === setting.name) continue;
-      // As in TLC, what gives a value to a constant that nobody declares says nothing.
+      // As in TLC, a value for an undeclared constant is ignored.
       if (setting.value !== undefined && setting.inModule === undefined) {
         warnings.push(`${setting.name} = ... is ignored: the specification declares no constant ${setting.name}`);
         continue;
@@ -106,7 +109,8 @@ function configure(config: Config, library: Library, scope: Scope, m: Machine): 
   }
   for (const entity of scope.names.values()) {
     if (entity.kind === "constant" && entity.value === undefined && entity.override === undefined) {
-      // The official translator writes this model value into the configuration.
+      // `defaultInitValue` needs no setting, because the official PlusCal translator would add this model value to the
+      // configuration.
       if (entity.name === DEFAULT_VALUE) entity.value = m.u.model(DEFAULT_VALUE);
       else
         throw new TlaError(
@@ -155,7 +159,10 @@ function requireEntity(scope: Scope, setting: NamedSetting): Entity {
   return entity;
 }
 
-/** The definition a setting of the configuration names. */
+/**
+ * Returns the definition that a setting of the configuration names. Throws TlaError unless it exists and has no
+ * parameters.
+ */
 export function requireDefinition(model: Model, setting: NamedSetting): DefinitionEntity {
   const entity = requireEntity(model.scope, setting);
   if (entity.kind !== "definition") throw new TlaError("config", `${setting.name} is not a definition`, setting.span);
@@ -164,7 +171,7 @@ export function requireDefinition(model: Model, setting: NamedSetting): Definiti
   return entity;
 }
 
-/** A formula at a place of its own: a fresh frame for each evaluation. */
+/** Compiles a standalone formula in `scope`. Each evaluation gets a fresh frame. */
 export function formulaAt(model: Model, name: string, node: Node, scope: Scope): Formula {
   const layout: Layout = { up: undefined, size: 1 };
   const place: Place = { scope, layout, isPrimed: false };
@@ -172,7 +179,7 @@ export function formulaAt(model: Model, name: string, node: Node, scope: Scope):
   return { name, node, place, evaluate: () => evaluate(new Array(layout.size)) };
 }
 
-/** A definition without parameters as a formula. */
+/** Compiles a definition without parameters into a Formula. */
 export function definedFormula(model: Model, definition: DefinitionEntity): Formula {
   const code = codeOf(model.compiler, definition);
   const { body: node, name } = definition;
@@ -193,10 +200,10 @@ export function settingPredicate(model: Model, setting: NamedSetting): Predicate
   return predicateOf(formulaAt(model, setting.name, node, model.scope));
 }
 
-/** Runs an action in the machine; the continuation sees each outcome in `target`. */
+/** Runs an action on the machine, and calls `then` for each outcome, which is in the machine's `target` state. */
 export type Generator = (then: Continue) => boolean;
 
-/** An action with a frame of its own; outcomes inside no named action carry the given name. */
+/** Compiles an action into a Generator. Outcomes that belong to no named action are labelled `options.owner`. */
 export function generatorOf(
   model: Model,
   node: Node,

@@ -1,9 +1,9 @@
 /**
- * Modules to scopes: loading, EXTENDS, INSTANCE with substitutions and parameters, LOCAL, submodules.
+ * Loads modules and builds their scopes: EXTENDS, INSTANCE with substitutions and parameters, LOCAL, and submodules.
  *
- * An instance is a fresh copy of a module's definitions in which the declared constants and variables stand for what
- * the substitution gives (by default: the same name where the INSTANCE stands). Definitions compile only when used, so
- * a copy costs little.
+ * An instance is a fresh copy of a module's definitions, in which the declared constants and variables are replaced by
+ * their substitutions. The default substitution is the same name in the instantiating scope. Definitions are compiled
+ * only when used, so a copy is cheap.
  */
 import { type Span, TlaError } from "../errors.ts";
 import { builtinModules, standardModules } from "../modules/builtin.ts";
@@ -24,16 +24,19 @@ import {
   type VariableEntity,
 } from "./scope.ts";
 
-/** Where a module's definitions are made: in the root, or in an instance with its substitutions. */
+/** The context in which a module's definitions are created: the root, or an instance with its substitutions. */
 type Context = {
   readonly scopes: Map<string, Scope>;
-  /** undefined in the root: constants and variables are declared for real. */
+  /**
+   * The substitutions of the INSTANCE. Undefined in the root context, where declarations create real constants and
+   * variables.
+   */
   readonly bindings:
     | {
         readonly values: ReadonlyMap<string, Node>;
         readonly scope: Scope;
         readonly at: Span;
-        /** The names that were declared in the module and so stand for what the bindings say. */
+        /** The constants and variables that the instantiated module declares, and that are therefore substituted. */
         readonly declared: Set<string>;
       }
     | undefined;
@@ -45,15 +48,22 @@ export type Library = {
   readonly modules: Map<string, Module>;
   readonly variables: VariableEntity[];
   readonly assumptions: Assumption[];
-  /** Every scope made for a module, instances included: where `Name <- [Module] Other` looks. */
+  /**
+   * All scopes created for each module name, including instances. The override `Name <- [Module] Other` applies to
+   * these.
+   */
   readonly scopesOf: Map<string, Scope[]>;
-  /** How many variables of instantiated modules stand for expressions. */
+  /**
+   * Number of extra state slots allocated for instance variables that are substituted by expressions (see
+   * `virtualIndex`).
+   */
   virtualCount: number;
   readonly submodules: Map<Scope, Map<string, Module>>;
   /** The identifiers of the specification's files, in the order in which they were read. */
   readonly words: string[];
   /**
-   * The strings of each file that was read; and those of the files that are complete, a file after those it extends.
+   * The string literals of each module that is still being loaded. They then move to `strings`, after those of the
+   * modules that it extends.
    */
   readonly stringsOf: Map<string, readonly string[]>;
   readonly strings: string[];
@@ -62,7 +72,8 @@ export type Library = {
   readonly algorithms: LoadedAlgorithm[];
   readonly onAlgorithm: ((status: TranslationStatus) => void) | undefined;
   /**
-   * Library modules declare nothing, so all modules share their definitions (and what the configuration makes of them).
+   * The context for built-in modules. They declare no constants or variables, so all importers share their definitions,
+   * including the configuration's overrides.
    */
   readonly shared: Context;
 };
@@ -134,7 +145,10 @@ function findModule(
   return { module, parent: undefined };
 }
 
-/** The latest text of each module name and its syntax tree, which nothing changes. Every validated run loads the same. */
+/**
+ * Cache of the latest text and parsed form of each module, which is immutable. Trace validation loads the same modules
+ * for every run.
+ */
 const files = new Map<string, { readonly text: string; readonly file: SourceFile }>();
 
 function parsed(text: string, name: string): SourceFile {
@@ -187,7 +201,10 @@ function demandNoCircle({ loading }: Library, name: string, at: Span | undefined
   throw new TlaError("resolve", `a module cannot extend or instantiate itself: ${circle}`, at);
 }
 
-/** What a module gets from those it extends and those around it; asked before its own names are added. */
+/**
+ * Returns the names that a module inherits from extended and enclosing modules. Call it before the module's own names
+ * are added.
+ */
 function surroundingOf(scope: Scope): Surrounding {
   const imported = new Map(scope.names);
   return {
@@ -195,7 +212,8 @@ function surroundingOf(scope: Scope): Surrounding {
     owner: (name) => {
       const entity = imported.get(name);
       const module = entity !== undefined && "module" in entity ? entity.module : undefined;
-      // Which names the community's modules pass on changed from release to release: these may be defined again.
+      // Names from the Community Modules may be redefined, because what those modules export varies between their
+      // releases.
       const isLoose = module === undefined || (builtinModules.has(module) && !standardModules.has(module));
       return isLoose ? undefined : module;
     },
@@ -245,13 +263,16 @@ function addUnit(library: Library, scope: Scope, unit: Unit, module: string, con
   }
 }
 
-/** Makes an instance's names visible: directly when it has no name, else behind `Name!`. */
+/**
+ * Adds an INSTANCE to a scope. The definitions of an unnamed instance are imported directly, and those of a named one
+ * are reached as `Name!Op`.
+ */
 export function addInstance(library: Library, scope: Scope, unit: InstanceUnit, up: Layout | undefined): void {
   if (unit.name === undefined) {
     const declared = new Set<string>();
     const made = instantiate(library, scope, unit, up, scope, declared);
     for (const [name, entity] of made.names) {
-      // What the module declares stands for something that is here already, and is not a name of its own.
+      // Skip LOCAL names, and the module's declared constants and variables, which are substituted by existing names.
       if (made.hidden?.has(name) === true || declared.has(name)) continue;
       if (!unit.isLocal) scope.hidden?.delete(name);
       else if (!scope.names.has(name)) scope.hidden?.add(name);
@@ -282,7 +303,7 @@ export function addInstance(library: Library, scope: Scope, unit: InstanceUnit, 
     isLocal: unit.isLocal,
   };
   scope.names.set(unit.name, entity);
-  // Resolved at once, so that a missing module or substitution is an error even if nothing of the instance is used.
+  // Instantiate now, so that a missing module or substitution is an error even if the instance is never used.
   names();
 }
 
@@ -327,7 +348,7 @@ function declareVariable(library: Library, name: string, context: Context, span:
   return entity;
 }
 
-/** What a declared name of an instantiated module stands for. */
+/** Returns the entity that replaces a declared constant or variable in an instantiated module. */
 function substituted(param: Param, context: Context, span: Span, isVariable = false): Entity {
   const { values, scope, at, declared } = context.bindings!;
   declared.add(param.name);
@@ -340,7 +361,8 @@ function substituted(param: Param, context: Context, span: Span, isVariable = fa
       const found = inside.names.get(name);
       if (found === undefined) continue;
       if (isVariable && found.kind === "param") found.level = 1;
-      // A variable that stands for a defined expression is not that definition: ENABLED tells them apart.
+      // A variable that is substituted by a definition needs an entity of its own, because ENABLED treats it as a
+      // variable.
       if (!isVariable || found.kind !== "definition") return found;
       const body: Node = given ?? { kind: "apply", prefix: [], name, args: [], span: at };
       const wrapped = define(

@@ -1,4 +1,7 @@
-/** Operators as arguments: names, symbols and LAMBDAs passed to parameters that take operators, and to natives. */
+/**
+ * Compiles operators that are passed as arguments (names, symbols and LAMBDAs) to higher-order operators, including
+ * native ones.
+ */
 import { failAt, TlaError } from "../errors.ts";
 import type { Node, NodeOf } from "../syntax/ast.ts";
 import type { OperatorValue, Value } from "../values/types.ts";
@@ -8,12 +11,17 @@ import { compile } from "./expressions.ts";
 import type { Evaluate, Frame, Slot } from "./machine.ts";
 import { type DefinitionEntity, define, lookup } from "./scope.ts";
 
-/** An operator value that came from a definition or LAMBDA: it can also be entered as an action. */
+/**
+ * An operator value made from a definition or a LAMBDA. `enter` builds a call frame, so that its body can also run as
+ * an action.
+ */
 export type Closure = OperatorValue & {
   readonly enter: (args: readonly Slot[]) => { readonly definition: DefinitionEntity; readonly frame: Frame };
 };
 
-/** A native's argument is a value; a LAMBDA or the name of an operator becomes an operator value. */
+/**
+ * Compiles an argument of a native operator to a value. A LAMBDA or the name of an operator becomes an operator value.
+ */
 export function compileNativeArgument(c: Compiler, arg: Node, place: Place): Evaluate {
   const operator = namesOperator(c, arg, place);
   return operator === undefined ? compile(c, arg, place) : (frame) => operator(frame) as Value;
@@ -36,7 +44,7 @@ function isInfixBuiltin(name: string): boolean {
   return ["\\cup", "\\cap", "\\", "=", "#", "\\in", "\\notin", "\\subseteq", "=>", "<=>", "/\\", "\\/"].includes(name);
 }
 
-/** An argument for a parameter that is an operator of the given arity. */
+/** Compiles an argument for a parameter that expects an operator of the given arity. */
 export function compileOperator(c: Compiler, arg: Node, arity: number, place: Place): (frame: Frame) => Slot {
   if (arg.kind !== "apply" && arg.kind !== "lambda")
     throw new TlaError("resolve", "expected an operator as this argument", arg.span);

@@ -1,4 +1,4 @@
-/** Quantifiers, CHOOSE, set filters and maps: everything that binds variables to the elements of sets. */
+/** Compiles quantifiers, CHOOSE, set filters and set maps, which all bind variables to the elements of sets. */
 import { failAt, type Span } from "../errors.ts";
 import type { Bound, NodeOf, Pattern } from "../syntax/ast.ts";
 import { isEndless, visit } from "../values/lazy.ts";
@@ -9,10 +9,13 @@ import { compile, compileTest } from "./expressions.ts";
 import type { Evaluate, Frame } from "./machine.ts";
 import { childScope, reserve, type Scope } from "./scope.ts";
 
-/** Puts one element into the slots of a pattern. */
+/** Binds one set element to a bound variable's slot, or unpacks it into the slots of a tuple pattern. */
 export type Bind = (frame: Frame, value: Value) => void;
 
-/** Gives a pattern slots in the place's layout and names in the scope; `span` is where its set stands. */
+/**
+ * Allocates frame slots for a pattern's variables, and adds their names to `scope`. `span` locates the pattern's set,
+ * for errors.
+ */
 export function bindPattern(c: Compiler, pattern: Pattern, span: Span, scope: Scope, place: Place): Bind {
   const { layout } = place;
   const slots = pattern.names.map((name) => {
@@ -37,7 +40,10 @@ export function bindPattern(c: Compiler, pattern: Pattern, span: Span, scope: Sc
 
 export type Binder = { readonly set: Evaluate; readonly bind: Bind; readonly bound: Bound };
 
-/** One binder for each bound variable, in order; sets are evaluated outside the new scope. */
+/**
+ * Compiles the bounds of a quantifier into one binder per pattern, in order. The sets cannot refer to the new
+ * variables.
+ */
 export function openBounds(c: Compiler, bounds: readonly Bound[], place: Place): { place: Place; binders: Binder[] } {
   const scope = childScope(place.scope);
   const binders: Binder[] = [];
@@ -49,7 +55,7 @@ export function openBounds(c: Compiler, bounds: readonly Bound[], place: Place):
   return { place: { ...place, scope }, binders };
 }
 
-/** Calls `stop` for every combination of elements until it returns true. */
+/** Binds each combination of elements in turn and calls `stop`, until it returns true. Returns whether it did. */
 export function eachBinding(c: Compiler, binders: readonly Binder[], frame: Frame, stop: () => boolean): boolean {
   const sets = new Array<Value>(binders.length);
   for (let i = 0; i < binders.length; i++) sets[i] = binders[i]!.set(frame);
@@ -72,7 +78,10 @@ function bindFrom(
   });
 }
 
-/** Visits the elements; errors about the set itself get the place of the bound. */
+/**
+ * Calls `stop` for each element of a set until it returns true. An error without a location gets that of the bound's
+ * set.
+ */
 export function visitLocated(c: Compiler, set: Value, bound: Bound, stop: (value: Value) => boolean): boolean {
   if (typeof set === "object" && set.kind === "set") {
     const { elements } = set;
@@ -163,13 +172,16 @@ export function compileFilter(c: Compiler, node: NodeOf<"filter">, place: Place)
   };
 }
 
-/** Sets whose elements are made one by one: filtering them waits, since often only membership is asked. */
+/**
+ * True for kinds of lazy sets that are expensive to enumerate. A filter on them stays lazy, since often only membership
+ * is tested.
+ */
 function isLarge(base: Value): boolean {
   if (typeof base !== "object") return false;
   return base.kind === "powerset" || base.kind === "fcnSet" || base.kind === "recordSet" || base.kind === "filter";
 }
 
-/** `e \in {x \in S : p}` without making the set. */
+/** Compiles the test `e \in {x \in S : p}` without building the filtered set. */
 export function compileMemberOfFilter(
   c: Compiler,
   node: NodeOf<"filter">,

@@ -1,8 +1,8 @@
 /**
- * Names and what they stand for.
+ * Scopes, and the entities to which names resolve.
  *
- * A layout describes the frames of one operator: how many slots, and which layout encloses it. Definitions know the
- * layout their frame hangs on, so that a call can find the right enclosing frame.
+ * A layout describes the frames of one operator: the number of slots, and the enclosing layout. Each definition records
+ * its enclosing layout (`up`), so that a call can find the right enclosing frame.
  */
 import type { Span } from "../errors.ts";
 import type { Native } from "../modules/native.ts";
@@ -15,9 +15,9 @@ export type Layout = { readonly up: Layout | undefined; size: number };
 export type Scope = {
   readonly names: Map<string, Entity>;
   readonly parent: Scope | undefined;
-  /** Set for the scope of a module: its LOCAL names, which are not seen from outside. */
+  /** Only in a module's scope: its LOCAL names, which other modules cannot see. */
   readonly hidden?: Set<string>;
-  /** Set for the scope of a module: adds what an INSTANCE makes visible. */
+  /** Only in a module's scope: adds the names of an INSTANCE to the given scope. */
   readonly instantiate?: (scope: Scope, unit: InstanceUnit) => void;
 };
 
@@ -32,16 +32,16 @@ export type ConstantEntity = {
 };
 export type VariableEntity = { readonly kind: "variable"; readonly name: string; readonly index: number };
 
-/** What a definition compiles to; made at first use. */
+/** The compiled forms of a definition, which are created at first use. */
 export type Code = {
   readonly layout: Layout;
-  /** Whether the result depends on the arguments alone: see constant-operators.ts. */
+  /** True if the definition's result depends only on its arguments (see constant-operators.ts). */
   readonly isConstant?: boolean;
   evaluate: Evaluate;
   readonly action: { init: Action | undefined; next: Action | undefined };
-  /** The same, with the definition's disjuncts labelled as actions of their own. */
+  /** The body compiled as an action in which each disjunct gets its own action label. */
   readonly labelled: { init: Action | undefined; next: Action | undefined };
-  /** True while an action of it is being made: a recursive use must wait. */
+  /** True while the body is being compiled as an action. A recursive use must then look the action up at run time. */
   isPending: boolean;
 };
 export type DefinitionEntity = {
@@ -49,7 +49,7 @@ export type DefinitionEntity = {
   readonly name: string;
   readonly params: readonly Param[];
   readonly body: Node;
-  /** Set for `f[x \in S] == e`: body is e. */
+  /** The bounds of a function definition `f[x \in S] == e`, whose `body` is e. Undefined for an operator. */
   readonly bounds: readonly Bound[] | undefined;
   readonly scope: Scope;
   readonly up: Layout | undefined;
@@ -62,7 +62,8 @@ export type DefinitionEntity = {
   level: number | undefined;
   isImpure: boolean | undefined;
   /**
-   * Given for a variable of an instantiated module: inside ENABLED its prime is a value of its own, see `virtualIndex`.
+   * True if this definition is the expression substituted for a variable of an instantiated module. Inside ENABLED, its
+   * primed form has its own value (see `virtualIndex`).
    */
   standsForVariable: boolean;
   virtual: number | undefined;
@@ -78,7 +79,7 @@ export type InstanceEntity = {
   readonly kind: "instance";
   readonly name: string;
   readonly params: readonly Param[];
-  /** The frames that hold the instance's arguments; undefined when it has none. */
+  /** The layout of the frames that hold the instance's arguments. Undefined if it has no parameters. */
   readonly layout: Layout | undefined;
   readonly up: Layout | undefined;
   readonly names: () => Scope;
@@ -91,10 +92,10 @@ export type SlotEntity = {
   readonly layout: Layout;
   readonly slot: number;
   readonly arity: number;
-  /** The level of what the name stands for, where that is known to be above constant; see levels.ts. */
+  /** The TLA+ level of the parameter's argument, if it is known. By default it counts as constant (see levels.ts). */
   level?: number;
 };
-/** A LET definition without parameters, kept in a slot once evaluated. */
+/** A LET definition without parameters. Its value is cached in a frame slot. */
 export type LetEntity = {
   readonly kind: "let";
   readonly name: string;
@@ -124,13 +125,16 @@ export function lookup(scope: Scope, name: string): Entity | undefined {
   return undefined;
 }
 
-/** What a name means behind `I!`: only what the module of the instance has and does not keep to itself. */
+/** Looks up the name after `I!` in the instance's scope. It ignores LOCAL names and enclosing scopes. */
 export function lookupBehind(scope: Scope, name: string): Entity | undefined {
   const found = scope.hidden?.has(name) === true ? undefined : scope.names.get(name);
   return found && follow(found);
 }
 
-/** What the configuration put in an entity's place. */
+/**
+ * Follows the configuration's overrides (`Name <- Other`), and returns the entity that replaces this one, or the entity
+ * itself.
+ */
 export function follow(entity: Entity): Entity {
   let at = entity;
   while ((at.kind === "constant" || at.kind === "definition" || at.kind === "native") && at.override !== undefined)

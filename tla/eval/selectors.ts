@@ -1,9 +1,9 @@
 /**
- * Parts of a definition by name (TLA+2): `Def!:` is its right side, `Def!2` an operand, `Def!G(x)` a definition of its
- * LET, `Def!lab(x)` what a label names; `Def(a)!2!G(b)` and the like go on from there.
+ * Resolves subexpression names (TLA+2). `Def!:` is the definition's right side, `Def!2` an operand, `Def!G(x)` a
+ * definition in its LET, and `Def!lab(x)` a labelled expression. Selectors can be chained, as in `Def(a)!2!G(b)`.
  *
- * A part becomes a definition of its own: its parameters are those of the definition and what was bound on the way, its
- * body is the part inside the LETs that stand around it.
+ * The selected part becomes a new definition. Its parameters are those of the original and of the selectors, and its
+ * body is the part wrapped in its enclosing LETs.
  */
 import { TlaError } from "../errors.ts";
 import type { InstancePrefix, Node, NodeOf, Param, Unit } from "../syntax/ast.ts";
@@ -12,7 +12,10 @@ import { define, type DefinitionEntity, lookup, type Scope } from "./scope.ts";
 
 export type SelectedCall = { readonly definition: DefinitionEntity; readonly node: NodeOf<"apply"> };
 
-/** Where the walk stands: the part so far, the LETs around it, the parameters and their arguments. */
+/**
+ * The result of the selectors applied so far: the selected expression, its enclosing LETs, and the parameters with
+ * their arguments.
+ */
 type At = {
   readonly body: Node;
   readonly lets: readonly (readonly Unit[])[];
@@ -20,7 +23,10 @@ type At = {
   readonly args: readonly Node[];
 };
 
-/** The call that a name with selectors stands for; undefined if it has none. Throws TlaError (resolve). */
+/**
+ * Converts a name with subexpression selectors into a call of a new definition. Undefined if it has no selectors.
+ * Throws TlaError (resolve).
+ */
 export function selectedCall(node: NodeOf<"apply">, scope: Scope): SelectedCall | undefined {
   const [first, ...rest] = node.prefix;
   if (first === undefined) return undefined;
@@ -81,7 +87,8 @@ function select(at: At, step: InstancePrefix, node: Node, path: string): At {
 function operand(at: At, index: number, node: Node, path: string): At {
   const { body } = at;
   if (body.kind === "let" && index === 1) return { ...at, body: body.body, lets: [...at.lets, body.units] };
-  // What is bound by a quantifier has no meaning outside of it, so only parts that bind nothing are numbered here.
+  // Operands can be selected by number only in expressions that bind no variables, since those would be unbound in the
+  // result.
   const open = [
     "apply",
     "and",
@@ -103,7 +110,7 @@ function operand(at: At, index: number, node: Node, path: string): At {
 
 type LabelTarget = { readonly node: Node; readonly lets: readonly (readonly Unit[])[] };
 
-/** The expression with a label, not looking into other labelled ones. */
+/** Finds the subexpression with the label `name`. It does not search inside expressions that have another label. */
 function labelled(node: Node, name: string, lets: readonly (readonly Unit[])[]): LabelTarget | undefined {
   if (node.label?.name === name) return { node, lets };
   const inside = node.kind === "let" ? [...lets, node.units] : lets;

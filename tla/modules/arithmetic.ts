@@ -1,4 +1,4 @@
-/** Naturals, Integers, Reals (integers only) and Bitwise. */
+/** The built-in TLA+ modules Naturals, Integers, Reals (integers only) and Bitwise. */
 import { fail } from "../errors.ts";
 import { interval, power } from "../values/lazy.ts";
 import { showValue } from "../values/print.ts";
@@ -17,20 +17,20 @@ export function divide(a: number, b: number): number {
   return b === 0 ? fail("\\div by zero") : Math.floor(a / b);
 }
 
-/** TLA+'s modulus: never negative, for a positive divisor. */
+/** Implements TLA+'s `%`. The result is never negative, and the divisor must be positive. */
 export function modulo(a: number, b: number): number {
   if (b <= 0) return fail(`% needs a positive divisor, found ${b}`);
   const rest = a % b;
   return rest < 0 ? rest + b : rest + 0;
 }
 
-/** TLC's power: no fractions, and nothing for 0 to the power of 0. */
+/** Implements `^` as TLC does: a negative exponent and 0^0 are errors. */
 function raise(base: number, exponent: number): number {
   if (exponent < 0) return fail(`${base}^${exponent}: the exponent of ^ must not be negative`);
   return base === 0 && exponent === 0 ? fail("0^0 is undefined") : power(base, exponent);
 }
 
-/** By bits, of numbers of any size: JavaScript's own operators cut at 32 bits. */
+/** Defines a bitwise operator. It computes with BigInt, because operators on numbers truncate to 32 bits. */
 function bitwise(name: string, compute: (a: bigint, b: bigint) => bigint): Native {
   return arithmetic(name, (a, b) => Number(compute(BigInt(a), BigInt(b))));
 }

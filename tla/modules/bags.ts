@@ -1,4 +1,4 @@
-/** The operators of Bags that sum over a bag or build a set of bags. */
+/** Native implementations of the operators of the Bags module that sum over a bag or build a set of bags. */
 import type { Machine } from "../eval/machine.ts";
 import { enumerate, interval } from "../values/lazy.ts";
 import type { Value } from "../values/types.ts";
@@ -11,7 +11,7 @@ function entriesOf(m: Machine, bag: Value | undefined, operator: string): Entry[
   return domain.elements.map((element, i) => [element, asNumber(values[i], operator)]);
 }
 
-/** Adds up the copies of equal elements, which must be in normal form. */
+/** Builds a bag from [element, copies] pairs, adding the counts of equal elements. The elements must be normalised. */
 function bagOf(m: Machine, entries: readonly Entry[], operator: string): Value {
   const sums = new Map<Value, number>();
   for (const [element, copies] of entries) sums.set(element, integer((sums.get(element) ?? 0) + copies, operator));

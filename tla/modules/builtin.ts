@@ -1,5 +1,6 @@
 /**
- * All modules the engine brings along. A specification's own file of the same name is used only for the community's.
+ * The registry of all built-in TLA+ modules. A user's file of the same name overrides a community module, but never a
+ * standard one.
  */
 import { arithmeticModules } from "./arithmetic.ts";
 import { bagNatives } from "./bags.ts";
@@ -11,7 +12,7 @@ import { structureTexts } from "./structures.ts";
 import { libraryTexts } from "./texts.ts";
 import { tlcModules } from "./tlc.ts";
 
-/** The natives that a library module has next to its TLA+ text. */
+/** For each built-in module that is written in TLA+, the operators that are implemented in TypeScript instead. */
 const nativesOf: Readonly<Record<string, Readonly<Record<string, Native>>>> = {
   Bags: bagNatives,
   Functions: { ...pick(["FoldFunction", "FoldFunctionOnSet"]), ...mappingNatives },
@@ -34,7 +35,7 @@ function pick(names: readonly string[]): Record<string, Native> {
   return Object.fromEntries(names.map((name) => [name, collectionNatives[name]!]));
 }
 
-/** The language's own modules, which a file of the same name cannot replace. */
+/** The standard TLA+ modules, which a user's file of the same name cannot replace. */
 export const standardModules: ReadonlySet<string> = new Set([
   "Naturals",
   "Integers",

@@ -1,4 +1,4 @@
-/** Sequences, FiniteSets and the natives behind the community's collection modules. */
+/** The built-in modules Sequences and FiniteSets, and the native operators of the community modules for collections. */
 import { fail } from "../errors.ts";
 import type { Machine } from "../eval/machine.ts";
 import { isFiniteSet } from "../values/finiteness.ts";
@@ -113,7 +113,7 @@ function foldSequence(
 
 function sorted(m: Machine, items: readonly Value[], before: Value | undefined): Value {
   const less = asOperator(before, "sorting");
-  // Insertion keeps equal elements in the set's order and asks for no more than a strict order.
+  // Insertion sort is stable, and requires only a strict order from the comparison.
   const result: Value[] = [];
   for (const item of items) {
     let at = result.length;

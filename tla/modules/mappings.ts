@@ -11,7 +11,7 @@ const INJECTION: MappingKind = { isInjective: true, isSurjective: false };
 const SURJECTION: MappingKind = { isInjective: false, isSurjective: true };
 export const BIJECTION: MappingKind = { isInjective: true, isSurjective: true };
 
-/** The functions of this kind in [domain -> range]. */
+/** Returns the lazy set of the injections, surjections or bijections (by `kind`) in [domain -> range]. */
 export function mappings(m: Machine, kind: MappingKind, domain: Value, range: Value): LazySet {
   const { u } = m;
   const test = (value: Value): boolean => {
@@ -43,7 +43,10 @@ function exists(kind: MappingKind, domainSize: number, rangeSize: number): boole
   return domainSize === 0 || rangeSize > 0;
 }
 
-/** Backtracks in the order of the function set, and enters no branch that has no solution. */
+/**
+ * Enumerates the injections, surjections or bijections by backtracking, in the order of [domain -> range]. It skips
+ * branches without a solution.
+ */
 function visitMappings(
   u: Universe,
   kind: MappingKind,
@@ -97,7 +100,7 @@ function existenceOf(kind: MappingKind): Native {
 
 export const mappingNatives: Readonly<Record<string, Native>> = {
   IsInjective: pure(1, (m, args) => isInjective(m.u, asFunction(m, args[0], "IsInjective"))),
-  // Of several arguments with one value the first wins, as with CHOOSE.
+  // If several arguments map to the same value, the inverse uses the first, as CHOOSE would.
   AntiFunction: pure(1, (m, args) => {
     const { domain, values } = asFunction(m, args[0], "AntiFunction");
     return m.u.fcnOf(values.map((value, i) => [value, domain.elements[i]!]));

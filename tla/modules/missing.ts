@@ -1,10 +1,11 @@
 /**
- * What the community's libraries have and this engine has not: such a name is refused by name, never guessed at.
+ * Lists the operators and modules of the TLA+ libraries that this engine lacks, so that their use gets a specific error
+ * message.
  *
- * A specification may bring its own copy of such a module, next to it or in a folder of --library.
+ * A specification may supply its own copy of such a module, in its folder or in a folder of --library.
  */
 
-/** By module, the operators that are missing from it. docs/simulation/tla.md lists them too. */
+/** The operators that each built-in module lacks. docs/simulation/tla.md lists them too. */
 export const missingOperators: Readonly<Record<string, readonly string[]>> = {
   TLC: ["JavaTime"],
   TLCExt: ["AssertError", "CounterExample", "PickSuccessor", "TLCDefer", "TLCEvalDefinition", "TLCFP", "ToTrace"],
@@ -40,7 +41,7 @@ export const missingOperators: Readonly<Record<string, readonly string[]>> = {
   SVG: ["NodeOfRingNetwork", "NodesOfDirectedMultiGraph", "PointOnLine"],
 };
 
-/** Modules of the community that are missing as a whole. */
+/** The community modules that are not built in at all. */
 export const missingModules: readonly string[] = [
   "CBOR",
   "CSV",
@@ -53,7 +54,10 @@ export const missingModules: readonly string[] = [
   "Toolbox",
 ];
 
-/** Where a missing operator belongs, as the end of a message; "" for a name that no library knows. */
+/**
+ * Returns a hint to append to an "unknown name" error, saying which module defines the operator. Empty if there is no
+ * hint.
+ */
 export function whereMissing(name: string): string {
   if (name === "Assert" || name === "PrintT") return ": add TLC to EXTENDS (PlusCal's assert and print need it)";
   if (["Head", "Tail", "\\o"].includes(name)) return ": add Sequences to EXTENDS (PlusCal's procedures need it)";

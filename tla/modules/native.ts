@@ -1,4 +1,7 @@
-/** The shape of modules built into the engine: operators in TypeScript, and further definitions as TLA+ text. */
+/**
+ * Types and argument helpers for built-in modules, which consist of native operators (in TypeScript) and definitions in
+ * TLA+ text.
+ */
 import { fail } from "../errors.ts";
 import type { Machine } from "../eval/machine.ts";
 import type { Node } from "../syntax/ast.ts";
@@ -9,16 +12,20 @@ import type { FcnValue, OperatorValue, Value } from "../values/types.ts";
 export type Native = {
   readonly arity: number;
   /**
-   * Whether the value depends on more than the arguments (registers, the level, chance): such calls are not constant.
+   * True if the result depends on more than the arguments (registers, the search level, randomness), so that calls are
+   * not constant.
    */
   readonly isImpure: boolean;
   readonly run: (m: Machine, args: readonly Value[]) => Value;
-  /** Refuses arguments that are known to be wrong as they are written. Throws TlaError (resolve). */
+  /** Validates the argument expressions at compile time. Throws TlaError (resolve). */
   readonly demand?: (args: readonly Node[]) => void;
 };
 export type BuiltinModule = {
   readonly natives: Readonly<Record<string, Native>>;
-  /** A whole module; its natives replace definitions of the same name. */
+  /**
+   * The module's TLA+ source, with its header and footer. `natives` supplies the operators that are written in
+   * TypeScript.
+   */
   readonly text: string;
 };
 
@@ -52,7 +59,7 @@ export function asBoolean(value: Value | undefined, operator: string): boolean {
     : fail(`${operator} needs TRUE or FALSE, found ${value === undefined ? "nothing" : showValue(value)}`);
 }
 
-/** The items of a sequence. */
+/** Returns the items of a TLA+ sequence. Throws an evaluation error that names `operator` for any other value. */
 export function asSequence(m: Machine, value: Value | undefined, operator: string): readonly Value[] {
   return asTuple(m, value, operator).values;
 }
@@ -73,7 +80,7 @@ export function elementsOf(m: Machine, value: Value | undefined): readonly Value
   return enumerate(m.u, value ?? m.u.emptySet).elements;
 }
 
-/** An integer result; beyond 2^53 it would silently lose digits, so that is an error. */
+/** Returns the integer result of `operator`. Throws if it is beyond 2^53, where it would silently lose digits. */
 export function integer(value: number, operator: string): number {
   return Number.isSafeInteger(value)
     ? value + 0

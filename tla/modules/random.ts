@@ -1,4 +1,7 @@
-/** Randomization and RandomElement. They draw positions, so they sample sets that are too large to enumerate. */
+/**
+ * Implements the Randomization module and RandomElement. They draw indices, so they can sample sets that are too large
+ * to enumerate.
+ */
 import { fail } from "../errors.ts";
 import { drawBelow, type Machine } from "../eval/machine.ts";
 import { indexSet } from "../values/indexing.ts";
@@ -10,7 +13,7 @@ const PROBABILITY_STEPS = 1_000_000;
 
 function drawIndex(m: Machine, count: bigint): bigint {
   if (count <= SET_SIZE_MAX) return BigInt(drawBelow(m, Number(count)));
-  // 32 bits more than the count has make the bias of the remainder negligible.
+  // Draw 32 more bits than `count` has, which makes the modulo bias negligible.
   const bits = count.toString(16).length * 4 + 32;
   let drawn = 0n;
   for (let i = 0; i < bits; i += WORD_BITS) drawn = (drawn << BigInt(WORD_BITS)) | BigInt(drawBelow(m, 1 << WORD_BITS));
@@ -22,13 +25,14 @@ export function randomElement(m: Machine, set: Value): Value {
   return count === 0n ? fail("RandomElement of the empty set") : at(drawIndex(m, count));
 }
 
-/** The whole set if it has no more than `size` elements. */
+/** Returns a random subset with `size` elements, or the whole set if it has no more than that. */
 function randomSubset(m: Machine, size: number, set: Value): Value {
   const { count, at } = indexSet(m.u, set);
   if (size > SET_SIZE_MAX && count > SET_SIZE_MAX) return fail(`RandomSubset takes at most ${SET_SIZE_MAX} elements`);
   const taken: bigint[] = [];
   while (taken.length < size && taken.length < count) {
-    // The draw is a position among the elements not yet taken; the search counts the taken ones before it.
+    // Draw a position among the elements not yet taken. The binary search then counts the taken elements before that
+    // position.
     const drawn = drawIndex(m, count - BigInt(taken.length));
     let low = 0;
     let high = taken.length;

@@ -1,4 +1,7 @@
-/** The operators of FiniteSetsExt and UndirectedGraphs whose definitions in TLA+ are too slow to evaluate. */
+/**
+ * Native implementations of the operators of FiniteSetsExt and UndirectedGraphs whose TLA+ definitions are too slow to
+ * evaluate.
+ */
 import { fail } from "../errors.ts";
 import type { Machine } from "../eval/machine.ts";
 import { subsetsOfSize } from "../values/indexing.ts";
@@ -11,7 +14,7 @@ function extreme(m: Machine, set: Value, operator: "Min" | "Max"): number {
     return operator === "Min" ? set.low : set.high;
   const elements = elementsOf(m, set);
   if (elements.length === 0) return fail(`${operator} of the empty set`);
-  // The elements are sorted, and whatever is not a number comes last.
+  // The elements are sorted with non-numbers last, so checking the last element checks them all.
   const last = asNumber(elements.at(-1), operator);
   return operator === "Min" ? asNumber(elements[0], operator) : last;
 }

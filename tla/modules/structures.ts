@@ -3,7 +3,10 @@
  * arguments are those of tlaplus/CommunityModules; the definitions are our own.
  */
 
-/** Not a bug: as in the community's module, the folds start each element at `base`, and ignore `choose`. */
+/**
+ * The BagsExt module. Not a bug: as in the community's version, its folds start each element at `base`, and ignore
+ * `choose`.
+ */
 const bagsExt = String.raw`
 LOCAL INSTANCE Bags
 LOCAL INSTANCE FiniteSetsExt
@@ -17,7 +20,10 @@ FoldBag(op(_, _), base, B) == MapThenFoldBag(op, base, LAMBDA x : x, Choose, B)
 SumBag(B) == MapThenSumSet(LAMBDA x : x * B[x], DOMAIN B)
 ProductBag(B) == FoldSet(LAMBDA x, product : product * x^B[x], 1, DOMAIN B)`;
 
-/** Each is defined for a function R on pairs, and with the suffix "Under" for an operator. */
+/**
+ * TLA+ definitions of properties of relations. Each takes a function R on pairs, and has a variant with the suffix
+ * "Under" that takes an operator.
+ */
 const relationProperties = Object.entries({
   IsReflexive: String.raw`\A a \in S : R[a, a]`,
   IsIrreflexive: String.raw`~\E a \in S : R[a, a]`,
@@ -33,7 +39,10 @@ const relationProperties = Object.entries({
   ([name, body]) => `${name}(R, S) == ${body}\n${name}Under(op(_, _), S) == ${name}([a, b \\in S |-> op(a, b)], S)`,
 );
 
-/** All that zero or more applications of `next`, which maps a set to a set, reach from `start`. */
+/**
+ * A TLA+ helper that computes all elements reachable from the set `start` by zero or more applications of `next`, which
+ * maps sets to sets.
+ */
 const reach = String.raw`
 LOCAL Reach(next(_), start) ==
   LET RECURSIVE grow(_, _)
@@ -106,7 +115,10 @@ Half(p) == Lowest(p.num, 2 * p.den)
 Add(p, q) == LET d == IF p.den > q.den THEN p.den ELSE q.den IN Lowest(p.num * (d \div p.den) + q.num * (d \div q.den), d)
 PrettyPrint(p) == ToString(p.num) \o (IF p \in {Zero, One} THEN "" ELSE "/" \o ToString(p.den))`;
 
-/** An event's clock has a larger sum than that of any event before it, so sorting by the sum gives a causal order. */
+/**
+ * The VectorClocks module. An event's clock has a larger sum than that of any causally earlier event, so sorting by the
+ * sum gives a causal order.
+ */
 const vectorClocks = String.raw`
 EXTENDS Naturals, Sequences, Functions
 LOCAL INSTANCE TLC

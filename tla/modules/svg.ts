@@ -1,11 +1,14 @@
-/** SVG elements as text: records with a name, attributes, children and a text inside. */
+/** Serializes the elements of the SVG module, which are records with a name, attributes, children and inner text. */
 import type { Machine } from "../eval/machine.ts";
 import type { Value } from "../values/types.ts";
 import { asFunction, asSequence, asString } from "./native.ts";
 
 const OPERATOR = "SVGElemToString";
 
-/** `<name key="value">text<child></child></name>`, attributes in the order of their keys, with "-" for "_". */
+/**
+ * Formats an element as `<name key="value">text<child></child></name>`. Attributes are in the order of their keys, with
+ * "_" replaced by "-".
+ */
 export function svgText(m: Machine, element: Value): string {
   const fields = asFunction(m, element, OPERATOR);
   const field = (name: string): Value => m.u.apply(fields, m.u.string(name));

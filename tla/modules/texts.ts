@@ -1,9 +1,10 @@
 /**
- * Library modules written in TLA+: Bags and the community's Functions, FiniteSetsExt, SequencesExt, Folds, graphs, SVG.
+ * Built-in modules that are written in TLA+: Bags, and the community modules Functions, FiniteSetsExt, SequencesExt,
+ * Folds, UndirectedGraphs and SVG.
  *
- * Own definitions of the operators those libraries promise (names, arities and order of arguments as in
- * tlaplus/CommunityModules; what is not here is in missing.ts); those that would be slow as text are natives. Modules of the
- * proof system have no operators that a checker evaluates.
+ * The definitions are our own, with the names, arities and argument order of tlaplus/CommunityModules. missing.ts lists
+ * the omitted operators. Operators that would be slow in TLA+ are native. The proof system's modules are empty, because
+ * a model checker evaluates nothing in them.
  */
 
 const bags = String.raw`

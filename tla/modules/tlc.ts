@@ -1,4 +1,7 @@
-/** TLC, TLCExt, Json and IOUtils: the operators that reach outside the specification. */
+/**
+ * The built-in modules TLC, TLCExt, Json and IOUtils, whose operators access the checker's state, files and the
+ * environment.
+ */
 import { fail, TlaError } from "../errors.ts";
 import type { Machine } from "../eval/machine.ts";
 import type { Node } from "../syntax/ast.ts";
@@ -20,7 +23,7 @@ import {
   pure,
 } from "./native.ts";
 
-/** Larger sets of permutations stay lazy. */
+/** `Permutations(S)` is enumerated at once if S has at most this many elements, and otherwise stays a lazy set. */
 const PERMUTED_EAGERLY_MAX = 10;
 
 function permutations(m: Machine, set: Value): Value {
@@ -49,10 +52,11 @@ function overlay(m: Machine, left: Value, right: Value): Value {
 }
 
 /**
- * What TLCGet answers to a name. Names that TLC knows and that are not here are refused before anything is evaluated.
+ * The string keys that TLCGet supports, with their implementations. Any other literal key is rejected before
+ * evaluation.
  */
 const named: Readonly<Record<string, (m: Machine) => Value>> = {
-  // Under a prime it is the next state that is looked at.
+  // Under a prime (`current` is `next`), the level is that of the next state.
   level: (m) => (m.level > 0 && m.current === m.next ? m.level + 1 : m.level),
   distinct: (m) => m.figures().distinct,
   generated: (m) => m.figures().generated,
@@ -65,9 +69,9 @@ const named: Readonly<Record<string, (m: Machine) => Value>> = {
     return m.u.record({ distinct, generated, queue, diameter, ...(duration === undefined ? {} : { duration }) });
   },
   config: (m) => m.u.record({ mode: m.u.string(m.mode), worker: 1, deadlock: m.isDeadlockChecked }),
-  // For each register the values that the workers gave it; there is one worker.
+  // Maps each register to a tuple of its values in all workers. This engine has one worker.
   all: (m) => m.u.fcnOf([...m.registers].map(([key, value]) => [key, m.u.tuple([value])] as const)),
-  // Action composition is always on here.
+  // TLC's switch for action composition (`\cdot`), which is always enabled in this engine.
   "-Dtlc2.tool.impl.Tool.cdot": (m) => m.u.string("true"),
 };
 
@@ -85,14 +89,14 @@ function noFigure(name: string): string {
   return `TLCGet(${JSON.stringify(name)}): this key is not supported (the keys are ${Object.keys(named).slice(0, -1).join(", ")})`;
 }
 
-/** Refuses a name that is written out, before anything is evaluated. */
+/** Rejects an unsupported string literal as the key of TLCGet at compile time. */
 function demandFigure(args: readonly Node[]): void {
   const [key] = args;
   if (key?.kind === "string" && !Object.hasOwn(named, key.value))
     throw new TlaError("resolve", noFigure(key.value), key.span);
 }
 
-/** The states up to the one in `current`, as records. */
+/** Implements TLCExt!Trace: the sequence of states up to the current one, as records. */
 function behaviour(m: Machine): Value {
   const states = m.trace?.() ?? fail("Trace is available only while a behaviour is being checked");
   const { names } = m;
@@ -134,12 +138,12 @@ function assert(condition: Value, message: Value): Value {
   throw error;
 }
 
-/** The text of a value: strings without quotes at the top, as TLC's ToString gives. */
+/** Formats a value as text. A string is returned without quotes, unless it is nested in another value. */
 function textOf(value: Value): string {
   return typeof value === "object" && value.kind === "string" ? value.text : showValue(value);
 }
 
-/** A value as JSON data: functions on strings are objects, sequences and sets are arrays. */
+/** Converts a TLA+ value to JSON data. Sequences and sets become arrays, and other functions become objects. */
 export function toJson(m: Machine, value: Value): unknown {
   const normal = m.u.normalise(value);
   if (typeof normal !== "object") return normal;
@@ -184,7 +188,7 @@ function toJsonArray(m: Machine, value: Value): unknown {
   return Array.isArray(data) ? data : fail(`ToJsonArray needs a sequence or a set, found ${showValue(value)}`);
 }
 
-/** As in TLC, the items of a sequence get keys from 0. */
+/** Implements ToJsonObject. As in TLC, the items of a sequence get keys that start at 0. */
 function toJsonObject(m: Machine, value: Value): unknown {
   return { ...(toJson(m, asFunction(m, value, "ToJsonObject")) as object) };
 }
@@ -193,7 +197,10 @@ function print(m: Machine, ...values: readonly Value[]): void {
   m.surroundings.print(values.map((value) => showValue(m.u.normalise(value))).join("  "));
 }
 
-/** An error where it is evaluated, not before: invariants mention it in the arm that tells of a violation. */
+/**
+ * Implements the operators that write files, which are unsupported. It fails only when evaluated, because invariants
+ * often use them in the branch that reports a violation.
+ */
 const refuseWriting: Native = impure(2, (_m, args) =>
   fail(`${showValue(args[0]!)} is not written: this engine reads files but writes none`),
 );

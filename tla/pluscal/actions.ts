@@ -1,4 +1,7 @@
-/** One action for each label: the statements from that label to the next, as a formula over primed variables. */
+/**
+ * Translates PlusCal statements to one TLA+ action per label. Each action covers the statements from its label to the
+ * next.
+ */
 import type { Span } from "../errors.ts";
 import type { ExceptUpdate, Node } from "../syntax/ast.ts";
 import {
@@ -19,19 +22,19 @@ import { apply, definition, plainName, quote, rewrite, tla } from "./nodes.ts";
 export type Context = {
   readonly names: Names;
   readonly routines: readonly Routine[];
-  /** All variables of the translation. */
+  /** The names of all TLA+ variables of the translation. */
   readonly variables: readonly string[];
   readonly hasPc: boolean;
   readonly routine: Routine;
-  /** The executing process; undefined in an algorithm without processes. */
+  /** The expression for the executing process's identifier. Undefined in an algorithm without processes. */
   readonly self: Node | undefined;
 };
 export type LabelAction = { readonly label: Label; readonly body: Node };
 
-/** One path through a step: its conjuncts so far, and the variables that they assign. */
+/** One control-flow path through a PlusCal step: its conjuncts so far, and the variables that they assign. */
 type Path = { readonly items: Node[]; readonly assigned: Set<string> };
 type Update = ExceptUpdate & { readonly variable: Variable; readonly span: Span };
-/** The label at which control continues after a block; undefined if the step goes on there. */
+/** The label to jump to at the end of a block. Undefined if the same step continues after the block. */
 type Exit = string | undefined;
 
 export const DEFAULT_VALUE = "defaultInitValue";
@@ -55,7 +58,7 @@ export function actionsOf(c: Context): LabelAction[] {
   return actions;
 }
 
-/** An expression of the algorithm in TLA+. A variable that the step has assigned stands for its new value. */
+/** Translates a PlusCal expression to TLA+. Variables in `assigned`, which this step has already set, are primed. */
 export function expression<T>(c: Context, tree: T, assigned?: ReadonlySet<string>): T {
   return rewrite(tree, (node) => {
     const name = plainName(node);
@@ -78,13 +81,16 @@ function read(c: Context, { name, isPerProcess }: Variable, span: Span, assigned
   return isPerProcess ? tla(span)`${whole}[${c.self!}]` : whole;
 }
 
-/** Where control goes from the end of statement `i`, or of the blocks inside it. */
+/**
+ * Returns the label at which control continues after statement `i` or its inner blocks. Undefined if the next statement
+ * has no label.
+ */
 function exitOf(c: Context, block: Block, i: number, exit: Exit): Exit {
   const next = block[i]!.kind === "while" ? block[i] : block[i + 1];
   return next === undefined ? exit : next.label && c.names.of(next.label);
 }
 
-/** The path's formula, in which those of `variables` that it does not assign are unchanged. */
+/** Returns the conjunction for a path, with UNCHANGED for each of `variables` that the path does not assign. */
 function close({ items, assigned }: Path, variables: readonly string[], span: Span): Node {
   const rest = variables.filter((name) => !assigned.has(name)).map((name) => apply(span, name));
   if (rest.length > 0)
@@ -94,7 +100,10 @@ function close({ items, assigned }: Path, variables: readonly string[], span: Sp
 
 type Stretch = { readonly block: Block; readonly from: number; readonly exit: Exit; readonly span: Span };
 
-/** Extends the path up to the end of the step or of the block. `start` is the step's own label. */
+/**
+ * Translates statements onto `path` until the step or the block ends. `start` is the step's own label, which does not
+ * end it.
+ */
 function follow(c: Context, path: Path, stretch: Stretch, start?: Label): void {
   const { block, from, exit, span } = stretch;
   let next = exit;
@@ -168,7 +177,7 @@ function simple(c: Context, path: Path, statement: Statement): void {
   }
 }
 
-/** The value of pc after a `goto` or a `return`. */
+/** Returns the expression for the value of `pc` after a `goto` or a `return`. */
 function destination(c: Context, statement: Statement): Node {
   const { span } = statement;
   if (statement.kind !== "goto")
@@ -188,7 +197,10 @@ function restore(c: Context, locals: readonly Declaration[], span: Span): Update
   return locals.map((local) => set(c.names.variable(local.name, c.routine)!, saved(c, c.names.of(local), span)));
 }
 
-/** `next` is the label to return to, or the `goto` or `return` that follows the call. */
+/**
+ * Translates a procedure call. `next` is the label to return to, or the `goto` or `return` statement that follows the
+ * call.
+ */
 function call(
   c: Context,
   path: Path,
@@ -231,7 +243,7 @@ function jump(c: Context, path: Path, label: Node): void {
   if (c.hasPc) assign(c, path, [set(control(c, "pc"), label)]);
 }
 
-/** Simultaneous assignments. Those to parts of one variable become one EXCEPT. */
+/** Translates simultaneous assignments. Assignments to parts of the same variable are merged into one EXCEPT. */
 function assign(c: Context, path: Path, all: readonly Update[]): void {
   for (const name of new Set(all.map(({ variable }) => variable.name))) {
     const own = all.filter(({ variable }) => variable.name === name);

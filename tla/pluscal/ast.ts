@@ -3,7 +3,7 @@ import { type Span, TlaError } from "../errors.ts";
 import type { Node, PathStep, Unit } from "../syntax/ast.ts";
 
 export type Name = { readonly name: string; readonly span: Span };
-/** `x = e`, `x \in e`, or a variable without an initial value. */
+/** A PlusCal declaration: `x = e`, `x \in e` (`isChoice`), or a variable without an initial value. */
 export type Declaration = Name & { readonly isChoice: boolean; readonly value: Node | undefined };
 export type Label = Name & { readonly fairness: "+" | "-" | undefined };
 export type Assignment = Name & { readonly path: readonly PathStep[]; readonly value: Node };
@@ -20,13 +20,15 @@ export type StatementShape =
   | { readonly kind: "call" | "macro"; readonly target: string; readonly args: readonly Node[] };
 export type Statement = StatementShape & { readonly span: Span; readonly label?: Label | undefined };
 
-/** A body with its declarations. `main` is the body of an algorithm without processes. */
+/**
+ * A macro, procedure or process, with its declarations and body. `main` is the body of an algorithm without processes.
+ */
 export type Routine = Name & {
   readonly kind: "macro" | "procedure" | "process" | "main";
   readonly params: readonly Declaration[];
   readonly variables: readonly Declaration[];
   readonly body: Block;
-  /** Only for a process: its identifier, or the set of them. */
+  /** A process's identifier, or its set of identifiers if `isSet`. Absent for other routines. */
   readonly id?: { readonly isSet: boolean; readonly value: Node };
   readonly fairness?: "wf" | "sf" | undefined;
 };
@@ -35,11 +37,11 @@ export type Algorithm = {
   readonly span: Span;
   readonly isFair: boolean;
   readonly variables: readonly Declaration[];
-  /** The `define` section, and its text without comments. */
+  /** The definitions of the `define` section. `definitionsText` is their source text without comments. */
   readonly definitions: readonly Unit[];
   readonly definitionsText: string;
   readonly macros: readonly Routine[];
-  /** The procedures, then the processes or the main body. */
+  /** The algorithm's procedures, followed by its processes or its main body. */
   readonly routines: readonly Routine[];
 };
 
@@ -62,7 +64,10 @@ export function endsStep(statement: Statement): boolean {
   return statement.blocks.some((block) => block.some((inner) => inner.label !== undefined || endsStep(inner)));
 }
 
-/** Whether this is a `return` or `goto` that belongs to the step of the `call` before it. */
+/**
+ * True if the statement at `index` is an unlabelled `return` or `goto` right after a `call`, and so is part of the
+ * call's step.
+ */
 export function continuesCall(block: Block, index: number): boolean {
   const { kind, label } = block[index] ?? {};
   return block[index - 1]?.kind === "call" && label === undefined && (kind === "return" || kind === "goto");

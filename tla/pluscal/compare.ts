@@ -1,6 +1,6 @@
 /**
- * Compares two translations as syntax trees in a normal form. Checksums are not used: older translations have none, and
- * the normal form ignores exactly what differs between translators without changing the meaning.
+ * Compares two PlusCal translations as syntax trees in a normal form, which ignores differences between translators
+ * that do not change the meaning. Checksums are not used, because older translations have none.
  */
 import type { Span } from "../errors.ts";
 import type { Node, Unit } from "../syntax/ast.ts";
@@ -11,7 +11,10 @@ import { onOneLine, unitOnOneLine } from "./print.ts";
 
 export type NormalForm = ReadonlyMap<string, Unit>;
 
-/** Whether these are there depends on the translator's version. A use of a missing one is an error of its own. */
+/**
+ * Definitions that only some versions of the translator emit. Their absence is not a difference; using an absent one is
+ * reported elsewhere.
+ */
 const OPTIONAL = new Set(["Termination", "ProcSet", DEFAULT_VALUE]);
 
 export function normalForm(units: readonly Unit[]): NormalForm {
@@ -35,7 +38,7 @@ export function normalForm(units: readonly Unit[]): NormalForm {
   return form;
 }
 
-/** The names whose definitions differ, or that only one side has. */
+/** Returns the names whose definitions differ between two translations, or that only one of them defines. */
 export function differences(a: NormalForm, b: NormalForm): string[] {
   return [...new Set([...a.keys(), ...b.keys()])].filter((name) => {
     const left = a.get(name);
@@ -46,12 +49,16 @@ export function differences(a: NormalForm, b: NormalForm): string[] {
   });
 }
 
-/** For two forms without differences: the place in the second of each expression of the first. */
+/**
+ * Maps the location of each expression in `from` to that of the same expression in `to`. The two translations must have
+ * no differences.
+ */
 export function correspondence(from: NormalForm, to: NormalForm): Map<Span, Span> {
   const places = new Map<Span, Span>();
   const pair = (left: readonly Node[], right: readonly Node[]): void => {
     for (const [i, node] of left.entries()) {
-      // An action as a whole keeps its place, which TLC's form of a counterexample shows.
+      // Conjunctions keep their own location, because a TLC-style counterexample shows the location of the whole
+      // action.
       if (node.kind !== "and") places.set(node.span, right[i]!.span);
       pair(childrenOf(node), childrenOf(right[i]!));
     }
@@ -65,7 +72,9 @@ function sorted<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   return keyed.sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key)).map(({ item }) => item);
 }
 
-/** The sorted disjuncts of Next or conjuncts of Spec, each under a quantifier of its own. */
+/**
+ * Normalises Next or Spec: splits it into disjuncts or conjuncts, distributes quantifiers over them, and sorts them.
+ */
 function unordered(whole: Node, kind: "and" | "or"): Node {
   const split = (node: Node): readonly Node[] => {
     if (node.kind === kind) return childrenOf(node).flatMap(split);
@@ -107,7 +116,7 @@ function simplify(node: Node): Node {
       return node.test.kind === "boolean" && node.test.value ? node.then : node;
     case "apply": {
       const [first, second] = node.args;
-      // The message has the position of the assertion, which a new comment moves.
+      // Ignore the assertion's message. It contains a line number, which changes when a comment is added.
       if (node.name === "Assert" && second?.kind === "string") return { ...node, args: [first!] };
       const name = assignedName(node);
       return name !== undefined && name === plainName(second!) ? tla(span)`UNCHANGED ${name}` : node;
@@ -121,7 +130,10 @@ function isStep(node: Node): boolean {
   return node.kind === "apply" && node.args.every((arg) => plainName(arg) === "self");
 }
 
-/** Only adjacent assignments are sorted: the position of a guard or an assertion decides what is evaluated. */
+/**
+ * Normalises a conjunction. Only adjacent assignments are sorted, because the position of a guard or an assertion
+ * affects what is evaluated.
+ */
 function conjunction(span: Span, parts: readonly Node[]): Node {
   const unchanged: Node[] = [];
   const runs: Node[][] = [[]];

@@ -1,4 +1,6 @@
-/** The rules for labels. A missing label is an error, or is added where the language or an option says so. */
+/**
+ * Enforces PlusCal's rules for labels. A missing label is an error, unless the language or an option says to add it.
+ */
 import {
   type Algorithm,
   type Block,
@@ -14,7 +16,7 @@ import type { Options } from "./options.ts";
 
 type Context = {
   readonly routine: Routine;
-  /** Undefined if labels are not added. */
+  /** Generates the name of a new label. Undefined if missing labels are errors instead. */
   readonly newName: (() => string) | undefined;
   readonly isInWith: boolean;
 };
@@ -35,7 +37,10 @@ export function placeLabels(algorithm: Algorithm, options: Options): Algorithm {
   return { ...algorithm, routines };
 }
 
-/** `assigned` has the variables that the step has assigned so far, and is updated. */
+/**
+ * Checks the labels of a block, and returns it with missing labels added. It updates `assigned`, the variables that the
+ * current step has assigned so far.
+ */
 function place(context: Context, written: Block, assigned: Set<string>): Block {
   const block = [...written];
   for (const [i, statement] of written.entries()) {
@@ -77,7 +82,10 @@ function whyLabelled({ routine }: Context, block: Block, i: number, assigned: Re
   return again === undefined ? undefined : `it assigns to ${again} a second time in one step`;
 }
 
-/** A return and a recursive call set all variables of their procedure. */
+/**
+ * Returns the variables that a statement assigns. A return and a recursive call assign all parameters and variables of
+ * their procedure.
+ */
 function assignedBy(routine: Routine, statement: Statement): string[] {
   if (statement.kind === "assign") return statement.assignments.map(({ name }) => name);
   const setsAll = statement.kind === "return" || (statement.kind === "call" && statement.target === routine.name);

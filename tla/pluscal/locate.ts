@@ -1,22 +1,25 @@
-/** Finds the algorithm and the markers of its translation in the text of a file. */
+/** Finds the PlusCal algorithm, and the comments that delimit its translation, in the text of a file. */
 import { spanAt } from "../syntax/lexer.ts";
 import { refuse } from "./ast.ts";
 
-/** Offsets in the text; the end is exclusive. */
+/** A range of offsets in a file's text. `end` is exclusive. */
 export type Range = { readonly start: number; readonly end: number };
 export type Layout = {
-  /** From `--algorithm` to the end of its comment. */
+  /** The range from `--algorithm` to the end of the comment that contains it. */
   readonly algorithm: Range;
   /** The offset of a second algorithm, which is ignored, as by the official translator. */
   readonly second: number | undefined;
-  /** The comments BEGIN TRANSLATION and END TRANSLATION. */
+  /** The range of the BEGIN TRANSLATION comment, if there is one. `end` is that of END TRANSLATION. */
   readonly begin: Range | undefined;
   readonly end: Range | undefined;
 };
 
 const KEYWORD = String.raw`--(?:fair\s+)?algorithm\b`;
 const FIRST_SECTION = String.raw`\s+\w+\s*(?:\{|(?:variables?|define|macro|procedure|process|fair|begin)\b)`;
-/** Prose may mention the keyword, so it must start its line or comment, or be followed by the start of an algorithm. */
+/**
+ * Matches the keyword `--algorithm` where it starts an algorithm. Prose may mention it too, so it must start its line
+ * or comment, or be followed by a name and a first section.
+ */
 const START = new RegExp(
   String.raw`(?=--)(?:(?<=(?:^|\(\*)[ \t*-]{0,200})${KEYWORD}|${KEYWORD}(?=${FIRST_SECTION})(?<!\\\*.{0,200}))`,
   "m",
@@ -27,7 +30,7 @@ export function locate(text: string): Layout | undefined {
   const comments = [...commentsOf(text)];
   const [begin, end] = ["BEGIN", "END"].map((word) => findMarker(text, comments, word));
   const places = comments.filter(({ start }) => text[start] === "(");
-  // With markers, the algorithm may also be outside the module.
+  // If the file has a BEGIN TRANSLATION comment, also search for the algorithm outside of comments and modules.
   if (begin !== undefined) places.push({ start: 0, end: text.length });
   const [algorithm, ...others] = places.flatMap((place) => {
     const at = text.slice(place.start, place.end).search(START);
@@ -45,7 +48,10 @@ function findMarker(text: string, comments: readonly Range[], word: string): Ran
   return comments.find((comment) => marker.test(text.slice(comment.start, comment.end)));
 }
 
-/** The text between the markers; undefined if there are none. Throws TlaError if they are not a pair. */
+/**
+ * Returns the range between BEGIN TRANSLATION and END TRANSLATION. Undefined if both are absent. Throws TlaError if
+ * they are not a pair.
+ */
 export function translationRange(text: string, module: string, { algorithm, begin, end }: Layout): Range | undefined {
   const marker = begin ?? end;
   if (marker === undefined) return undefined;
@@ -57,7 +63,10 @@ export function translationRange(text: string, module: string, { algorithm, begi
   return { start: begin.end, end: end.start };
 }
 
-/** The outermost comments inside modules. The rest of the text need not be valid: it may be a damaged translation. */
+/**
+ * Yields the ranges of the outermost comments inside modules. The other text may be invalid TLA+, such as a damaged
+ * translation.
+ */
 function* commentsOf(text: string): Generator<Range> {
   const next = /\(\*|\\\*.*|"(?:[^"\\\n]|\\.)*"?|(?<!-)-{4,}[ \t]*MODULE\s|={4,}/g;
   const bracket = /\(\*|\*\)/g;

@@ -12,7 +12,7 @@ import {
 } from "./ast.ts";
 import { mapObjects, plainName } from "./nodes.ts";
 
-/** Macros that call macros can grow exponentially. */
+/** Maximum total size of macro expansions, in syntax nodes. Macros that call macros can grow exponentially. */
 const EXPANDED_NODES_MAX = 500_000;
 
 export function expandMacros(algorithm: Algorithm): Algorithm {
@@ -40,7 +40,8 @@ export function expandMacros(algorithm: Algorithm): Algorithm {
       const argumentOf = (name: string): Node | undefined => mapObjects(args.get(name), count);
       const copy = mapObjects(macro.body, (part) => substitute(count(part), argumentOf));
       const body = expand(copy, [...open, macro]);
-      // A missing label must be reported where it can be added: at the call.
+      // Give the expanded statements the call's location, so that a missing label is reported where the user can add
+      // it.
       for (const inner of statementsOf(body)) Object.assign(inner, { span: statement.span });
       return body.with(0, { ...body[0]!, label: statement.label });
     });
@@ -50,7 +51,10 @@ export function expandMacros(algorithm: Algorithm): Algorithm {
   };
 }
 
-/** The substitution is textual, so a parameter is also replaced where it is bound or applied; a field name is not. */
+/**
+ * Replaces a macro's parameters in one syntax node. The substitution is textual, so it also applies where a parameter
+ * is bound or applied as an operator, but not to field names.
+ */
 function substitute(part: object, argumentOf: (name: string) => Node | undefined): object {
   const rename = (name: string): string => {
     const argument = argumentOf(name);

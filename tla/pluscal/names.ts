@@ -1,20 +1,21 @@
 /**
- * The names of the translation. PlusCal has scopes and TLA+ has none, so equal names are made distinct. Invariants refer
- * to the results, which must therefore be the official translator's: `x_`, then with letters of the owner's name.
+ * Chooses the TLA+ names for an algorithm's labels, routines and variables. PlusCal has scopes and the translation has
+ * none, so clashing names are renamed. Users' invariants refer to these names, so they must match the official
+ * translator's: `x_`, extended by letters of the enclosing routine's name.
  */
 import { type Algorithm, type Declaration, labelsOf, type Name, type Routine, refuse } from "./ast.ts";
 
 export type Variable = {
   readonly name: string;
-  /** Whether it is a function from process identifiers to values. */
+  /** True if each process has its own copy, so that the TLA+ variable is a function of the process identifier. */
   readonly isPerProcess: boolean;
 };
 export type Names = {
-  /** The name of a label, routine or variable in the translation. */
+  /** Returns the name that a label, routine or variable has in the translation. */
   readonly of: (declared: Name) => string;
   readonly variable: (name: string, routine: Routine | undefined) => Variable | undefined;
   readonly label: (name: string, routine: Routine) => string | undefined;
-  /** One sentence for each name that was changed. */
+  /** A message for each label, routine or variable that was renamed. */
   readonly changes: readonly string[];
 };
 type Entry = { readonly declared: Name; readonly owner: Routine | undefined };
@@ -50,7 +51,8 @@ export function chooseNames({ variables, routines }: Algorithm): Names {
     variable: (name, routine) => {
       const isOwn = routine !== undefined && locals.get(routine)!.has(name);
       if (!isOwn && globals.has(name)) return { name, isPerProcess: false };
-      // Procedures and macros commonly use the variables of the process that calls them.
+      // Fall back to another routine's variable: procedures and macros commonly use the variables of the process that
+      // calls them.
       const owner = isOwn ? routine : owners.get(name);
       if (owner === undefined || routine === undefined) return undefined;
       return {
@@ -79,7 +81,10 @@ function byName(list: readonly Name[], what: string): Map<string, Name> {
   return found;
 }
 
-/** Of the entries with one name, the last keeps it, unless it is fixed. */
+/**
+ * Renames entries until all names are unique. Of entries with the same name, the last keeps it, unless the name is in
+ * `fixed`.
+ */
 function distinguish(
   fixed: readonly string[],
   entries: readonly Entry[],

@@ -1,4 +1,7 @@
-/** Builds and rewrites TLA+ syntax trees. Each new node gets the place of the PlusCal text that it stands for. */
+/**
+ * Builds and rewrites TLA+ syntax trees. Each new node gets the source location of the PlusCal text from which it was
+ * translated.
+ */
 import type { Span } from "../errors.ts";
 import type { Node, NodeOf, OperatorUnit } from "../syntax/ast.ts";
 import { tokensFrom } from "../syntax/lexer.ts";
@@ -15,12 +18,15 @@ export function mapObjects<T>(tree: T, change: (part: object) => object): T {
   return change(copy) as T;
 }
 
-/** `change` also sees the definitions of a LET, and must return what it does not know. */
+/**
+ * Copies a tree, applying `change` to each node from the leaves up. `change` also receives the definitions of a LET,
+ * and must return unknown kinds unchanged.
+ */
 export function rewrite<T>(tree: T, change: (node: Node) => Node): T {
   return mapObjects(tree, (part) => ("kind" in part && "span" in part ? change(part as Node) : part));
 }
 
-/** The name, if the expression is nothing else. */
+/** Returns the name if the expression is a bare name, without arguments or an instance prefix. Otherwise undefined. */
 export function plainName(node: Node): string | undefined {
   return node.kind === "apply" && node.prefix.length === 0 && node.args.length === 0 ? node.name : undefined;
 }
@@ -44,7 +50,10 @@ export function definition(name: string, body: Node, hasSelf: boolean = false): 
 
 const templates = new Map<TemplateStringsArray, Node>();
 
-/** A template tag for TLA+ expressions. A hole takes a subtree or a name, so precedence does not apply to it. */
+/**
+ * Returns a template tag that builds a TLA+ expression at `span`. An interpolated subtree or name is inserted as a
+ * whole, so it needs no parentheses.
+ */
 export function tla(span: Span): (parts: TemplateStringsArray, ...holes: (Node | string)[]) => Node {
   return (parts, ...holes) => {
     if (!templates.has(parts)) {

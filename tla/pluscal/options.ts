@@ -1,4 +1,4 @@
-/** The line `PlusCal options (…)`, which may be anywhere in the file. */
+/** Parses the translator's options from the line `PlusCal options (…)`, which may be anywhere in the file. */
 import { spanAt } from "../syntax/lexer.ts";
 import { refuse } from "./ast.ts";
 
@@ -8,11 +8,14 @@ export type Options = {
   addsLabels?: boolean;
   labelRoot: string;
   lineWidth: number;
-  /** Whether Next stutters once all processes are done. By default it does if they can be. */
+  /** Whether Next allows stuttering once all processes are done. By default it does if the algorithm can terminate. */
   hasDoneDisjunct?: boolean;
-  /** Before version 1.5 of the language, every translation had the variable pc. */
+  /** True to declare `pc` even if it is not needed, as translations did before version 1.5 of PlusCal. */
   keepsPc?: boolean;
-  /** For `x \in S` in a set of processes, official translations evaluate S for one process only. */
+  /**
+   * True to imitate the official translator, which evaluates S in a process set's `x \in S` for only one chosen
+   * process.
+   */
   choosesSelf?: boolean;
 };
 

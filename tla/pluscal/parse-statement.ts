@@ -1,4 +1,7 @@
-/** Statements in the P-syntax (`if … then … end if`) and the C-syntax (`if (…) {…}`). Expressions are those of TLA+. */
+/**
+ * Parses PlusCal statements in the P-syntax (`if … then … end if`) and the C-syntax (`if (…) {…}`). Expressions use the
+ * TLA+ parser.
+ */
 import type { Node, PathStep } from "../syntax/ast.ts";
 import { parseExpression, parseList } from "../syntax/parse-expression.ts";
 import {
@@ -57,13 +60,13 @@ export function parseDeclaration(p: Parser, where: string): Declaration {
   return { ...name, isChoice, value: isChoice || accept(p, "=") ? parseValue(p) : undefined };
 }
 
-/** A declaration that must have a value. */
+/** Parses a declaration that must have a value: `x = e` or `x \in e`. */
 export function parseBinding(p: Parser, where: string): Declaration {
   const binding = parseDeclaration(p, where);
   return binding.value === undefined ? expected(p, '"=" or "\\in"', `after ${binding.name}`) : binding;
 }
 
-/** The C-syntax requires the parentheses. */
+/** Runs `parse` between parentheses, which are required in the C-syntax and optional in the P-syntax. */
 export function inParentheses<T>(p: Parser, keyword: string, parse: () => T): T {
   if (!p.hasBraces && !peekIs(p, "(")) return parse();
   expect(p, "(", `after "${keyword}"`);
@@ -72,13 +75,16 @@ export function inParentheses<T>(p: Parser, keyword: string, parse: () => T): T 
   return result;
 }
 
-/** Reads `end if` and the like in the P-syntax. */
+/** Consumes `end <keyword>` in the P-syntax. Does nothing in the C-syntax. */
 export function parseEnd(p: Parser, keyword: string, line: number): void {
   if (!p.hasBraces && !(accept(p, "end") && accept(p, keyword)))
     expected(p, `"end ${keyword}"`, `to close the ${keyword} of line ${line}`);
 }
 
-/** In the C-syntax one statement, which may be compound; in the P-syntax all statements up to a closing keyword. */
+/**
+ * Parses a block: in the C-syntax one statement, which may be compound; in the P-syntax all statements up to a closing
+ * keyword.
+ */
 export function parseBlock(p: Parser): Block {
   return p.hasBraces ? parseLabelled(p) : parseSequence(p);
 }

@@ -1,4 +1,4 @@
-/** The sections of an algorithm: variables, definitions, macros, procedures and processes. */
+/** Parses the sections of a PlusCal algorithm: variables, definitions, macros, procedures and processes. */
 import type { Unit } from "../syntax/ast.ts";
 import { type Token, tokensFrom } from "../syntax/lexer.ts";
 import { parseUnit } from "../syntax/parse-module.ts";
@@ -18,7 +18,7 @@ import {
 
 const COMMENTS = /\\\*.*|\(\*[\s\S]*?(\*\)|$)/g;
 
-/** Throws TlaError (syntax). */
+/** Parses the PlusCal algorithm in `range` of a file's text. Throws TlaError (syntax). */
 export function parseAlgorithm(text: string, module: string, range: Range): Algorithm {
   const { tokens, hasBraces } = readTokens(text, module, range);
   const p: Parser = { ...createStream(tokens, module), hasBraces };
@@ -30,7 +30,8 @@ export function parseAlgorithm(text: string, module: string, range: Range): Algo
   accept(p, "{");
   const variables = parseVariables(p);
   const definitions = parseDefinitions(p, text);
-  // From here on these two separate expressions, so the parser of TLA+ must not take them for its infix operators.
+  // After the `define` section, `||` and `:=` are PlusCal separators. Change their token kind, so that the TLA+ parser
+  // does not read them as infix operators.
   for (const [i, token] of tokens.entries())
     if (token.kind === "op" && (token.text === "||" || token.text === ":=")) tokens[i] = { ...token, kind: "step" };
   const macros: Routine[] = [];
@@ -45,14 +46,17 @@ export function parseAlgorithm(text: string, module: string, range: Range): Algo
     routines.push({ kind: "main", name, span, params: [], variables: [], body: parseBody(p, "or a process") });
   if (hasBraces) expect(p, "}", `to close the algorithm of line ${span.line}`);
   parseEnd(p, "algorithm", span.line);
-  // One brace too many would otherwise turn the remaining processes into a comment.
+  // Detect an extra closing brace, which would otherwise silently turn the remaining processes into a comment.
   const last = peekAhead(p, -1);
   if (hasBraces && /^[\s;]*(fair[\s+]+)?process\s*\(/.test(text.slice(last.end, range.end).replace(COMMENTS, "")))
     refuse({ span: spanFrom(p, last) }, "this brace closes the algorithm, but another process follows it");
   return { span, isFair, variables, ...definitions, macros, routines };
 }
 
-/** The tokens after `--`, up to the algorithm's last one: prose may follow it in the comment. */
+/**
+ * Tokenizes an algorithm from after `--` to its last token. It stops there, because prose may follow in the same
+ * comment.
+ */
 function readTokens(text: string, module: string, { start, end }: Range): { tokens: Token[]; hasBraces: boolean } {
   const tokens: Token[] = [];
   let hasBraces = false;
@@ -101,7 +105,7 @@ function parseDefinitions(p: Parser, text: string): Pick<Algorithm, "definitions
   return { definitions, definitionsText };
 }
 
-/** The tokens in their lines and relative columns, on which junction lists depend. */
+/** Rebuilds source text from tokens. It preserves line breaks and relative columns, on which junction lists depend. */
 function layOut(tokens: readonly Token[], text: string): string {
   const margin = tokens.reduce((least, { column }) => Math.min(least, column), Infinity);
   const pieces = tokens.map(({ line, column, start, end }, i) => {

@@ -3,9 +3,12 @@ import type { Bound, Node, NodeOf, Param, Pattern, Unit } from "../syntax/ast.ts
 import { infixOperators, type OperatorInfo, postfixOperators, prefixOperators } from "../syntax/operators.ts";
 import { refuse } from "./ast.ts";
 
-/** Marks a place where a long line may be broken. */
+/** A marker character for the places where a long line may be broken. */
 const BREAK = "\0";
-/** Deeper formulas are not aligned: the size of the text would grow with the square of their nesting. */
+/**
+ * Formulas indented beyond this column are printed on one line. Aligning them would make the text quadratic in the
+ * nesting depth.
+ */
 const COLUMN_MAX = 400;
 
 const SYMBOLS: Partial<Record<Node["kind"], string>> = {
@@ -19,7 +22,7 @@ const SYMBOLS: Partial<Record<Node["kind"], string>> = {
   forall: "\\A",
   exists: "\\E",
 };
-/** These extend as far to the right as they can. */
+/** Kinds of expressions that extend as far to the right as possible, and so need parentheses as operands. */
 const OPEN_ENDED = new Set([
   "if",
   "case",
@@ -40,7 +43,10 @@ export function onOneLine(node: Node): string {
   return show(node).replaceAll(BREAK, " ");
 }
 
-/** With aligned junction lists. Lines are broken after commas to fit the width, where that is possible. */
+/**
+ * Prints a definition or declaration with aligned junction lists. Where possible, lines are broken after commas to fit
+ * `width`.
+ */
 export function printUnit(unit: Unit, width: number): string {
   const lines = [""];
   const column = (): number => lines.at(-1)!.length;
@@ -90,7 +96,10 @@ function list(items: readonly string[]): string {
   return items.join(`,${BREAK}`);
 }
 
-/** An operator with operands that need no parentheses. */
+/**
+ * Formats an operator application in prefix, infix, postfix or call form. The operands must already have any
+ * parentheses that they need.
+ */
 function applied(name: string, args: readonly string[]): string {
   // Spaces keep an operator that is passed as an argument from forming `(+)` or `(*`.
   if (args.length === 0) return infixOperators.has(name) ? ` ${name} ` : name;
@@ -137,10 +146,10 @@ function operatorOf(node: Node): OperatorInfo | undefined {
   );
 }
 
-/** In parentheses, unless it binds tighter than the precedence `above`. */
+/** Formats an operand, in parentheses unless it binds tighter than the precedence `above`. */
 function operand(node: Node, above: number): string {
   const inner = operatorOf(node);
-  // Tools disagree about the precedence of SUBSET, UNION and DOMAIN.
+  // Tools disagree about the precedence of SUBSET, UNION and DOMAIN, so assume the lowest.
   const low = inner === undefined ? Infinity : prefixOperators.has(inner.name) ? Math.min(inner.low, 8) : inner.low;
   return OPEN_ENDED.has(node.kind) || low <= above ? `(${show(node)})` : show(node);
 }

@@ -1,6 +1,6 @@
 /**
- * Reads a file that may hold an algorithm. Without a translation, it gets one in memory. A translation in the file is
- * used as it is, and compared with the algorithm.
+ * Parses a TLA+ file that may contain a PlusCal algorithm. If the file has no translation, one is generated in memory.
+ * An existing translation is used unchanged, and is compared with the algorithm.
  */
 import { describeError, isStackOverflow, type Span, TlaError } from "../errors.ts";
 import type { Module, Unit } from "../syntax/ast.ts";
@@ -22,7 +22,10 @@ export type TranslationStatus = {
   readonly translation: "missing" | "current" | "stale" | "undecided";
   readonly message: string;
 };
-/** `origins` is empty unless the module's actions are known to be those of the algorithm. */
+/**
+ * The result of loading a module's PlusCal algorithm. `origins` maps actions to labels, and is empty unless the
+ * module's actions are known to match the algorithm.
+ */
 export type LoadedAlgorithm = {
   readonly status: TranslationStatus;
   readonly origins: readonly StepOrigin[];
@@ -33,19 +36,25 @@ export type SourceFile = ParsedFile & { readonly algorithm?: LoadedAlgorithm };
 type EditableModule = { readonly name: string; units: readonly Unit[] };
 
 const NAMES_SHOWN_MAX = 5;
-/** Options that change the meaning, and leave no trace if the official translator gets them on its command line. */
+/**
+ * Options that change a translation's meaning, but are not recorded in the file if the official translator gets them on
+ * its command line.
+ */
 const UNRECORDED: readonly (readonly [string, Partial<Options>])[] = [
   ...(["wf", "sf", "wfNext", "nof"] as const).map((fairness) => [fairness, { fairness }] as const),
   ["noDoneDisjunct", { hasDoneDisjunct: false }],
 ];
 
-/** The messages of the translations that may not be what their algorithms say. */
+/** Returns a warning for each translation that is, or may be, out of date with its algorithm. */
 export function translationWarnings(statuses: Iterable<TranslationStatus>): string[] {
   const doubtful = [...statuses].filter(({ translation }) => translation === "stale" || translation === "undecided");
   return doubtful.map(({ message }) => message);
 }
 
-/** Throws TlaError (syntax) for invalid TLA+, and for an invalid algorithm that has no translation. */
+/**
+ * Parses a file, and translates or verifies its PlusCal algorithm. Throws TlaError (syntax) for invalid TLA+, and for
+ * an invalid algorithm that has no translation.
+ */
 export function readSource(source: string, name: string): SourceFile {
   const text = source.replace(/^\uFEFF/, "");
   const file = parseFile(text, name);
@@ -86,7 +95,9 @@ function moduleAt(modules: readonly Module[], place: Span): Module | undefined {
   return inner && (moduleAt(inner, place) ?? outer);
 }
 
-/** Changes the module's units. */
+/**
+ * Inserts the algorithm's translation into `module.units`, or compares it with the translation that is already there.
+ */
 function attach(text: string, layout: Layout, module: EditableModule): Partial<SourceFile> {
   const { name } = module;
   const algorithm = parseAlgorithm(text, name, layout.algorithm);
@@ -102,18 +113,23 @@ function attach(text: string, layout: Layout, module: EditableModule): Partial<S
   const { units, origins } = translate(algorithm, options);
   const names = new Set(units.flatMap(namesOf));
   const unmarked = module.units.filter((unit) => namesOf(unit).some((each) => names.has(each)));
-  // A translation that has lost its markers, or a specification that was written by hand next to the algorithm.
+  // The module already defines these names: in a translation that has lost its markers, or in a handwritten
+  // specification.
   if (unmarked.some((unit) => unit.kind === "variables" || namesOf(unit).includes("Next")))
     return { algorithm: compare(module, unmarked, algorithm, options) };
   module.units = [...module.units.slice(0, from), ...units, ...module.units.slice(from)];
-  // The order of words decides CHOOSE, so it must be that of the translated file.
+  // Take the words from the text with the translation inserted, because their order determines how strings sort, and so
+  // what CHOOSE picks.
   const translated = [text.slice(0, range.start), ...units.map(unitOnOneLine), text.slice(range.end)].join("\n");
   const hint = options.wantsTermination ? "; termination is checked only with PROPERTY Termination" : "";
   const message = `the PlusCal algorithm of module ${name} was translated in memory${hint}`;
   return { ...wordsOf(tokenize(translated, name)), algorithm: loaded(module, "missing", message, origins) };
 }
 
-/** If the translation is current, its expressions get the places of the algorithm's. */
+/**
+ * Compares an existing translation with its algorithm. If they match, the translation's expressions get the algorithm's
+ * source locations.
+ */
 function compare(
   module: EditableModule,
   units: readonly Unit[],
@@ -122,7 +138,7 @@ function compare(
 ): LoadedAlgorithm {
   const found = normalForm(units);
   const subject = `the translation in module ${module.name}`;
-  // The translation shows these choices of its translator.
+  // Infer from the existing translation which options its translator used.
   const options = { ...written, keepsPc: found.has("the variable pc") };
   options.addsLabels ||= found.has(`${written.labelRoot}1`);
   options.choosesSelf = found.has("Init") && unitOnOneLine(found.get("Init")!).includes("CHOOSE self \\in");

@@ -1,4 +1,7 @@
-/** The translation of an algorithm: declarations, Init, the actions, Next, Spec with its fairness, and Termination. */
+/**
+ * Translates a PlusCal algorithm to TLA+: declarations, Init, the actions, Next, Spec with its fairness, and
+ * Termination.
+ */
 import type { Span } from "../errors.ts";
 import type { Node, Unit } from "../syntax/ast.ts";
 import { mentions } from "../syntax/walk.ts";
@@ -21,25 +24,28 @@ import { chooseNames, localsOf } from "./names.ts";
 import { apply, definition, junction, quote, tla } from "./nodes.ts";
 import type { Options } from "./options.ts";
 
-/** What an action of the translation stands for. */
+/** The PlusCal label, procedure and processes from which an action of the translation was generated. */
 export type StepOrigin = {
   readonly action: string;
   readonly label: Name;
   readonly procedure: string | undefined;
-  /** The processes that may take it, each with the set of its identifiers. */
+  /** The processes that may take this step, each with the set of its identifiers. */
   readonly processes: readonly { readonly name: string; readonly ids: Node }[];
 };
 export type Translation = {
   readonly units: readonly Unit[];
   readonly origins: readonly StepOrigin[];
-  /** The names that were changed and the labels that were added. */
+  /** Messages about the names that the translator changed and the labels that it added. */
   readonly remarks: readonly string[];
 };
 
-/** Each action names every variable. */
+/**
+ * Limit on the number of labels times the number of variables. A translation grows with that product, because each
+ * action mentions every variable.
+ */
 const LABELS_TIMES_VARIABLES_MAX = 1_000_000;
 
-/** Throws TlaError (syntax) if the algorithm breaks a rule of the language. */
+/** Translates an algorithm to TLA+ definitions. Throws TlaError (syntax) if the algorithm breaks a rule of PlusCal. */
 export function translate(written: Algorithm, options: Options): Translation {
   const algorithm = placeLabels(expandMacros(written), options);
   const { span, routines } = algorithm;
@@ -92,7 +98,10 @@ export function translate(written: Algorithm, options: Options): Translation {
   return { units, origins, remarks: [...names.changes, ...added] };
 }
 
-/** Control never leaves the only label of such a body, so it needs no pc. */
+/**
+ * True if a routine's body is a single endless loop with one label. Control never leaves that label, so it needs no
+ * `pc`.
+ */
 function isOneLoop(routine: Routine): boolean {
   const [first] = routine.body;
   return (
@@ -110,7 +119,10 @@ function idsOf({ id, span }: Routine): Node {
   return id!.isSet ? id!.value : tla(span)`{${id!.value}}`;
 }
 
-/** The definitions of the `define` section see only the global variables. */
+/**
+ * Returns the declarations and the `define` section. Local variables are declared after that section, so that it sees
+ * only the globals.
+ */
 function declarations(algorithm: Algorithm, globals: string[], locals: string[]): Unit[] {
   const { span, definitions, variables, routines } = algorithm;
   const declare = (names: string[]): Unit[] => (names.length === 0 ? [] : [{ kind: "variables", names, span }]);
@@ -157,18 +169,21 @@ function initially({ name, span, isChoice }: Omit<Declaration, "value">, value: 
   return at`${name} \in [${ids} -> UNION {${value} : self \in ${ids}}] /\ \A self \in ${ids} : ${name}[self] \in ${value}`;
 }
 
-/** The set over which the parameter `self` of a routine's actions ranges; undefined if they have none. */
+/**
+ * Returns the set over which the parameter `self` of a routine's actions ranges. Undefined if they have no such
+ * parameter.
+ */
 function selvesOf({ routine: { id, span }, self }: Context): Node | undefined {
   if (id !== undefined) return id.isSet ? id.value : undefined;
   return self && apply(span, "ProcSet");
 }
 
-/** The action of a label or routine, as the executing process takes it. */
+/** Returns the call of a label's or routine's action, with `self` as its argument if it takes one. */
 function take(c: Context, action: Name): Node {
   return apply(action.span, c.names.of(action), ...(selvesOf(c) === undefined ? [] : [c.self!]));
 }
 
-/** Adds the definitions of a routine, and returns its disjuncts of Next. */
+/** Appends a routine's actions to `units`, and returns the routine's disjuncts of Next. */
 function defineSteps(c: Context, units: Unit[], origins: StepOrigin[]): Node[] {
   const { routine, names } = c;
   const ids = selvesOf(c);
@@ -207,7 +222,10 @@ function fairnessConjuncts({ span, isFair }: Algorithm, contexts: readonly Conte
   return items;
 }
 
-/** A label with `-` is exempt from the fairness of its process, and one with `+` is strongly fair. */
+/**
+ * Returns a routine's fairness conditions. A label with `-` is exempt from its process's fairness, and one with `+` is
+ * strongly fair.
+ */
 function fairnessOf(c: Context, isStrong: boolean): Node[] {
   const { routine, self } = c;
   const { span } = routine;

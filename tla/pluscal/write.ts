@@ -1,4 +1,4 @@
-/** Puts the translation into the text of a module. */
+/** Writes the translation of a PlusCal algorithm into the text of its module. */
 import { TlaError } from "../errors.ts";
 import { demandMeaning } from "../eval/meaning.ts";
 import { refuse } from "./ast.ts";
@@ -10,13 +10,16 @@ import { readSource, type TranslationStatus } from "./read.ts";
 import { translate } from "./translate.ts";
 
 export type TranslatedModule = {
-  /** The module with a current translation: the given text, if it had one. */
+  /** The module's text with an up-to-date translation. It is the input text if that was already up to date. */
   readonly text: string;
-  /** What the given text had. */
+  /** The status of the translation in the input text. */
   readonly status: TranslationStatus;
 };
 
-/** The official tools would report a mismatch if their checksums of the replaced translation stayed on the markers. */
+/**
+ * Matches the checksums on the TRANSLATION markers. They are removed with the old translation, or the official tools
+ * would report a mismatch.
+ */
 const CHECKSUM = / *(?:\(chksum\(p\w+\) = "\w+" \/\\ chksum\(tla\) = "\w+"\)|- the hash of the .*: \w+-\w+)/;
 
 /** Translates the PlusCal algorithm in the text of the module `name`. Throws TlaError if there is no valid one. */
@@ -33,7 +36,8 @@ export function translatePlusCal(text: string, name: string): TranslatedModule {
   const options = readOptions(text, name);
   const { units, remarks } = translate(algorithm, options);
   const range = translationRange(text, name, layout);
-  // The module must be valid with the new translation. Blank lines keep the places of its errors.
+  // Check that the module is valid with the new translation. The old one is replaced by blank lines, so that errors
+  // keep their line numbers.
   const blank = range && text.slice(range.start, range.end).replace(/[^\n]/g, "");
   const file = readSource(
     range === undefined ? text : text.slice(0, range.start) + blank + text.slice(range.end),
@@ -62,7 +66,7 @@ export function translatePlusCal(text: string, name: string): TranslatedModule {
   }
   const restOfLine = /^[ \t]*(?:\\\*.*)?(?=\r?\n)/.exec(text.slice(layout.algorithm.end))?.[0];
   const at = layout.algorithm.end + (restOfLine?.length ?? 0);
-  // Code after the comment keeps its column, on which a junction list depends.
+  // If code follows the comment on the same line, indent it to its original column, on which a junction list depends.
   const tail =
     restOfLine === undefined ? `\n${text.slice(text.lastIndexOf("\n", at - 1) + 1, at).replace(/[^\t]/g, " ")}` : "";
   return replace(at, at, `\n\\* BEGIN TRANSLATION${body}\\* END TRANSLATION${tail}`);

@@ -1,18 +1,19 @@
 /**
- * Our result next to TLC's. Where both explored everything, counts and depth must be equal; where a violation ended the
- * search, the kind of violation and the length of the counterexample must be (counts then depend on when each stopped).
+ * Compares this engine's result with TLC's. If both explored all states, the counts and the depth must be equal. If a
+ * violation ended the search, the kind of violation and the length of a safety counterexample must be equal; the counts
+ * then depend on when each stopped.
  */
 import type { ViolationKind } from "../index.ts";
 import type { EngineReport } from "./protocol.ts";
 import type { TlcResult } from "./tlc.ts";
 
 export type Comparison = {
-  /** Null: cannot be told, for the reasons among the differences. */
+  /** Whether the two results agree. Null if that cannot be determined, in which case `differences` has the reason. */
   readonly agrees: boolean | null;
   readonly differences: readonly string[];
 };
 
-/** TLC tells fewer kinds of violations apart. */
+/** Maps this engine's kinds of violations to the coarser kinds that TLC's exit codes distinguish. */
 export const TLC_KINDS: { readonly [kind in ViolationKind]: string } = {
   assumption: "assumption",
   invariant: "safety",

@@ -6,7 +6,10 @@ import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 export const DATA_BYTES_MAX: number = 256 * MIB;
 export const DATA_NESTING_MAX = 1_000;
 
-/** Undefined if there is no such file. Throws UsageError for a file that is not text or is past a limit. */
+/**
+ * Reads a data file, or returns undefined if it does not exist. Throws UsageError if it is not text, or is too large or
+ * too deeply nested.
+ */
 export function readDataFile(file: string): string | undefined {
   if (!fs.existsSync(file)) return undefined;
   const text = readTextFile(file, { bytesMax: DATA_BYTES_MAX });

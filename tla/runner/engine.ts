@@ -1,4 +1,4 @@
-/** Runs the engine in a thread, so that limits and signals can end it even inside one long evaluation. */
+/** Runs the TLA+ engine in a worker thread, so that limits and signals can stop it even inside one long evaluation. */
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
@@ -17,15 +17,18 @@ import { readScope } from "./scope.ts";
 import { createWatchdog, type Watchdog } from "./watchdog.ts";
 
 export type EngineRun = { readonly told: EngineReport; readonly wallMs: number };
-/** Where progress is shown; `clear` makes room for other output. */
+/** A progress display. `clear` erases it before other output is printed. */
 export type ProgressLine = { draw(progress: Progress): void; clear(): void };
 export type EngineOptions = {
   readonly progress: ProgressLine;
-  /** Where the output of Print and PrintT goes. */
+  /** Receives the output of TLA+'s Print and PrintT. */
   readonly onPrint: (text: string) => void;
 };
 
-/** Throws UsageError for a specification or configuration that cannot be read, parsed or resolved. */
+/**
+ * Runs a check or a simulation in a worker thread. Throws UsageError if the specification or configuration cannot be
+ * read, parsed or resolved.
+ */
 export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options: EngineOptions): Promise<EngineRun> {
   const { progress: line } = options;
   const scope = readScope(job.config, job.configName);
@@ -51,7 +54,8 @@ export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options
     });
     worker.on("error", (error: NodeJS.ErrnoException) => {
       if (isStackOverflow(error)) reject(new UsageError(`${job.spec}: an expression in it is nested too deep.`));
-      // Any other RangeError is an array, a string or a table that cannot grow any more.
+      // Any other RangeError means that an array, a string or a table reached its maximum size, which counts as out of
+      // memory.
       else if (error.code === "ERR_WORKER_OUT_OF_MEMORY" || error instanceof RangeError) onAbandon(OUT_OF_MEMORY);
       else reject(error);
     });
@@ -64,7 +68,10 @@ export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options
   return { told, wallMs: Math.round(performance.now() - startMs) };
 }
 
-/** 1 violated; 130 interrupted; 2 stopped by a budget, or something not checked; 0 held. */
+/**
+ * Returns the exit code for a result: 0 if it held, 1 for a violation, 2 if a budget stopped it or something was not
+ * checked, and 130 if interrupted.
+ */
 export function exitCodeOf(told: EngineReport): number {
   if (told.stopped === INTERRUPTED) return EXIT.interrupted;
   return exitOfVerdict(told.verdict);
@@ -82,7 +89,8 @@ function startThread(job: Job): Worker {
   return new Worker(isTypeScript ? boot : entry, {
     argv: isTypeScript ? [fileURLToPath(entry)] : [],
     workerData: job,
-    // The watchdog must act before the heap is full: V8 aborts the whole process if a large allocation does not fit.
+    // Give the heap headroom, so that the watchdog acts before it is full. V8 aborts the whole process if a large
+    // allocation does not fit.
     resourceLimits: {
       maxOldGenerationSizeMb: Math.ceil(memoryMib * 1.5) + 1_024,
       maxYoungGenerationSizeMb: Math.min(96, Math.ceil(memoryMib / 8)),

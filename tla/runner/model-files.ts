@@ -1,9 +1,8 @@
 /**
- * From the words of a command to the texts of a model: the specification, its configuration, and where modules are
- * found.
+ * Finds and reads a model's files from the command's arguments: the specification, its configuration and other modules.
  *
- * A module is looked for next to the specification, then in the folders of --library, in order. The standard and
- * community modules are part of the engine, and need not be found.
+ * A module is searched for in the specification's folder, and then in the folders of --library, in order. The standard
+ * and community modules are built in, and need no files.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -22,7 +21,7 @@ export type ModelFiles = {
   readonly spec: string;
   /** Text of the configuration. */
   readonly config: string;
-  /** Where modules are looked for, in order. */
+  /** The folders that are searched for modules, in order. */
   readonly folders: readonly string[];
 };
 
@@ -42,7 +41,10 @@ export function findModule(
   return { spec: path.basename(stem), specFile, stem, text: readSource(specFile, MODULE_BYTES_MAX) };
 }
 
-/** Throws UsageError for what is missing or cannot be read. */
+/**
+ * Finds and reads a specification and its configuration. Throws UsageError if a file or folder is missing or
+ * unreadable.
+ */
 export function findModel(args: ModelArguments): ModelFiles {
   const { spec, specFile, stem } = findModule(args.spec);
   const configFile = args.config ?? findWithExtension(stem, ".cfg") ?? `${stem}.cfg`;
@@ -62,7 +64,10 @@ export function findModel(args: ModelArguments): ModelFiles {
   };
 }
 
-/** Gives the text of a module by its name, or undefined if no folder has it. The loader throws UsageError. */
+/**
+ * Returns a function that reads a module's text by name, or returns undefined if no folder has it. That function throws
+ * UsageError for an unreadable file.
+ */
 export function moduleLoader({
   spec,
   specFile,
@@ -78,7 +83,10 @@ export function moduleLoader({
   };
 }
 
-/** Comments may be in a legacy encoding; the lexer refuses such bytes anywhere else. */
+/**
+ * Reads a module or a configuration. Bytes that are not UTF-8 are tolerated here, because comments may use a legacy
+ * encoding. The lexer rejects them elsewhere.
+ */
 function readSource(file: string, bytesMax: number): string {
   return readTextFile(file, { bytesMax, escapesInvalidBytes: true });
 }

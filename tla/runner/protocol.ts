@@ -1,4 +1,4 @@
-/** What the command and the thread that runs the engine say to each other: plain data only. */
+/** The messages between the command's thread and the worker thread that runs the TLA+ engine. */
 import { MIB } from "../../runtime/files/text-file.ts";
 import type { ActionCoverage, AlgorithmStep, Progress, TranslationStatus, ViolationKind } from "../index.ts";
 
@@ -26,9 +26,12 @@ export type Job = {
   readonly mode: CheckMode | SimulateMode;
   readonly timeLimitMs: number | undefined;
   readonly memoryBytesMax: number;
-  /** One cell: 0, or the entry of STOP_CODES for which the engine is asked to stop. */
+  /** A shared integer through which the watchdog stops the engine: 0 to continue, or a value of STOP_CODES. */
   readonly stop: Int32Array;
-  /** One cell: the characters that the engine has printed and the command has not yet written. */
+  /**
+   * A shared integer with the amount of Print output that the engine has sent and the command has not yet written (see
+   * `backlogOf`).
+   */
   readonly printBacklog: Int32Array;
 };
 
@@ -38,18 +41,21 @@ export type ViolationReport = {
   readonly name: string;
   readonly message: string;
   readonly place: Place | undefined;
-  /** How often it was found; more than once only with --continue. */
+  /** How often this violation was found; more than once only with --continue. */
   readonly count: number;
-  /** The behaviour as TLC prints it. */
+  /** The counterexample, formatted as TLC prints it. */
   readonly trace: string | undefined;
-  /** Its number of states. */
+  /** The number of states in the counterexample. */
   readonly states: number | undefined;
   readonly itf: unknown;
-  /** The behaviour in the terms of a PlusCal algorithm, as data and as text. */
+  /** The counterexample's steps in PlusCal terms. `stepsText` has them formatted as text. */
   readonly steps?: readonly AlgorithmStep[] | undefined;
   readonly stepsText?: string | undefined;
 };
-/** What is checked under which constants: a verdict means nothing without them. */
+/**
+ * Descriptions of a model's constants and of the properties that are checked. They are reported with the verdict, which
+ * holds only for them.
+ */
 export type Scope = {
   readonly constants: readonly string[];
   readonly checks: readonly string[];
@@ -61,7 +67,7 @@ export type EngineReport = {
   readonly depth: number;
   readonly walks: number | undefined;
   readonly notChecked: readonly string[];
-  /** What a reader should know, and is not an error. */
+  /** Caveats that should be reported with the result, but are not errors. */
   readonly warnings: readonly string[];
   readonly stopped: string | undefined;
   readonly violations: readonly ViolationReport[];
@@ -90,7 +96,7 @@ export function stopText(cause: StopCause, limits: Pick<Job, "timeLimitMs" | "me
   return `stopped at the memory limit of ${limits.memoryBytesMax / MIB} MiB (--max-memory)`;
 }
 
-/** What one printed line adds to the backlog: its length, and the cost of a message. */
+/** Returns how much one printed line adds to the print backlog: its length, plus a fixed cost per message. */
 export function backlogOf(text: string): number {
   return text.length + 1_000;
 }

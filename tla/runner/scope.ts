@@ -1,11 +1,13 @@
-/** The bounds of a check in words: the constants of its configuration, and what it checks. */
+/**
+ * Describes the scope of a check for the report: the constants of its configuration, and the properties that it checks.
+ */
 import { UsageError } from "../../runtime/command/errors.ts";
 import { type Config, describeError, parseConfig, TlaError } from "../index.ts";
 import type { Scope } from "./protocol.ts";
 
 type ConstantValue = NonNullable<Config["constants"][number]["value"]>;
 
-/** Throws UsageError for a configuration that cannot be parsed. */
+/** Parses a configuration, and describes its constants and checks. Throws UsageError if it cannot be parsed. */
 export function readScope(text: string, name: string): Scope {
   try {
     return scopeOf(parseConfig(text, name));
@@ -23,7 +25,7 @@ function scopeOf(config: Config): Scope {
   if (config.postconditions.length > 0) checks.push(`postconditions ${names(config.postconditions)}`);
   if (config.checkDeadlock && (config.specification ?? config.next) !== undefined) checks.push("deadlock");
   return {
-    // `r1 = r1` only declares a model value: no bound.
+    // Omit settings like `r1 = r1`, which only declare a model value and do not bound the model.
     constants: config.constants.flatMap(({ name, value, operator, inModule }) => {
       if (value === undefined) return [`${name} <- ${inModule === undefined ? "" : `[${inModule}]`}${operator ?? ""}`];
       return value.kind === "model" && value.text === name ? [] : [`${name} = ${show(value)}`];
@@ -43,7 +45,7 @@ function show(value: ConstantValue): string {
     case "model":
       return value.text;
     case "set": {
-      // A loop needs one stack frame for each level, where `map` needs two.
+      // Use a loop, so that deeply nested sets need one stack frame per level. `map` would need two.
       const shown: string[] = [];
       for (const element of value.elements) shown.push(show(element));
       return `{${shown.join(", ")}}`;

@@ -1,8 +1,8 @@
 /**
- * TLC, when the user has it (TLA2TOOLS_JAR): run on the same model with one worker, and read for its verdict and
- * counts.
+ * Runs TLC, if the user has it (TLA2TOOLS_JAR), on the same model with one worker, and parses its verdict and counts.
  *
- * Source of exit codes: tlc2.output.EC.ExitStatus (10 assumption, 11 deadlock, 12 safety, 13 liveness, 14 assertion).
+ * The exit codes come from tlc2.output.EC.ExitStatus (10 assumption, 11 deadlock, 12 safety, 13 liveness, 14
+ * assertion).
  */
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
@@ -12,15 +12,15 @@ import type { ModelFiles } from "./model-files.ts";
 
 export type TlcResult = {
   readonly verdict: "held" | "failed" | "unknown";
-  /** What kind of violation, in our words; undefined if there is none. */
+  /** The kind of violation that TLC's exit code indicates, such as "safety". Undefined if there is none. */
   readonly violation: string | undefined;
   readonly distinct: number | null;
   readonly total: number | null;
   readonly depth: number | null;
-  /** Number of states of the counterexample, without the mark of stuttering or of a loop. */
+  /** Number of states in the counterexample, not counting a final stuttering or loop line. Null if TLC printed none. */
   readonly states: number | null;
   readonly wallMs: number;
-  /** The last lines of its output, when it gave no verdict. */
+  /** The last lines of TLC's output, which are shown if it gave no verdict. */
   readonly said: string;
 };
 
@@ -34,10 +34,13 @@ const VIOLATIONS: { readonly [exitCode: number]: string } = {
   14: "evaluation",
 };
 const SAID_LINES = 8;
-/** Node runs a timer with a longer delay at once. */
+/** The longest delay that Node's timers support. A timer with a longer delay fires at once. */
 const TIMER_MS_MAX = 0x7fffffff;
 
-/** `onStop` hands over how to end TLC early. Throws the error of the system when java cannot be started. */
+/**
+ * Runs TLC on a model. `onStop` receives a function that kills TLC. Throws the system's error if java cannot be
+ * started.
+ */
 export async function runTlc(
   files: ModelFiles,
   jar: string,
@@ -72,7 +75,7 @@ function runJava(
   let output = "";
   child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString("utf8")));
   child.stderr.on("data", (chunk: Buffer) => (output += chunk.toString("utf8")));
-  // TLC keeps nothing that is worth a slow shutdown: its folder is removed.
+  // SIGKILL is safe: TLC's working folder is deleted anyway, so a clean shutdown would gain nothing.
   onStop(() => void child.kill("SIGKILL"));
   const onTimeout = (): void => {
     output += "\nstopped by --time-limit";
@@ -86,7 +89,7 @@ function runJava(
   }).finally(() => clearTimeout(timer));
 }
 
-/** Reads what TLC prints for people. */
+/** Parses TLC's human-readable output and its exit code. */
 export function readTlc(output: string, exitCode: number): Omit<TlcResult, "wallMs"> {
   const counts = [...output.matchAll(/^([\d,]+) states generated, ([\d,]+) distinct states found/gm)].at(-1);
   const depth = /The depth of the complete state graph search is (\d+)/.exec(output);

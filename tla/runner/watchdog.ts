@@ -1,6 +1,7 @@
 /**
- * Enforces the time limit, the memory limit and signals from outside the engine's thread. The engine is first asked to
- * stop, so that it reports exact counts; it is abandoned if it stays inside one long evaluation.
+ * Enforces the time limit and the memory limit, and handles signals, from outside the engine's thread. It first
+ * requests a stop, so that the engine can report exact counts. The thread is abandoned if it stays inside one long
+ * evaluation.
  */
 import { MIB } from "../../runtime/files/text-file.ts";
 import { INTERRUPTED, OUT_OF_MEMORY, STOP_CODES, type StopCause, stopText } from "./protocol.ts";
@@ -8,7 +9,7 @@ import { INTERRUPTED, OUT_OF_MEMORY, STOP_CODES, type StopCause, stopText } from
 export type WatchdogOptions = {
   readonly timeLimitMs: number | undefined;
   readonly memoryBytesMax: number;
-  /** The shared cell that the engine polls. */
+  /** The shared integer that the engine polls for a stop request. */
   readonly stop: Int32Array;
   readonly onAbandon: (reason: string) => void;
 };
@@ -23,7 +24,10 @@ const POLL_MS = 20;
 const GRACE_MS = 1_000;
 /** During the grace period, memory may exceed its limit by this factor. */
 const GRACE_MEMORY_FACTOR = 1.1;
-/** However low the limit, the process may grow by this much: Node itself needs more than the lowest limits allow. */
+/**
+ * The process may always grow by this much, however low the memory limit is, because Node itself needs more than the
+ * lowest limits allow.
+ */
 const HEADROOM_BYTES_MIN = 64 * MIB;
 
 export function createWatchdog({ timeLimitMs, memoryBytesMax, stop, onAbandon }: WatchdogOptions): Watchdog {

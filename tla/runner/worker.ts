@@ -1,9 +1,9 @@
 /**
- * The thread that runs the engine, so that the command stays able to draw progress and to hear Ctrl-C while it
- * searches.
+ * The worker thread that runs the TLA+ engine, so that the main thread can draw progress and handle Ctrl-C during the
+ * search.
  *
- * Takes one job, answers with plain data. What is thrown next to errors of the specification is a bug of ours and ends
- * the thread with it.
+ * It takes one job, and replies with plain data. Errors in the user's input are reported in a message. Any other
+ * exception is a bug in the engine, and ends the thread.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -39,7 +39,10 @@ import {
 } from "./protocol.ts";
 
 const PROGRESS_EVERY_MS = 100;
-/** The engine waits while this much output is unwritten: a flood of messages would delay timers and signals. */
+/**
+ * The engine blocks while more than this much Print output is unwritten, because a flood of messages would delay the
+ * main thread's timers and signals.
+ */
 const PRINT_BACKLOG_MAX = 1_000_000;
 
 const say = (message: FromEngine): void => parentPort!.postMessage(message);
@@ -167,7 +170,7 @@ function simulate(mode: SimulateMode): Omit<EngineReport, "scope"> {
   };
 }
 
-/** Why the watchdog has asked the engine to stop, if it has. */
+/** Returns the reason why the watchdog has requested a stop, or undefined if it has not. */
 function stopReason(): string | undefined {
   const code = Atomics.load(job.stop, 0);
   if (code === 0) return undefined;

@@ -8,7 +8,7 @@ import type { Span } from "../errors.ts";
 
 export type Pattern = { readonly names: readonly string[]; readonly isTuple: boolean };
 
-/** `x, y \in S` or `<<x, y>> \in S`. */
+/** Bound variables with their set: `x, y \in S` or `<<x, y>> \in S`. */
 export type Bound = { readonly patterns: readonly Pattern[]; readonly set: Node };
 
 /** One step of an EXCEPT path: `[i]` (several indices make a tuple) or `.field`. */
@@ -59,12 +59,12 @@ type Shape =
   | { readonly kind: "lambda"; readonly params: readonly string[]; readonly body: Node }
   | { readonly kind: "at" };
 
-/** `name(x, y) :: e`: names an expression, so that it can be referred to (`Def!name(a, b)`). */
+/** The label in `name(x, y) :: e`. It names a subexpression, so that `Def!name(a, b)` can refer to it. */
 export type Label = { readonly name: string; readonly params: readonly string[] };
 
 export type Node = Shape & { readonly span: Span; readonly label?: Label };
 type Holding<N, K> = N extends { readonly kind: infer J } ? (K extends J ? N : never) : never;
-/** The nodes whose shape a kind has (kinds of one shape share a type). */
+/** The type of the syntax nodes of kind `K`. Kinds with the same fields share a type. */
 export type NodeOf<K extends Node["kind"]> = Holding<Node, K>;
 
 /** A parameter of an operator; arity above zero makes it an operator itself. */
@@ -88,7 +88,7 @@ export type OperatorUnit = {
   readonly isLocal: boolean;
   readonly span: Span;
 };
-/** `f[x \in S] == e`, which may mention f. */
+/** A function definition `f[x \in S] == e`, whose body may refer to f. */
 export type FunctionUnit = {
   readonly kind: "function";
   readonly name: string;

@@ -13,7 +13,10 @@ export type ConfigValue =
   | { readonly kind: "string" | "model"; readonly text: string }
   | { readonly kind: "boolean"; readonly value: boolean }
   | { readonly kind: "set"; readonly elements: readonly ConfigValue[] };
-/** `Name = value`, or `Name <- Other`, possibly in a module: `Name = [Module]value`. */
+/**
+ * An entry of the CONSTANTS section: `Name = value` or `Name <- Other`. With `[Module]` before the right side, it
+ * applies in that module.
+ */
 export type ConstantSetting = {
   readonly name: string;
   readonly value: ConfigValue | undefined;
@@ -104,7 +107,7 @@ export function parseConfig(text: string, file: string): Config {
   return draft;
 }
 
-/** What can have one value only may be given once. */
+/** Throws if a single-valued section, such as INIT, appears a second time. */
 function demandOnce(reader: Reader, draft: Draft, section: keyof Config, keyword: Token): void {
   const value = draft[section];
   if (typeof value !== "object" || Array.isArray(value)) return;
@@ -186,7 +189,7 @@ function readConstant(reader: Reader): ConstantSetting {
   return { name: name.text, value: undefined, operator: readName(reader).name, inModule, span };
 }
 
-/** Adds what a name stands for; throws if it stands for something else already. */
+/** Adds a constant's setting to the configuration. Throws if the constant already has a different setting. */
 function addConstant(reader: Reader, draft: Draft, setting: ConstantSetting): void {
   const key = `${setting.inModule ?? ""}!${setting.name}`;
   const before = reader.constants.get(key);
@@ -208,7 +211,7 @@ function isSameValue(a: ConfigValue | undefined, b: ConfigValue | undefined): bo
   return true;
 }
 
-/** Whether the token is this punctuation, and not a string that spells it. */
+/** True if the token is the punctuation `text`, and not a string literal with that content. */
 function isSign(token: Token, text: string): boolean {
   return token.kind === "op" && token.text === text;
 }

@@ -9,8 +9,9 @@ import { type Span, TlaError } from "../errors.ts";
 import { infixOperators, postfixOperators, prefixOperators, synonyms } from "./operators.ts";
 
 /**
- * `word`: identifier or keyword; `op`: operator or punctuation, by its normal name; `step`: a proof step such as
- * `<1>2.`; `rule`: four or more dashes; `end`: four or more equal signs; `eof`.
+ * The kinds of tokens. `word`: an identifier or keyword; `op`: an operator or punctuation, in its canonical spelling;
+ * `step`: a proof step such as `<1>2.`; `rule`: four or more dashes; `end`: four or more equal signs; `eof`: the end of
+ * the text.
  */
 export type TokenKind = "word" | "number" | "string" | "op" | "step" | "rule" | "end" | "eof";
 export type Token = {
@@ -20,7 +21,7 @@ export type Token = {
   readonly column: number;
   readonly endLine: number;
   readonly endColumn: number;
-  /** Offset in the text, so that the parser can see whether two tokens touch. */
+  /** The offset of the token's first character in the text. `end` is the offset after its last. */
   readonly start: number;
   readonly end: number;
 };
@@ -86,7 +87,7 @@ type Cursor = { text: string; module: string; offset: number; line: number; colu
 
 /** Turns a file's text into tokens. Throws TlaError (syntax) for a character or string that cannot be read. */
 export function tokenize(text: string, module: string, kind: "module" | "config" = "module"): Token[] {
-  // A byte order mark is not a part of the text.
+  // Skip a byte order mark.
   const cursor: Cursor = { text: text.replace(/^\uFEFF/, ""), module, offset: 0, line: 1, column: 1 };
   const tokens: Token[] = [];
   let depth = 0;
@@ -101,7 +102,10 @@ export function tokenize(text: string, module: string, kind: "module" | "config"
   return tokens;
 }
 
-/** The tokens from an offset on, read on demand: for a language inside a comment, which any text may follow. */
+/**
+ * Yields tokens lazily, starting at `offset`. This is for PlusCal inside a comment, after which arbitrary text may
+ * follow.
+ */
 export function* tokensFrom(text: string, module: string, offset: number): Generator<Token> {
   const cursor: Cursor = { text, module, offset: 0, line: 1, column: 1 };
   advance(cursor, offset);
@@ -109,7 +113,7 @@ export function* tokensFrom(text: string, module: string, offset: number): Gener
   yield endOfFile(cursor);
 }
 
-/** The place of an offset in a text. */
+/** Converts an offset in a text to a source location. */
 export function spanAt(text: string, module: string, offset: number): Span {
   const cursor: Cursor = { text, module, offset: 0, line: 1, column: 1 };
   advance(cursor, offset);
@@ -121,8 +125,8 @@ function endOfFile(cursor: Cursor): Token {
 }
 
 /**
- * Outside modules there may be any text: moves to the next header, or to the end. Texts without modules stay as they
- * are.
+ * Skips the arbitrary text outside modules: moves to the next module header, or else to the end. If the text has no
+ * header at all, nothing is skipped.
  */
 function skipToModule(cursor: Cursor): void {
   const header = /(?<!-)-{4,}[ \t]*MODULE\s/g;
@@ -240,7 +244,7 @@ function takeSymbol(cursor: Cursor, symbol: string): Token {
 
 function readWord(cursor: Cursor, word: string): Token {
   if (/^\d+$/.test(word)) return take(cursor, "number", word.length, word);
-  // WF_ and SF_ are operators glued to their subscript: WF_vars(A).
+  // WF_ and SF_ are separate tokens, although no space precedes their subscript, as in WF_vars(A).
   if (word.startsWith("WF_") || word.startsWith("SF_")) return take(cursor, "op", 3, word.slice(0, 3));
   return take(cursor, word === "_" ? "op" : "word", word.length, word);
 }

@@ -43,7 +43,7 @@ export const infixOperators: ReadonlyMap<string, OperatorInfo> = readTable(infix
 export const prefixOperators: ReadonlyMap<string, OperatorInfo> = readTable(prefixTable);
 export const postfixOperators: ReadonlyMap<string, OperatorInfo> = readTable(postfixTable);
 
-/** Spellings that mean the same operator: the value is the name used everywhere after the lexer. */
+/** Maps each alternative spelling of an operator to the canonical spelling, which all code after the lexer uses. */
 export const synonyms: ReadonlyMap<string, string> = new Map([
   ["\\land", "/\\"],
   ["\\lor", "\\/"],

@@ -1,8 +1,8 @@
 /**
- * The bracketed forms: `<<...>>`, `{...}`, `[...]`, `<<A>>_v`, `[A]_v`, `WF_v(A)`, `SF_v(A)`.
+ * Parses the bracketed forms: `<<...>>`, `{...}`, `[...]`, `<<A>>_v`, `[A]_v`, `WF_v(A)`, `SF_v(A)`.
  *
- * Which form a bracket opens is seen only later in the text (`[x \in S |-> e]` against `[x \in S]_v`), so the likely
- * form is tried first and taken back if it does not fit.
+ * The opening bracket does not identify the form (compare `[x \in S |-> e]` with `[x \in S]_v`), so the parser tries
+ * the likely form first, and backtracks if it does not match.
  */
 import type { ExceptUpdate, Field, InstancePrefix, Node, PathStep } from "./ast.ts";
 import type { Token } from "./lexer.ts";
@@ -22,7 +22,7 @@ import {
   spanFrom,
 } from "./stream.ts";
 
-/** `<<a, b>>` or `<<A>>_v`. */
+/** Parses a tuple `<<a, b>>` or an action `<<A>>_v`. */
 export function parseAngle(stream: Stream, token: Token): Node {
   advance(stream);
   const items: Node[] = [];
@@ -38,7 +38,7 @@ export function parseAngle(stream: Stream, token: Token): Node {
   return { kind: "tuple", items, span: spanFrom(stream, token) };
 }
 
-/** The `v` of `[A]_v`: a name without arguments, a tuple, or an expression in parentheses. */
+/** Parses the subscript `v` of `[A]_v`: a name without arguments, a tuple, or an expression in parentheses. */
 function parseSubscript(stream: Stream): Node {
   const token = peek(stream);
   if (token?.text === "<<") return parseAngle(stream, token);
@@ -68,7 +68,7 @@ export function parseFairness(stream: Stream, token: Token): Node {
   return { kind: "fairness", strong: token.text === "SF_", subscript, action, span: spanFrom(stream, token) };
 }
 
-/** `{}`, `{a, b}`, `{x \in S : p}`, `{e : x \in S}`. */
+/** Parses a set expression: `{}`, `{a, b}`, `{x \in S : p}` or `{e : x \in S}`. */
 export function parseBrace(stream: Stream, token: Token): Node {
   advance(stream);
   const filter = attempt(stream, () => {
@@ -94,7 +94,7 @@ export function parseBrace(stream: Stream, token: Token): Node {
   return { kind: "set", items, span: spanFrom(stream, token) };
 }
 
-/** Functions, function sets, records, record sets, EXCEPT, and `[A]_v`. */
+/** Parses an expression in square brackets: a function, a function set, a record, a record set, EXCEPT, or `[A]_v`. */
 export function parseBracket(stream: Stream, token: Token): Node {
   advance(stream);
   const separator = peekAhead(stream, 1).text;

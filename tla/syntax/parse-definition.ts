@@ -1,6 +1,4 @@
-/**
- * Definitions, as they stand in modules and in LET: operators of every fixity, functions, instances, RECURSIVE.
- */
+/** Parses the definitions in modules and in LET: operators of every fixity, functions, instances and RECURSIVE. */
 import type { Bound, InstanceUnit, Node, Param, Substitution, Unit } from "./ast.ts";
 import type { Token } from "./lexer.ts";
 import { infixOperators, postfixOperators, prefixOperators } from "./operators.ts";
@@ -98,8 +96,8 @@ function parseHead(stream: Stream): Head {
 }
 
 /**
- * Parameters or declared constants: `x`, `F(_, _)`, `_ + _`, `-. _`, `_ ^+`; up to `close`, or as long as commas
- * follow.
+ * Parses a comma-separated list of parameters or constants, such as `x`, `F(_, _)`, `_ + _`, `-. _` or `_ ^+`. Then
+ * consumes `close`, if given.
  */
 export function parseParams(stream: Stream, close: string | undefined): Param[] {
   const params: Param[] = [];
@@ -157,7 +155,7 @@ function parseInstance(
   return { kind: "instance", name, params, module, substitutions, isLocal, span: spanFrom(stream, first) };
 }
 
-/** The right side of `<-`: an expression, or an operator by its symbol. */
+/** Parses the right side of a substitution `x <- e`, which may also be a bare operator symbol. */
 function parseSubstituted(stream: Stream): Node {
   const token = peek(stream);
   if (token?.kind === "op" && infixOperators.has(token.text) && token.text !== "-") {

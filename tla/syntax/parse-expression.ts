@@ -1,5 +1,6 @@
 /**
- * Expressions: operators by precedence range, junction lists, quantifiers, IF, CASE, LET, LAMBDA, names and calls.
+ * Parses expressions: operators by precedence range, junction lists, quantifiers, IF, CASE, LET, LAMBDA, names and
+ * calls.
  *
  * Bracketed forms (tuples, sets, functions, records, actions) are in parse-bracketed.ts.
  */
@@ -31,7 +32,7 @@ export function parseExpression(stream: Stream): Node {
   return parseOperators(stream, undefined);
 }
 
-/** Parses operands as long as the operators bind tighter than the one to the left. */
+/** Parses an expression, consuming infix operators as long as they bind tighter than `left`, the operator before it. */
 function parseOperators(stream: Stream, left: OperatorInfo | undefined): Node {
   const first = stream.tokens[stream.position]!;
   if (++stream.depth > NESTING_MAX) throw new TlaError("syntax", NESTED_TOO_DEEP, spanFrom(stream, first));
@@ -65,7 +66,7 @@ function refuseBothWays(stream: Stream, left: OperatorInfo, right: OperatorInfo,
 function combine(stream: Stream, name: string, left: Node, right: Node, span: Span): Node {
   const kind = ({ "/\\": "and", "\\/": "or", "\\X": "times" } as const)[name];
   if (kind === undefined) return { kind: "apply", prefix: [], name, args: [left, right], span };
-  // An open list is replaced by the result, so its array can grow in place.
+  // Extend an unparenthesised list of the same kind in place. That is safe, because the result replaces the old node.
   const items = left.kind === kind && !stream.parenthesised.has(left) ? (left.items as Node[]) : [left];
   items.push(right);
   return { kind, items, span };
@@ -78,7 +79,7 @@ function parseOperand(stream: Stream, left: OperatorInfo | undefined): Node {
   const prefix =
     token.kind === "string" ? undefined : token.text === "-" ? unaryMinus : prefixOperators.get(token.text);
   if (prefix === undefined) return parsePostfix(stream, parsePrimary(stream), token, left);
-  // As SANY does, of all prefix operators only for the minus: `a * -b * c` could be read both ways.
+  // As in SANY, minus is the only prefix operator that is checked for ambiguity here: `a * -b * c` has two readings.
   if (prefix === unaryMinus && left !== undefined && left.low > prefix.high)
     refuseBothWays(stream, left, prefix, token);
   advance(stream);
@@ -109,8 +110,8 @@ function parseJunction(stream: Stream, bullet: Token): Node {
 }
 
 /**
- * Function application, record fields, primes and user postfix operators, all tighter than any infix operator; but
- * `[]x'` could be read both ways.
+ * Parses function application, record fields, primes and postfix operators after an operand. They bind tighter than any
+ * infix operator, but `[]x'` is ambiguous and is rejected.
  */
 function parsePostfix(stream: Stream, operand: Node, first: Token, left: OperatorInfo | undefined): Node {
   let result = operand;
@@ -139,7 +140,7 @@ function parsePostfix(stream: Stream, operand: Node, first: Token, left: Operato
   }
 }
 
-/** Expressions separated by commas up to the closing token, which is consumed. */
+/** Parses comma-separated expressions, and consumes the closing token. */
 export function parseList(stream: Stream, close: string, where: string): Node[] {
   const items: Node[] = [];
   if (accept(stream, close)) return items;
@@ -149,7 +150,7 @@ export function parseList(stream: Stream, close: string, where: string): Node[] 
   return items;
 }
 
-/** An argument: an expression, or an operator by its symbol as in `Fold(+, 0, s)`. */
+/** Parses an argument: an expression, or a bare operator symbol as in `Fold(+, 0, s)`. */
 function parseArgument(stream: Stream): Node {
   const token = peek(stream);
   const after = peekAhead(stream, 1).text;
@@ -184,7 +185,7 @@ function parseSymbol(stream: Stream, token: Token): Node {
       advance(stream);
       const inner = parseExpression(stream);
       expect(stream, ")", "to close the parenthesis");
-      // A copy, so that the mark does not leak to a node that is reused.
+      // Copy the node, so that only this occurrence is marked as parenthesised.
       const node: Node = { ...inner };
       stream.parenthesised.add(node);
       return node;
@@ -235,7 +236,7 @@ function parseKeyword(stream: Stream, token: Token): Node {
   }
 }
 
-/** A name, a call, a name inside an instance (`I(x)!Op(y)`), or a label before an expression. */
+/** Parses a name, a call, a name inside an instance (`I(x)!Op(y)`), or a labelled expression. */
 function parseName(stream: Stream, first: Token): Node {
   advance(stream);
   if (first.text === "TRUE" || first.text === "FALSE") {
@@ -261,7 +262,7 @@ function parseName(stream: Stream, first: Token): Node {
 }
 
 function isSelectable(token: Token): boolean {
-  if (token.text === ":") return true; // `Name!:`, the whole right side of a definition
+  if (token.text === ":") return true; // `Name!:` selects the whole right side of a definition
   return token.kind === "word" || token.kind === "number" || (token.kind === "op" && infixOperators.has(token.text));
 }
 
@@ -294,7 +295,7 @@ export function parsePattern(stream: Stream): Pattern {
   return { names, isTuple: true };
 }
 
-/** `x, y \in S, <<a, b>> \in T`. */
+/** Parses a list of bounds, such as `x, y \in S, <<a, b>> \in T`. */
 export function parseBounds(stream: Stream): Bound[] {
   const bounds: Bound[] = [];
   do {

@@ -1,8 +1,8 @@
 /**
- * Modules: header, EXTENDS, declarations, assumptions, theorems; proofs are skipped token by token.
+ * Parses modules: the header, EXTENDS, declarations, assumptions and theorems. Proofs are skipped token by token.
  *
- * Text before the first module header and after its end is ignored, as the language says. PlusCal stands in comments;
- * tla/pluscal reads it.
+ * Text before the first module header and after the module's end is ignored, as the language specifies. PlusCal is
+ * written in comments, and tla/pluscal parses it.
  */
 import type { Module, Node, Unit } from "./ast.ts";
 import { type Token, tokenize } from "./lexer.ts";
@@ -38,13 +38,13 @@ const unitWords = new Set([
   "LOCAL",
   "INSTANCE",
 ]);
-/** A step's name after one of these is a fact that is cited, not the next step. */
+/** After one of these tokens, a proof step's name is a citation of that step, and does not begin the next step. */
 const factWords = new Set(["BY", ",", "ONLY", "USE", "HIDE"]);
 const newKinds = new Set(["CONSTANT", "VARIABLE", "STATE", "ACTION", "TEMPORAL"]);
 
 /**
- * Parses the modules of a file, the first being the one it is named for. Throws TlaError (syntax) naming line, column,
- * what was expected and found.
+ * Parses the modules of a file. The first is the module after which the file is named. Throws TlaError (syntax) with
+ * the line, the column, and what was expected and found.
  */
 export function parseModules(text: string, file: string): Module[] {
   return parseFile(text, file).modules;
@@ -52,12 +52,12 @@ export function parseModules(text: string, file: string): Module[] {
 
 export type ParsedFile = {
   readonly modules: Module[];
-  /** Every identifier and keyword, and the text of every string, each in the order of the file. */
+  /** Every identifier and keyword, in source order. `strings` has every string literal, likewise. */
   readonly words: readonly string[];
   readonly strings: readonly string[];
 };
 
-/** The modules of a file, and the words in it. Throws as parseModules does. */
+/** Parses a file into its modules, and also returns its identifiers and strings. Throws TlaError (syntax). */
 export function parseFile(text: string, file: string): ParsedFile {
   const stream = createStream(tokenize(text, file), file);
   if (!isModuleStart(stream)) return expected(stream, '"---- MODULE"', "at the start of a module");
@@ -146,7 +146,10 @@ function parseAssume(stream: Stream): Unit {
   return { kind: "assume", name, body, span: spanFrom(stream, first) };
 }
 
-/** A named theorem that states a formula can be referred to (`Name!:`), so it is kept as a definition. */
+/**
+ * Parses a theorem and skips its proof. A named theorem that states a formula is kept as a definition, because `Name!:`
+ * can refer to it.
+ */
 function parseTheorem(stream: Stream): Unit[] {
   const first = advance(stream);
   let name: string | undefined;
@@ -161,7 +164,7 @@ function parseTheorem(stream: Stream): Unit[] {
   return [{ kind: "operator", name, params: [], body, isLocal: false, span }];
 }
 
-/** A theorem's statement: an expression, or ASSUME ... PROVE ..., which has no value. */
+/** Parses a theorem's statement. Returns the expression, or undefined for ASSUME ... PROVE ..., which has no value. */
 function parseSequent(stream: Stream): Node | undefined {
   if (!accept(stream, "ASSUME")) return parseExpression(stream);
   do {
@@ -194,7 +197,7 @@ function levelOf(step: Token): string {
   return step.text.slice(0, step.text.indexOf(">") + 1);
 }
 
-/** Moves past the QED step of this level and its own proof. */
+/** Skips a structured proof, up to and including the QED step of this level and that step's proof. */
 function skipSteps(stream: Stream, level: string): void {
   for (;;) {
     const token = peek(stream);
@@ -206,7 +209,7 @@ function skipSteps(stream: Stream, level: string): void {
   skipProof(stream);
 }
 
-/** Moves past the facts of BY, USE or HIDE: up to a step, a unit's keyword, a separator or a definition. */
+/** Skips the facts of BY, USE or HIDE, up to the next proof step, unit keyword, separator line or definition. */
 function skipLeafProof(stream: Stream): void {
   let depth = 0;
   for (;;) {

@@ -1,8 +1,8 @@
 /**
- * The parser's view of the tokens: a position, the column bound of the innermost junction list, and error messages.
+ * The parser's token stream: a position, the column bound of the innermost junction list, and error reporting.
  *
- * Junction lists: while an item of a list whose bullets stand in column c is parsed, a token at or left of c ends the
- * item. The bound stack does exactly that: such a token reads as "nothing left" (Specifying Systems, section 15.2.2).
+ * In a junction list (bulleted /\ or \/) whose bullets are in column c, a token at or left of c ends the current item.
+ * The stream implements that by presenting such a token as the end of the input (Specifying Systems, section 15.2.2).
  */
 import { type Span, TlaError } from "../errors.ts";
 import type { Node } from "./ast.ts";
@@ -14,9 +14,12 @@ export type Stream = {
   position: number;
   /** Tokens at or left of this column end the current junction item; 0 outside junction lists. */
   bound: number;
-  /** Products and tuples in parentheses, which must not be merged with their neighbours in `A \X (B \X C)`. */
+  /**
+   * Parenthesised expressions and bulleted lists. They must not be flattened into an adjacent operator of the same
+   * kind, as in `A \X (B \X C)`.
+   */
   readonly parenthesised: Set<Node>;
-  /** How many expressions are open at the position. */
+  /** The current nesting depth of expressions. */
   depth: number;
   /** Positions at which `attempt` failed. Trying them again would take exponential time in nested brackets. */
   readonly failedAttempts: Set<number>;
@@ -34,7 +37,7 @@ export const reservedWords: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-/** The last token must be of the kind "eof". */
+/** Creates a token stream for the module `name`. The last token must be of the kind "eof". */
 export function createStream(tokens: readonly Token[], name: string): Stream {
   return {
     module: { name },
@@ -47,7 +50,9 @@ export function createStream(tokens: readonly Token[], name: string): Stream {
   };
 }
 
-/** The next token, or undefined where the junction bound (or the file) ends the expression. */
+/**
+ * Returns the next token. Undefined at the end of the file, or if the token's column ends the current junction item.
+ */
 export function peek(stream: Stream): Token | undefined {
   const token = stream.tokens[stream.position]!;
   return token.kind === "eof" || token.column <= stream.bound ? undefined : token;
@@ -58,7 +63,7 @@ export function peekIs(stream: Stream, text: string): boolean {
   return token !== undefined && token.text === text && token.kind !== "string";
 }
 
-/** The token `ahead` places after the next one, whatever its column. */
+/** Returns the token `ahead` positions after the next one, ignoring the column bound of junction lists. */
 export function peekAhead(stream: Stream, ahead: number): Token {
   return stream.tokens[Math.min(stream.position + ahead, stream.tokens.length - 1)]!;
 }
@@ -69,7 +74,7 @@ export function advance(stream: Stream): Token {
   return token;
 }
 
-/** Consumes the token if it is there. */
+/** Consumes the next token if it is `text`, and returns whether it was. */
 export function accept(stream: Stream, text: string): boolean {
   if (!peekIs(stream, text)) return false;
   stream.position++;
@@ -91,7 +96,7 @@ export function isIdentifier(token: Token): boolean {
   return token.kind === "word" && !reservedWords.has(token.text);
 }
 
-/** Raises the error: what was expected, where in the grammar, and what stands there instead. */
+/** Throws a syntax error at the next token: "expected `what` `where`, found …". */
 export function expected(stream: Stream, what: string, where: string): never {
   const token = stream.tokens[stream.position]!;
   const { line, column, endLine, endColumn } = token;
@@ -116,7 +121,10 @@ export function spanFrom(stream: Stream, first: { readonly line: number; readonl
   return { module: stream.module.name, line, column, endLine: last.endLine, endColumn: last.endColumn };
 }
 
-/** Tries a parse; on a syntax error goes back and returns undefined. */
+/**
+ * Tries a parse. If it returns undefined or throws a syntax error, restores the stream's position and returns
+ * undefined.
+ */
 export function attempt<T>(stream: Stream, parse: () => T | undefined): T | undefined {
   const { position, bound, depth } = stream;
   if (stream.failedAttempts.has(position)) return undefined;

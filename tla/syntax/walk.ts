@@ -69,7 +69,7 @@ export function unitNodes(unit: Unit): Node[] {
   return [];
 }
 
-/** The names that a unit declares or defines. */
+/** Returns the names that a top-level unit of a module, such as a definition or a declaration, introduces. */
 export function namesOf(unit: Unit): readonly string[] {
   switch (unit.kind) {
     case "constants":
@@ -87,7 +87,7 @@ export function namesOf(unit: Unit): readonly string[] {
   }
 }
 
-/** Whether a name occurs as an operator anywhere inside. */
+/** True if the expression uses `name`, without an instance prefix, at any depth. */
 export function mentions(node: Node, name: string): boolean {
   if (node.kind === "apply" && node.name === name && node.prefix.length === 0) return true;
   return childrenOf(node).some((child) => mentions(child, name));

@@ -1,4 +1,6 @@
-/** A recorded run as the behaviour of its specification: the states that it went through, for tools that read those. */
+/**
+ * Converts a recorded run to the sequence of specification states that it passed through, for export to other tools.
+ */
 import type { Value } from "../values/types.ts";
 import type { Observation, TraceMapping } from "./mapping.ts";
 import { actionsOf, type State, type TraceModel } from "./trace-model.ts";
@@ -6,18 +8,21 @@ import { startValidation } from "./validate.ts";
 
 export type Behaviour = {
   readonly variables: readonly string[];
-  /** `action`: the step that led there; undefined for the first state. */
+  /** The states in order. `action` is the step that led to a state, and is undefined for the first. */
   readonly states: readonly {
     readonly action: { readonly name: string } | undefined;
     readonly values: readonly Value[];
   }[];
-  /** The step that the specification does not allow, if the behaviour ends before the run does. */
+  /**
+   * The message about the step that the specification does not allow, if the run has one. `states` ends before that
+   * step.
+   */
   readonly mismatch: string | undefined;
 };
 
 /**
- * The states up to the end of the run or its first mismatch. Null if the observations do not determine them, because
- * the mapping has hidden steps or several states match.
+ * Returns the specification's states for a run, up to its end or its first mismatch. Null if the observations do not
+ * determine them, because the mapping has hidden or composed steps, or several states match.
  */
 export function behaviourOf(trace: TraceModel, observations: Iterable<Observation>): Behaviour | null {
   if (!hasEveryStep(trace.mapping)) return null;
@@ -43,9 +48,9 @@ function hasEveryStep({ events, hidden = [] }: TraceMapping): boolean {
   return hidden.length === 0 && Object.values(events).every(({ kind }) => kind !== "composed");
 }
 
-/** One event may be one of several actions: then it has the event's name. */
+/** Returns the name of the action for an event, or the event's own name if it does not map to exactly one action. */
 function nameOf({ events }: TraceMapping, { event }: Observation): string {
-  const mapped = events[event]!; // the validation knows it
+  const mapped = events[event]!; // validation has accepted this event
   const names = mapped.kind === "action" ? actionsOf(mapped) : [];
   return names.length === 1 ? names[0]! : event;
 }

@@ -1,4 +1,6 @@
-/** The states a validated run may be in: reading what was seen, making outcomes, keeping those that agree. */
+/**
+ * Maintains the candidate states in trace validation: the states that the run may be in, given the observations so far.
+ */
 import { TlaError } from "../errors.ts";
 import { undo } from "../eval/machine.ts";
 import type { Generator } from "../eval/model.ts";
@@ -20,7 +22,10 @@ export type Run = {
   reason: string | undefined;
 };
 
-/** What an event says about the next state: the value each change leads to, given the state before. */
+/**
+ * Applies an event's observed changes to the previous state. Returns each variable's observed next value, or undefined
+ * if the event does not mention it.
+ */
 export type ChangeReader = (from: State) => (Value | undefined)[];
 
 export function readChanges(run: Run, changes: readonly ObservedChange[]): ChangeReader {
@@ -61,7 +66,10 @@ export function replaceAt(
   return u.replaced(target, at, replaceAt(run, target.values[at], path, depth + 1, value));
 }
 
-/** Adds an outcome that agrees with what was seen, once; true when there are too many to follow. */
+/**
+ * Adds `outcome` to the candidate states if it matches the observed values and is new. Returns true if there are now
+ * too many candidates.
+ */
 export function addCandidate(
   run: Run,
   outcome: readonly (Value | undefined)[],
@@ -101,7 +109,10 @@ export function argumentsOf(run: Run, observation: Observation, action: NamedAct
   return given.slice(0, action.arity).map((arg) => fromPlain(run.trace.model.machine.u, arg));
 }
 
-/** With "unchanged", what an event does not mention stays as it was. */
+/**
+ * Returns the values that the next state must have. With `unobserved: "unchanged"`, that includes the variables that
+ * the event does not mention.
+ */
 export function constrain(run: Run, from: State, seen: ChangeReader): (Value | undefined)[] {
   const values = seen(from);
   return run.trace.mapping.unobserved === "unchanged" ? complete(from, values) : values;
@@ -113,7 +124,7 @@ export function stepOf(run: Run, name: string, observation: Observation): Genera
   return (then) => action.run(action.frame(args), then);
 }
 
-/** Makes every outcome of a generator from a state. */
+/** Calls `visit` for each successor of the state `from` that `generate` produces, until it returns true. */
 export function each(
   run: Run,
   from: State,
@@ -151,7 +162,7 @@ export function composed(
   });
 }
 
-/** The states reachable by hidden steps, the given ones first. */
+/** Returns the given states, followed by the states that up to `hiddenMax` unobserved steps can reach from them. */
 export function widen(run: Run, from: readonly State[]): State[] {
   const { mapping } = run.trace;
   const all: State[] = [...from];

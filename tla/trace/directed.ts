@@ -1,9 +1,10 @@
 /**
- * Steps of a run that tells everything but ghosts: variables that no implementation has, as the network and history.
+ * Validates the steps of a run that reports all variables except ghosts. Ghost variables, such as the network or a
+ * history, exist only in the specification.
  *
- * The action makes its outcomes, which are few, mostly one; the outcome that agrees with all that was seen is the next
- * state. Whether the action allows the step to it is judged once more by the predicate path, in every n-th step, so
- * that a fault in the generator cannot hide itself.
+ * The action generates its outcomes, of which there is usually one. The first outcome that matches the observation is
+ * the next state. In every n-th step, the action is also evaluated as a predicate on that step, so that a bug in the
+ * generator cannot go unnoticed.
  */
 import { inStep } from "../checker/checks.ts";
 import { asTlaError } from "../checker/explore.ts";
@@ -21,7 +22,10 @@ import { actionsOf, type NamedAction, type State } from "./trace-model.ts";
 
 export type Refusal = { readonly what: string; readonly falsehood: Falsehood | undefined };
 
-/** A sequence of which only the end was seen. */
+/**
+ * An observed suffix of a sequence whose earlier items were not observed. `end` holds the items from position `from`
+ * on.
+ */
 type SeenEnd = {
   readonly variable: number;
   readonly path: readonly Value[];
@@ -30,11 +34,15 @@ type SeenEnd = {
 };
 
 /**
- * What the event says of the next state: values of all variables that are no ghosts, and ends of sequences among them.
+ * What an event requires of the next state: the values of the observed variables, and the suffixes of partly observed
+ * sequences.
  */
 type ExpectedState = { readonly values: (Value | undefined)[]; readonly ends: readonly SeenEnd[] };
 
-/** Takes the step, or says why not. */
+/**
+ * Advances the run by one observed step. Returns the reason if the specification does not allow it, and otherwise
+ * undefined.
+ */
 export function stepDirected(run: Run, observation: Observation, event: EventMapping): Refusal | undefined {
   const from = run.candidates[0]!;
   const expected = expectedAfter(run, from, observation.changes ?? []);
@@ -176,7 +184,10 @@ function endsSo(run: Run, outcome: State, { variable, path, from, end }: SeenEnd
   return values.length === from - 1 + end.length && end.every((value, i) => values[from - 1 + i] === value);
 }
 
-/** The step as it was seen, with what the action would have given to the ghosts. */
+/**
+ * Explains why an action rejects an observed step. Ghost variables take their values from the action's `outcome`, if
+ * there is one.
+ */
 function explainRefusal(
   run: Run,
   from: State,
@@ -188,7 +199,7 @@ function explainRefusal(
   const to = from.map((value, i) => (isGhost(run, i) ? outcome?.[i] : expected.values[i]) ?? outcome?.[i] ?? value);
   const found = explained(() => inStep(run.trace.model, from, to, () => explainAction(run, action, args)));
   if (found !== undefined || outcome === undefined) return found;
-  // The action allows more than was seen: what differs is a variable that it says nothing about.
+  // The step satisfies the action as a predicate, so the mismatch is in a variable that the action does not constrain.
   const differs = run.trace.model.variables.filter((_name, i) => !isGhost(run, i) && to[i] !== outcome[i]);
   const ends = expected.ends.map(({ variable }) => run.trace.model.variables[variable]!);
   return {
@@ -207,7 +218,10 @@ function explained(look: () => Falsehood | undefined): Falsehood | undefined {
   }
 }
 
-/** The first false conjunct of an action in the machine's present step; undefined if the action allows it. */
+/**
+ * Returns the first false conjunct of an action in the machine's current step, or undefined if the action allows that
+ * step.
+ */
 export function explainAction(run: Run, action: NamedAction, args: readonly Value[]): Falsehood | undefined {
   if (action.holds(action.frame(args)) === true) return undefined;
   const { compiler } = run.trace.model;

@@ -1,7 +1,8 @@
 /**
- * Why a formula is false: the first false conjunct, followed into definitions, with its place and the values involved.
+ * Explains why a formula is false: finds the first false conjunct, following definitions, with its location and the
+ * values involved.
  *
- * Judged by the predicate path (never by the generator), in the machine's current and next state.
+ * Formulas are evaluated as predicates, never as generators, in the machine's current and next state.
  */
 import { describeError, type Span } from "../errors.ts";
 import { bodyPlace, codeOf, compileFrame, resolve } from "../eval/calls.ts";
@@ -13,10 +14,12 @@ import { asTlaError } from "../checker/explore.ts";
 import type { Node, NodeOf } from "../syntax/ast.ts";
 import { showValue } from "../values/print.ts";
 
-/** The smallest false part found, and the definitions passed on the way there, outermost first. */
+/** The smallest false subformula that was found. `path` lists the definitions that lead to it, outermost first. */
 export type Falsehood = { readonly span: Span; readonly path: readonly string[]; readonly detail: string };
 
-/** Call only for a formula that is false (or fails) here. */
+/**
+ * Finds the smallest false part of a formula. The formula must be false, or fail to evaluate, in the machine's state.
+ */
 export function explainFalse(c: Compiler, node: Node, place: Place, frame: Frame): Falsehood {
   return explain(c, node, place, frame, []);
 }
@@ -75,7 +78,9 @@ function report(c: Compiler, node: Node, place: Place, frame: Frame, path: reado
   return { span: node.span, path, detail: detailOf(c, node, place, frame) };
 }
 
-/** Both sides of a comparison, or what UNCHANGED saw. */
+/**
+ * Describes a false formula with its values: both sides of a comparison, or the values before and after for UNCHANGED.
+ */
 function detailOf(c: Compiler, node: Node, place: Place, frame: Frame): string {
   try {
     if (node.kind === "apply" && node.args.length === 2) {

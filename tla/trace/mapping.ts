@@ -1,9 +1,10 @@
 /**
- * How a recorded run is read as a behaviour of a specification: declared data, so that it can be reviewed and counted.
+ * Declares how a recorded run maps to a behaviour of a specification. The mapping is plain data, so that it can be
+ * reviewed and its use counted.
  */
 import type { PlainValue } from "./plain.ts";
 
-/** One value of the observed state after an event; a path reaches into functions (`term[n1]` is path [n1]). */
+/** The observed value of a variable after an event, or of the part of it at `path` (`term[n1]` has the path [n1]). */
 export type ObservedChange = {
   readonly variable: string;
   readonly path?: readonly PlainValue[] | undefined;
@@ -26,11 +27,11 @@ export type Observation = {
 };
 
 export type EventMapping =
-  /** One step of this action of the specification, or of one of several. */
+  /** The event is one step of the named action, or of any one of several actions. */
   | { readonly kind: "action"; readonly action: string | readonly string[] }
-  /** These actions one after another, seen as one event; all get the event's arguments they take. */
+  /** The event is these actions in sequence. Each action gets as many of the event's arguments as it takes. */
   | { readonly kind: "composed"; readonly actions: readonly string[] }
-  /** Some step of the next-state relation. */
+  /** The event is any step of the next-state relation. */
   | { readonly kind: "next" }
   /** The specification takes no step. The observed values must still match. */
   | { readonly kind: "stutter" }
@@ -62,9 +63,9 @@ export type TraceMapping = {
    * ghosts. Default 1.
    */
   readonly predicateEvery?: number | undefined;
-  /** Actions without parameters, or operators of the specification, that may happen unseen before an event. */
+  /** Names of actions without parameters that may occur before an event without being observed. */
   readonly hidden?: readonly string[] | undefined;
-  /** How many hidden steps may lie between two events. Default 1. */
+  /** Maximum number of unobserved (`hidden`) steps between two events. Default 1. */
   readonly hiddenMax?: number | undefined;
   /** The maximum number of possible states to follow at once. Beyond it, the verdict is unknown. Default 64. */
   readonly candidatesMax?: number | undefined;

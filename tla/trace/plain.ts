@@ -1,9 +1,9 @@
 /**
- * Plain JavaScript data to TLA+ values and back, for traces and for whoever maps an implementation's state.
+ * Converts plain JavaScript data to TLA+ values, for traces and for code that maps an implementation's state.
  *
- * Numbers, booleans and strings are themselves; arrays are sequences; Sets are sets; Maps are functions; other objects
- * are records. In JSON, where there are no Sets and Maps: {"#set": [...]}, {"#map": [[k, v], ...]}, {"#tup": [...]} as
- * in ITF, and {"#model": "n1"} for a model value.
+ * Numbers, booleans and strings map to themselves, arrays to sequences, Sets to sets, Maps to functions, and other
+ * objects to records. JSON has no Sets and Maps, so it uses {"#set": [...]}, {"#map": [[k, v], ...]} and {"#tup":
+ * [...]} as in ITF, and {"#model": "n1"} for a model value.
  */
 import { TlaError } from "../errors.ts";
 import type { Value } from "../values/types.ts";
@@ -19,12 +19,12 @@ export type PlainValue =
   | ReadonlyMap<PlainValue, PlainValue>
   | { readonly [name: string]: PlainValue };
 
-/** A model value of the configuration, by its name. */
+/** Returns the plain-data form of the configuration's model value with this name. */
 export function modelValue(name: string): ModelName {
   return { "#model": name };
 }
 
-/** Throws TlaError (evaluation) for what TLA+ has no value for. */
+/** Converts plain data to a TLA+ value. Throws TlaError (evaluation) for data without one, such as a fraction. */
 export function fromPlain(u: Universe, data: PlainValue): Value {
   if (typeof data === "boolean") return data;
   if (typeof data === "string") return u.string(data);

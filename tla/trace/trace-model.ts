@@ -11,7 +11,10 @@ import type { Value } from "../values/types.ts";
 import type { EventMapping, TraceMapping } from "./mapping.ts";
 
 export type State = readonly Value[];
-/** An operator of the specification, both ways: as a generator and as a predicate on a step. */
+/**
+ * An action of the specification, compiled both as a generator of successors (`run`) and as a predicate on a step
+ * (`holds`).
+ */
 export type NamedAction = {
   readonly name: string;
   readonly arity: number;
@@ -28,7 +31,7 @@ export type TraceModel = {
   readonly mapping: TraceMapping;
   readonly actions: ReadonlyMap<string, NamedAction>;
   readonly next: Generator;
-  /** For each variable: whether the mapping declares it a ghost. */
+  /** For each variable, whether the mapping declares it a ghost, which exists only in the specification. */
   readonly isGhost: readonly boolean[];
 };
 
@@ -59,7 +62,10 @@ export function createTraceModel(source: ModelSource, mapping: TraceMapping): Tr
   };
 }
 
-/** The whole relation is large, and most traces never need it. */
+/**
+ * Defers compiling a generator until its first use. The whole next-state relation is large, and most traces never need
+ * it.
+ */
 function later(make: () => Generator): Generator {
   let made: Generator | undefined;
   return (then) => (made ??= make())(then);

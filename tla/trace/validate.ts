@@ -1,11 +1,11 @@
 /**
- * Trace validation: is a recorded run a behaviour of the specification?
+ * Trace validation: checks whether a recorded run is a behaviour of the specification.
  *
  * A complete observation needs no search: the next state is known, and the named action is evaluated as a predicate on
- * the step. Otherwise the action's outcomes are made, those that disagree with what was seen are dropped, and the rest
- * are all followed (as sets of states); hidden actions widen that set. The answer to a complete observation never uses
- * the generator, so a fault in it cannot hide itself. Sources: Cirstea, Kuppe, Loillier, Merz, Validating Traces of
- * Distributed Programs Against TLA+ Specifications (2024); etcd-io/raft and CCF for what mappings need.
+ * the step. That does not use the successor generator, so a bug in the generator cannot mask a mismatch. Otherwise the
+ * action's successors are generated, and all that match the observation are kept as candidate states. Hidden actions
+ * add further candidates. Sources: Cirstea, Kuppe, Loillier, Merz, Validating Traces of Distributed Programs Against
+ * TLA+ Specifications (2024); etcd-io/raft and CCF for the features of mappings.
  */
 import { inState, inStep } from "../checker/checks.ts";
 import { asTlaError } from "../checker/explore.ts";
@@ -36,7 +36,7 @@ import type { EventMapping, Observation } from "./mapping.ts";
 import { actionsOf, type State, type TraceModel } from "./trace-model.ts";
 
 export type TraceMismatch = {
-  /** Position in the trace; 0 is the first observation. */
+  /** The position of the mismatching observation in the trace, counted from 0. */
   readonly index: number;
   readonly event: string;
   readonly message: string;
@@ -47,11 +47,14 @@ export type TraceMismatch = {
   readonly violated: string | undefined;
   /** The actions that were enabled in the last state. Not computed if the mapping has ghosts. */
   readonly enabled: readonly string[];
-  /** The last state that matched. */
+  /** The last state that matched the trace, as formatted values by variable name. */
   readonly state: Readonly<Record<string, string>>;
 };
 export type TraceResult = {
-  /** "unknown": more possible states than `candidatesMax`. */
+  /**
+   * "unknown" means that the run could not be followed: more states were possible than `candidatesMax`, or an event is
+   * mapped to "unknown".
+   */
   readonly verdict: "valid" | "invalid" | "unknown";
   readonly reason: string | undefined;
   readonly events: number;
@@ -76,14 +79,17 @@ export function validateTrace(trace: TraceModel, observations: Iterable<Observat
 
 /** A validation that receives observations while the run is in progress. */
 export type Validation = {
-  /** Returns false once the run has mismatched or cannot be followed further. */
+  /** Validates the next observation. Returns false once the run has mismatched or cannot be followed further. */
   observe(observation: Observation): boolean;
-  /** The states that the run may be in now. */
+  /** Returns the specification states that the run may be in now. */
   possible(): readonly State[];
   result(): TraceResult;
 };
 
-/** As validateTrace, one observation at a time. The first one is the initial state. */
+/**
+ * Starts an incremental form of `validateTrace`, which takes one observation at a time. The first observation is the
+ * initial state.
+ */
 export function startValidation(trace: TraceModel): Validation {
   const run: Run = {
     trace,
@@ -192,7 +198,7 @@ function advance(run: Run, observation: Observation, index: number): TraceMismat
   }
 }
 
-/** The next state is known: the action is only asked whether it allows the step. */
+/** Validates a step whose next state is fully observed, by evaluating the action as a predicate. */
 function stepKnown(
   run: Run,
   observation: Observation,
@@ -280,7 +286,7 @@ function describeMapping(event: EventMapping): string {
       : actionsOf(event).join(event.kind === "composed" ? " then " : " or ");
 }
 
-/** Why the first action does not allow the step that was seen, judged on the first possible state. */
+/** Explains a mismatch by evaluating the event's first action on the first candidate state. */
 function closest(run: Run, observation: Observation, event: EventMapping, seen: ChangeReader): Falsehood | undefined {
   const name = actionsOf(event)[0];
   const from = run.candidates[0];
@@ -305,7 +311,7 @@ function judgeInvariants(run: Run, observation: Observation, index: number): Tra
   const { checks, mapping, model } = run.trace;
   const every = mapping.invariantsEvery ?? 1;
   if (every === 0 || run.states++ % every !== 0) return undefined;
-  // Several possible states: an invariant is broken only if it is broken in all of them.
+  // With several candidate states, report a violation only if every candidate violates an invariant.
   let broken: Predicate | undefined;
   for (const state of run.candidates) {
     const failed = inState(model, state, () => checks.invariants.find((predicate) => !predicate.holds()));
@@ -350,10 +356,11 @@ function mismatchOf(
   };
 }
 
-/** Actions of the next-state relation that the last agreed state allows. */
+/** Returns the names of the actions that are enabled in the last state that matched the trace. */
 function enabledActions(run: Run): string[] {
   const from = run.candidates[0];
-  // A relation that quantifies over what a network may hold is bounded for a checker, not for the states of real runs.
+  // Skip this with ghosts: the next-state relation may quantify over all possible messages, which is feasible only in a
+  // small model.
   if (from === undefined || run.trace.mapping.ghosts !== undefined) return [];
   const names: string[] = [];
   try {

@@ -1,11 +1,17 @@
-/** IsFiniteSet. `isEndless` only says that a set cannot be enumerated, which does not make it infinite. */
+/**
+ * Implements IsFiniteSet. `isEndless` is not enough: it means that a set cannot be enumerated, not that the set is
+ * infinite.
+ */
 import { fail } from "../errors.ts";
 import { isEndless, isLazySet, visit } from "./lazy.ts";
 import { showValue } from "./print.ts";
 import type { Value } from "./types.ts";
 import type { Universe } from "./universe.ts";
 
-/** Throws for a non-set, and where the answer does not follow from the form of the set, as TLC does. */
+/**
+ * Returns whether a set is finite. As in TLC, it throws for a non-set, or if the set's form does not decide the
+ * question.
+ */
 export function isFiniteSet(u: Universe, set: Value): boolean {
   if (typeof set === "object" && set.kind === "set") return true;
   if (!isLazySet(set)) return fail(`IsFiniteSet needs a set, found ${showValue(set)}`);

@@ -6,7 +6,10 @@ import { cardinality, enumerate, visitCombinations } from "./lazy.ts";
 import type { IndexedSet, LazySet, SetGenerator, Value } from "./types.ts";
 import type { Universe } from "./universe.ts";
 
-/** Throws for an infinite set, for a non-set, and where a part that must be enumerated is too large. */
+/**
+ * Returns a set's size, and access to its elements by index. Throws for an infinite set, for a non-set, or if a part
+ * that must be enumerated is too large.
+ */
 export function indexSet(u: Universe, set: Value): IndexedSet {
   if (typeof set === "object") {
     switch (set.kind) {
@@ -45,7 +48,7 @@ export function indexSet(u: Universe, set: Value): IndexedSet {
   return { count: BigInt(elements.length), at: (index) => elements[Number(index)]! };
 }
 
-/** One element of each part, the last part fastest. */
+/** Indexes the Cartesian product of `parts`. The last part varies fastest. */
 function indexChoices(parts: readonly IndexedSet[], build: (values: readonly Value[]) => Value): IndexedSet {
   return {
     count: parts.reduce((product, { count }) => product * count, 1n),
@@ -84,7 +87,7 @@ function binomial(n: number, k: number): bigint {
   return result;
 }
 
-/** The sublist at this position in the order of `visitCombinations`. */
+/** Returns the combination of `size` elements that has this index in the order of `visitCombinations`. */
 function combinationAt(elements: readonly Value[], size: number, index: bigint): Value[] {
   const chosen: Value[] = [];
   let rest = index;
@@ -102,7 +105,7 @@ function combinationAt(elements: readonly Value[], size: number, index: bigint):
   return chosen;
 }
 
-/** The subsets of `base` that have `size` elements. No other subset is ever built. */
+/** Returns the lazy set of the subsets of `base` that have `size` elements. Enumerating it builds no other subset. */
 export function subsetsOfSize(u: Universe, base: Value, size: number): LazySet {
   const generator: SetGenerator = {
     visit: (stop) => {

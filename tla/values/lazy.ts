@@ -27,14 +27,14 @@ export function isLazySet(value: Value): value is LazySet {
   }
 }
 
-/** Membership. Throws if the second value is not a set. */
+/** True if `value` is an element of `set`. Throws if `set` is not a set. */
 export function contains(u: Universe, set: Value, value: Value): boolean {
   if (typeof set !== "object") return fail(`${showValue(set)} is not a set, so nothing can be its element`);
   switch (set.kind) {
     case "set": {
       const normal = u.normalise(value);
       if (u.position(set, normal) >= 0) return true;
-      if (set.elements.length > 0) u.equal(set.elements[0]!, normal); // an element of another kind is an error
+      if (set.elements.length > 0) u.equal(set.elements[0]!, normal); // throws if the value's type is incomparable
       return false;
     }
     case "interval":
@@ -76,8 +76,8 @@ export function contains(u: Universe, set: Value, value: Value): boolean {
 }
 
 /**
- * The function that is looked for in a set of functions; undefined for a model value. Throws for anything else, as TLC
- * does.
+ * Returns `value` as a function, for a membership test in a set of functions. Undefined for a model value. Throws for
+ * anything else, as TLC does.
  */
 function functionIn(u: Universe, value: Value, what: string, set: Value): FcnValue | undefined {
   const fcn = u.normalise(value);
@@ -93,7 +93,9 @@ export function isSubset(u: Universe, small: Value, large: Value): boolean {
   return !visit(u, small, (value) => !contains(u, large, value));
 }
 
-/** The finite set as an interned value. Throws for endless sets, for non-sets, and beyond SET_SIZE_MAX elements. */
+/**
+ * Enumerates a set into an interned value. Throws for an infinite set, a non-set, or more than SET_SIZE_MAX elements.
+ */
 export function enumerate(u: Universe, set: Value): SetValue {
   if (typeof set === "object" && set.kind === "set") return set;
   if (!isLazySet(set)) return fail(`${showValue(set)} is not a set`);
@@ -160,7 +162,10 @@ export function visit(u: Universe, set: Value, stop: (value: Value) => boolean):
   return fail(`${showValue(set)} is not a set, so its elements cannot be enumerated`);
 }
 
-/** A filter seen to its end keeps what passed, so that the next visit asks nothing again. */
+/**
+ * Visits the elements of a filtered set. After a complete pass they are cached, so that later visits do not evaluate
+ * the filter again.
+ */
 function visitFilter(u: Universe, set: Extract<LazySet, { kind: "filter" }>, stop: (value: Value) => boolean): boolean {
   if (set.normal !== undefined) return set.normal.elements.some(stop);
   const kept: Value[] = [];
@@ -174,7 +179,7 @@ function visitFilter(u: Universe, set: Extract<LazySet, { kind: "filter" }>, sto
   return isStopped;
 }
 
-/** Every choice of one element from each list, the last list fastest. */
+/** Visits the Cartesian product of `lists` until `stop` returns true. The last list varies fastest. */
 function visitChoices(lists: readonly (readonly Value[])[], stop: (values: readonly Value[]) => boolean): boolean {
   if (lists.some((list) => list.length === 0)) return false;
   const at = lists.map(() => 0);
@@ -186,7 +191,7 @@ function visitChoices(lists: readonly (readonly Value[])[], stop: (values: reado
   }
 }
 
-/** Every subset: by size, then in the order of the elements. */
+/** Visits all subsets, ordered by size and then by their elements, until `stop` returns true. */
 function visitSubsets(u: Universe, elements: readonly Value[], stop: (value: Value) => boolean): boolean {
   for (let size = 0; size <= elements.length; size++) {
     if (visitCombinations(elements, size, (chosen) => stop(u.sortedSet(chosen)))) return true;
@@ -194,7 +199,7 @@ function visitSubsets(u: Universe, elements: readonly Value[], stop: (value: Val
   return false;
 }
 
-/** Every sublist of the given size, in lexicographic order of positions. */
+/** Visits all combinations of `size` elements in lexicographic order, until `stop` returns true. */
 export function visitCombinations(
   elements: readonly Value[],
   size: number,
@@ -211,7 +216,7 @@ export function visitCombinations(
   }
 }
 
-/** The number of elements without building them where that is possible. */
+/** Returns the number of elements of a set, without enumerating it where possible. */
 export function cardinality(u: Universe, set: Value): number {
   if (typeof set === "object") {
     if (set.kind === "set") return set.elements.length;
@@ -235,7 +240,7 @@ function exactCount(set: Value, count: number): number {
   return fail(`the cardinality of ${showValue(set)} is outside the supported integer range`);
 }
 
-/** Integer power by multiplication, exact as long as the result is a safe integer. */
+/** Computes an integer power exactly. Throws if the result is not a safe integer. */
 export function power(base: number, exponent: number): number {
   if (exponent > 0 && Math.abs(base) <= 1) return exponent % 2 === 0 ? Math.abs(base) : base;
   let result = 1;
@@ -247,7 +252,7 @@ export function power(base: number, exponent: number): number {
   return result;
 }
 
-/** Union, intersection and difference. */
+/** Returns the union of two sets. It stays lazy if either set is lazy. */
 export function unite(u: Universe, left: Value, right: Value): Value {
   if (typeof left !== "object" || typeof right !== "object")
     return fail(`\\cup needs two sets, found ${showValue(left)} and ${showValue(right)}`);
@@ -256,7 +261,7 @@ export function unite(u: Universe, left: Value, right: Value): Value {
     if (!(isLazySet(left) || left.kind === "set") || !(isLazySet(right) || right.kind === "set")) {
       return fail(`\\cup needs two sets, found ${showValue(left)} and ${showValue(right)}`);
     }
-    // As in TLC, what has its elements written out is asked first.
+    // As in TLC, put an enumerated set or an interval first, so that membership is tested there first.
     return isWrittenOut(right) && !isWrittenOut(left)
       ? { kind: "cup", left: right, right: left, normal: undefined }
       : { kind: "cup", left, right, normal: undefined };
@@ -268,7 +273,10 @@ export function unite(u: Universe, left: Value, right: Value): Value {
   return merge(u, left.elements, right.elements);
 }
 
-/** More parts than this are united in halves: one by one, the intermediate sets would take quadratic space. */
+/**
+ * A union of more sets than this is computed in halves. Adding them one by one would intern intermediate sets of
+ * quadratic total size.
+ */
 const UNITED_IN_TURN_MAX = 16;
 
 export function uniteAll(u: Universe, parts: readonly Value[]): Value {
@@ -331,7 +339,8 @@ export function subtract(u: Universe, left: Value, right: Value): Value {
       ? (value: Value) => u.position(right, value) < 0
       : (value: Value) => !contains(u, right, value);
   const kept = elements.filter(isKept);
-  // Elements of one set are of one kind, so one pair shows whether the two sets can be compared.
+  // Throw if the two sets have incomparable elements. Each set's elements are of one kind, so comparing one pair
+  // suffices.
   if (kept.length > 0 && typeof right === "object" && right.kind === "set" && right.elements.length > 0)
     u.equal(kept[0]!, right.elements[0]!);
   return kept.length === elements.length ? enumerate(u, left) : u.sortedSet(kept);
@@ -341,7 +350,7 @@ export function interval(low: number, high: number): LazySet {
   return { kind: "interval", low, high, normal: undefined };
 }
 
-/** Whether a set has endlessly many elements (or cannot be known to have finitely many). */
+/** True if a set, or a lazy function's domain, is built from an infinite set, and so cannot be enumerated. */
 export function isEndless(value: Value): boolean {
   if (typeof value !== "object") return false;
   switch (value.kind) {

@@ -1,4 +1,4 @@
-/** Values as TLC prints them. Lazy sets print as the expression they stand for. */
+/** Formats a value as TLC prints it. A lazy set is shown as the expression that defines it. */
 import type { FcnValue, LazySet, Value } from "./types.ts";
 
 export function showValue(value: Value): string {

@@ -1,11 +1,11 @@
 /**
- * Sequences that grow at the end, such as logs. A sequence is linked to the one that it was appended to, so a prefix or
- * an extension that exists already is found without copying, hashing or comparing all its items.
+ * Fast operations on sequences that grow at the end, such as logs. A sequence is linked to the sequence that it
+ * extends, so an existing prefix or extension is found without copying, hashing or comparing all items.
  */
 import type { FcnValue, Value } from "./types.ts";
 import { hashAt, type Universe } from "./universe.ts";
 
-/** The sequence followed by `items`, which must be normal. */
+/** Returns the sequence with `items` appended. The items must be normalised. */
 export function extend(u: Universe, sequence: FcnValue, items: readonly Value[]): FcnValue {
   let known = sequence;
   let at = 0;

@@ -21,7 +21,7 @@ export type SetValue = {
   readonly hash: number;
   /** Invariant: sorted by `Universe.compare`, no duplicates, every element finite and interned. */
   readonly elements: readonly Value[];
-  /** Position of each element; made once a large set has been scanned often. */
+  /** A lookup table from element to index. It is built only after a large set has been searched many times. */
   positions: Map<Value, number> | undefined;
   scans?: number;
 };
@@ -30,17 +30,23 @@ export type FcnValue = {
   readonly id: number;
   readonly hash: number;
   readonly domain: SetValue;
-  /** Invariant: values[i] belongs to domain.elements[i]. */
+  /** Invariant: values[i] is the function's value at domain.elements[i]. */
   readonly values: readonly Value[];
   readonly isTuple: boolean;
-  /** For a sequence: a proper prefix, and an extension by one item, where `extend` has seen them. */
+  /**
+   * Cached links of a sequence, set by `extend`: `shorter` is a proper prefix, and `longer` is an extension by one
+   * item.
+   */
   shorter?: FcnValue | undefined;
   longer?: FcnValue | undefined;
 };
 
 /** A finite set as a count, and its elements by their position from 0. */
 export type IndexedSet = { readonly count: bigint; readonly at: (index: bigint) => Value };
-/** Produces the elements of a filter in the order of its base, without trying the others. */
+/**
+ * Enumerates the elements of a filtered set directly, in the order of its base set, without testing every element of
+ * the base.
+ */
 export type SetGenerator = {
   readonly visit: (stop: (value: Value) => boolean) => boolean;
   readonly index: (() => IndexedSet) | undefined;
@@ -66,14 +72,20 @@ export type LazySet = NormalForm &
     | { readonly kind: "sequences"; readonly of: Value }
     | { readonly kind: "endless"; readonly name: string; readonly test: (value: Value) => boolean }
   );
-/** A function that is evaluated argument by argument: recursive, or with an endless domain. */
+/**
+ * A function that is evaluated lazily for each argument: a function definition, which may be recursive, or a function
+ * with an infinite domain.
+ */
 export type LazyFcn = {
   readonly kind: "lazyFcn";
   readonly domain: Value;
-  /** Shared by all functions one expression makes; what differs is in `home`. */
+  /**
+   * Computes the value at `argument`. All functions created by one expression share this closure; `home` holds each
+   * one's captured frame.
+   */
   readonly compute: (self: LazyFcn, argument: Value) => Value;
   readonly home: unknown;
-  /** Kept only where the function mentions itself. */
+  /** The cached values by argument. Only a recursive function has this cache. */
   readonly memo: Map<Value, Value> | undefined;
   normal: FcnValue | undefined;
 };
@@ -87,5 +99,5 @@ export type OperatorValue = {
 export type Thing = StringValue | ModelValue | SetValue | FcnValue;
 export type Value = number | boolean | Thing | LazySet | LazyFcn | OperatorValue;
 
-/** Sets with more elements are refused when they must be enumerated at once; TLC's limit is the same. */
+/** Maximum number of elements in a set that is enumerated in full. TLC has the same limit. */
 export const SET_SIZE_MAX = 1_000_000;

@@ -1,9 +1,9 @@
 /**
- * The universe: makes, interns, orders and compares the values of one model.
+ * A Universe creates, interns, orders and compares the values of one model.
  *
- * Equal finite values are the same object. The order of sets is TLC's: numbers by size, strings and model values by the
- * order in which they were first seen, sets and functions by size and then element by element; CHOOSE and printing
- * follow it. Tables live as long as the universe and are never emptied (values are few compared with states).
+ * Equal finite values are the same object. Set elements are in TLC's order, which CHOOSE and printing follow: numbers
+ * by size, strings and model values by first appearance, and sets and functions by size and then element by element.
+ * The intern tables are never emptied, because values are few compared with states.
  */
 import { fail } from "../errors.ts";
 import { enumerate, isEndless, isLazySet } from "./lazy.ts";
@@ -11,7 +11,7 @@ import { showValue } from "./print.ts";
 import type { FcnValue, LazyFcn, ModelValue, OperatorValue, SetValue, StringValue, Thing, Value } from "./types.ts";
 
 const SCAN_MAX = 8;
-/** Indexing a set costs about as much as this many scans of it. */
+/** A set gets a lookup table after this many linear searches, which cost about as much as building the table. */
 const SCANS_BEFORE_INDEX = 64;
 const SMALL = 0x20000000;
 const CODE_OF_FALSE = 0;
@@ -29,8 +29,8 @@ function hashOf(value: Value): number {
 }
 
 /**
- * The hash of a function is its domain's plus one such term for each value, and that of a set has one term for each
- * element. So the hash of a changed copy follows from the original's in constant time.
+ * Returns the term that one value contributes to a hash. A function's hash is its domain's plus one term per value, and
+ * a set's is a sum of one term per element. So the hash of a modified copy is computed in constant time.
  */
 export function hashAt(position: number, value: Value): number {
   return mix(hashOf(value), Math.imul(position + 1, 0x85ebca6b));
@@ -50,7 +50,7 @@ function hashText(text: string, seed: number): number {
 
 const ranks: Readonly<Record<string, number>> = { boolean: 0, number: 1, string: 2, fcn: 3, set: 4, model: 5 };
 
-/** The kind as `compare` sees it; lazy values count as what they stand for. */
+/** Returns a value's kind for comparisons. A lazy set counts as "set", and a lazy function as "fcn". */
 export function kindOf(value: Value): string {
   if (typeof value !== "object") return typeof value;
   if (value.kind === "lazyFcn") return "fcn";
@@ -68,9 +68,9 @@ export class Universe {
   #fcnCount = 0;
   readonly #ranges: (SetValue | undefined)[] = [];
   /**
-   * How often the next state was read. A value whose making did not move this depends on constants and the current
-   * state only, so it may be kept while these stay; one that did may not, since other next states are tried under the
-   * same frame.
+   * Counts reads of the next state. If a computation leaves it unchanged, the result depends only on constants and the
+   * current state, and may be cached. Otherwise it must not be, because the same frame is used to try other next
+   * states.
    */
   nextReads: number = 0;
   readonly emptySet: SetValue;
@@ -83,7 +83,7 @@ export class Universe {
     this.emptyTuple = this.tuple([]);
   }
 
-  /** How many values have been interned: the measure of memory next to the states. */
+  /** The number of interned values, from which their memory use is estimated. */
   get size(): number {
     return this.#byId.length;
   }
@@ -106,7 +106,7 @@ export class Universe {
     return made;
   }
 
-  /** The set of the given values, in any order and with duplicates. */
+  /** Returns the interned set of the given values, which may be unsorted and contain duplicates. */
   set(values: readonly Value[]): SetValue {
     if (values.length === 0) return this.emptySet;
     const normal = values.map((value) => this.normalise(value));
@@ -117,7 +117,10 @@ export class Universe {
     return this.sortedSet(distinct);
   }
 
-  /** Interns a set whose elements are normal, sorted and distinct; the array is kept and must not change. */
+  /**
+   * Interns a set whose elements are already normalised, sorted and distinct. The array is retained, and must not be
+   * changed.
+   */
   sortedSet(elements: readonly Value[], hash: number = hashOfAll(0x3c6ef372, elements, 0)): SetValue {
     const mask = this.#setTable.length - 1;
     let at = hash & mask;
@@ -132,7 +135,7 @@ export class Universe {
     return made;
   }
 
-  /** Interns a function; values must be normal and belong to the domain's elements one by one. */
+  /** Interns a function. `values` must be normalised, and in the order of the domain's elements. */
   fcn(domain: SetValue, values: readonly Value[], hash: number = hashOfAll(domain.hash, values, 1)): FcnValue {
     const mask = this.#fcnTable.length - 1;
     let at = hash & mask;
@@ -150,7 +153,7 @@ export class Universe {
     return made;
   }
 
-  /** A function with the normal `value` at one position of its domain. */
+  /** Returns the function with its value at index `at` replaced by `value`, which must be normalised. */
   replaced(fcn: FcnValue, at: number, value: Value): FcnValue {
     const old = fcn.values[at]!;
     if (value === old) return fcn;
@@ -159,7 +162,7 @@ export class Universe {
     return this.fcn(fcn.domain, values, (fcn.hash - hashAt(at, old) + hashAt(at, value)) | 0);
   }
 
-  /** A set with a new normal element, which belongs at this position. */
+  /** Returns the set with `value` added. The value must be normalised and new, and `at` must be its sorted position. */
   inserted(set: SetValue, at: number, value: Value): SetValue {
     return this.sortedSet(set.elements.toSpliced(at, 0, value), (set.hash + hashAt(0, value)) | 0);
   }
@@ -175,12 +178,14 @@ export class Universe {
         : this.inserted(before, n - 1, n));
   }
 
-  /** A tuple of values that need not be normal. */
+  /** Returns the interned tuple of the given values, and normalises them first. */
   tuple(values: readonly Value[]): FcnValue {
     return this.normalTuple(values.map((value) => this.normalise(value)));
   }
 
-  /** A tuple of normal values, such as the items of other tuples; the array is kept and must not change. */
+  /**
+   * Returns the interned tuple of values that are already normalised. The array is retained, and must not be changed.
+   */
   normalTuple(values: readonly Value[]): FcnValue {
     return this.fcn(this.range(values.length), values);
   }
@@ -191,7 +196,7 @@ export class Universe {
     return this.fcnOf(pairs);
   }
 
-  /** A function from pairs of argument and value; of two pairs with one argument the first counts. */
+  /** Builds a function from [argument, value] pairs. If an argument occurs twice, the first pair wins. */
   fcnOf(pairs: readonly (readonly [Value, Value])[]): FcnValue {
     const keys = pairs.map((pair) => this.normalise(pair[0]));
     const domain = this.set(keys);
@@ -200,7 +205,9 @@ export class Universe {
     return this.fcn(domain, values);
   }
 
-  /** The finite, interned form of a value; endless sets and operators stay what they are. */
+  /**
+   * Returns the finite, interned form of a value. Infinite sets and functions, and operators, are returned unchanged.
+   */
   normalise(value: Value): Value {
     if (typeof value !== "object") return value;
     switch (value.kind) {
@@ -253,7 +260,7 @@ export class Universe {
     return value;
   }
 
-  /** Index of a normal value in a set, or -1. */
+  /** Returns the index of a normalised value among a set's elements, or -1. */
   position(set: SetValue, value: Value): number {
     const { elements } = set;
     if (typeof value === "number" && value > 0 && value <= elements.length && elements[value - 1] === value)
@@ -268,9 +275,9 @@ export class Universe {
   }
 
   /**
-   * Equality of TLA+; values of different kinds cannot be compared (model values differ from everything), and that
-   * holds inside functions of one domain and sets of one size as well: as in TLC, the first place where they differ
-   * decides.
+   * Implements TLA+ equality. Comparing values of different kinds throws, except that a model value is simply unequal
+   * to other values. The same applies inside functions with the same domain and sets of the same size: as in TLC, the
+   * first difference decides.
    */
   equal(a: Value, b: Value): boolean {
     if (a === b) return true;
@@ -295,7 +302,10 @@ export class Universe {
     );
   }
 
-  /** For unequal normal values of one kind: false, or an error where what differs cannot be compared. */
+  /**
+   * Returns false for two unequal, normalised values of the same kind, or throws if their first differing parts are
+   * incomparable.
+   */
   #differ(left: Value, right: Value): false {
     if (typeof left !== "object" || typeof right !== "object") return false;
     if (left.kind === "set" && right.kind === "set") return this.#differInLists(left.elements, right.elements);
@@ -311,7 +321,7 @@ export class Universe {
     return false;
   }
 
-  /** The order of normal values. Throws for values that cannot be compared. */
+  /** Compares two normalised values for sorting: negative, zero or positive. Throws if they are incomparable. */
   compare(a: Value, b: Value): number {
     if (a === b) return 0;
     if (typeof a === "number" && typeof b === "number") return a - b;
@@ -345,7 +355,7 @@ export class Universe {
     return 0;
   }
 
-  /** A 32-bit code for a normal value: equal codes mean equal values. States are stored as such codes. */
+  /** Encodes a normalised value as a 32-bit integer. Equal codes mean equal values. States are stored as such codes. */
   encode(value: Value): number {
     if (typeof value === "number") {
       if (value < SMALL && value >= -SMALL) return value - SMALL - 1;
@@ -367,15 +377,15 @@ export class Universe {
     return code < 0 ? code + SMALL + 1 : this.#byId[code]!;
   }
 
-  /** An operator as a value, for natives that take operators. */
+  /** Creates an operator value, which can be passed to a native higher-order operator. */
   operator(name: string, arity: number, apply: (args: readonly Value[]) => Value): OperatorValue {
     return { kind: "operator", name, arity, apply };
   }
 }
 
 /**
- * False for unequal values; an error where one is a typed model value (`a_1`: the letter is its type) and the other is
- * neither of its type nor a model value without a type.
+ * Returns false for two unequal values, or throws if model value types forbid the comparison. A typed model value
+ * (`a_1` has type a) can be compared only with model values of the same type or of no type.
  */
 function differAsModels(left: Value, right: Value): false {
   const one = modelType(left);

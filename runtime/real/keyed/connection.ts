@@ -1,6 +1,7 @@
 /**
- * A Connection under a cluster key. After the handshake, packets are numbered by their position, so one that is
- * altered, repeated or left out breaks the connection. The end of the stream is a packet too: a bare FIN is an error.
+ * A Connection that is encrypted and authenticated with a cluster key. After the handshake, each packet's nonce is its
+ * position in the stream, so an altered, repeated or missing packet breaks the connection. The end of the stream is a
+ * packet too, and a FIN without that packet is an error.
  */
 import { checkedConnection } from "../../../sim/arguments.ts";
 import { type Address, type Connection, type ConnectionHandlers, NetError, type Timer } from "../../../sim/host.ts";
@@ -13,23 +14,29 @@ import { BODY_BYTES_MAX, bufferOf, KIND, kindOf, lengthOf, NO_BYTES, PREFIX_BYTE
 export type Opening = {
   readonly isInitiator: boolean;
   readonly timeoutUs: number;
-  /** Takes the peer's first packet, or its first bytes if they are no packet. Null refuses the peer. */
+  /**
+   * Handles the peer's first packet, or its first bytes if they are not a valid packet. Returns the session, or null to
+   * refuse the peer.
+   */
   greet(packet: Buffer): Session | null;
-  /** The peer has proved that it has the key. */
+  /** Called once the peer has proved that it has the cluster key. Returns the program's handlers. */
   open(connection: Connection): ConnectionHandlers;
   fail(error: NetError, isRefused: boolean): void;
 };
 
 const HANDSHAKE_BYTES_MAX = 4_096;
-/** A refused peer is reset after this long, or it would connect again at once. */
+/** Delay before a refused peer's connection is reset. Without it, the peer would reconnect at once. */
 const REFUSED_US = 1_000_000;
-/** After `close`, the socket waits this long for the peer's end, whose packet would otherwise cause a reset. */
+/**
+ * After `close`, the socket stays open this long for the peer's end-of-stream packet, which would otherwise cause a
+ * reset.
+ */
 const LINGER_US = 5_000_000;
 
 export class KeyedConnection implements Connection {
   readonly local: Address;
   remote: Address;
-  /** For the connection below. */
+  /** The handlers to attach to the underlying plain connection. */
   readonly handlers: ConnectionHandlers;
   readonly #keyed: Keyed;
   readonly #inner: Connection;
@@ -38,7 +45,10 @@ export class KeyedConnection implements Connection {
   #program: ConnectionHandlers | null = null;
   #timer: Timer;
   #unparsed: Buffer = NO_BYTES;
-  /** Invariant: between events, it has data only while the connection below is paused. */
+  /**
+   * Decrypted data that the program has not received yet. Invariant: between events, it is empty unless the underlying
+   * connection is paused.
+   */
   readonly #undelivered: Buffer[] = [];
   #sent = 0;
   #received = 0;
@@ -118,7 +128,7 @@ export class KeyedConnection implements Connection {
   }
 
   #send(kind: number, body: Uint8Array): boolean {
-    // The program gets the connection only after the handshake.
+    // The session exists, because the program gets the connection only after the handshake.
     return this.#inner.write(seal(this.#session!.sendKey, this.#sent++, kind, NO_BYTES, body));
   }
 
@@ -131,7 +141,7 @@ export class KeyedConnection implements Connection {
     let rest = this.#unparsed.length === 0 ? bytes : Buffer.concat([this.#unparsed, bytes]);
     while (this.#error === null && rest.length >= PREFIX_BYTES) {
       const isTooLong = this.#program === null && lengthOf(rest) > HANDSHAKE_BYTES_MAX;
-      // What is no packet fails the next check, without a wait for more.
+      // Bytes that are not a valid packet are passed on at once, so that they are rejected without waiting for more.
       const length = kindOf(rest) === KIND.foreign || isTooLong ? rest.length : lengthOf(rest);
       if (rest.length < length) break;
       if (this.#session === null) this.#greet(rest.subarray(0, length));
@@ -151,7 +161,8 @@ export class KeyedConnection implements Connection {
       this.#timer.cancel();
       this.#timer = this.#keyed.timers.after(isInitiator ? 0 : REFUSED_US, () => this.reset());
     } else if (isInitiator) {
-      // It proves that the hello was no replay, also to a program that waits for the listener to speak first.
+      // Send an empty packet, which proves to the listener that the hello was not a replay. The program itself may wait
+      // for the listener to send first.
       this.#send(KIND.data, NO_BYTES);
       this.#open(this.#session);
     }

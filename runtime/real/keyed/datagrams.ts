@@ -1,7 +1,7 @@
 /**
- * A datagram socket under a cluster key. Each direction between two sockets has its own session, which the sender
- * starts with its first message. A receiver that does not know a session, as after its restart, drops the packet and
- * replies with `forgotten`; the sender's next message then starts another session.
+ * A datagram socket that is encrypted and authenticated with a cluster key. Each direction between two sockets has its
+ * own session, which the sender starts with its first message. A receiver that does not know a session, for example
+ * after a restart, drops the packet and replies with `forgotten`. The sender's next message then starts a new session.
  */
 import { assertBytes } from "../../../sim/arguments.ts";
 import {
@@ -31,7 +31,7 @@ import {
 } from "./packets.ts";
 import { throttle, type WarnAbout } from "./warnings.ts";
 
-/** What the sockets and connections of one host share. */
+/** The dependencies that all encrypted sockets and connections of one host share. */
 export type Keyed = {
   readonly plain: Net;
   readonly life: Life;
@@ -41,7 +41,7 @@ export type Keyed = {
   readonly onOversized: (type: string, bytes: number) => void;
 };
 
-/** Messages wait in `queue` until there is a session. */
+/** The sending state for one destination. Messages wait in `queue` until the handshake has produced a session. */
 type Outgoing = {
   readonly to: Address;
   readonly offer: Offer;
@@ -55,22 +55,28 @@ type Outgoing = {
 type Incoming = {
   readonly session: Session;
   readonly source: Address;
-  /** The highest counter that was accepted, for each remainder modulo WINDOW. Null before the first packet. */
+  /**
+   * The replay filter: the highest accepted packet counter for each remainder modulo WINDOW. Null before the first
+   * packet.
+   */
   accepted: Float64Array | null;
-  /** The part of a split message that came first. `head` is the counter of the message's head. */
+  /** The half of a split message that arrived first. `head` is the packet counter of the message's first half. */
   part?: { readonly head: number; readonly body: Buffer } | undefined;
 };
 
-/** The session's two ids, and the counter. */
+/** Size of a data packet's cleartext fields: the session's two IDs and the packet counter. */
 const FIELD_BYTES = 3 * NUMBER_BYTES;
-/** A packet is dropped if it is overtaken by this many later ones. */
+/** Size of the replay window. A packet may be dropped if this many later packets overtake it. */
 const WINDOW = 128;
 const HELLO_EVERY_US = 100_000;
 const HELLOS_MAX = 40;
 const QUEUE_BYTES_MAX = 1 << 20;
-/** In each direction. Beyond it, the oldest session is forgotten. */
+/** Maximum number of sessions in each direction. When it is reached, the oldest session is evicted. */
 const SESSIONS_MAX = 16_384;
-/** Sessions before their first packet. They have a table of their own, since replayed hellos create them too. */
+/**
+ * Maximum number of incoming sessions that have not received a data packet yet. They have a separate table, because
+ * replayed hellos create such sessions too.
+ */
 const UNPROVEN_MAX = 4_096;
 const PACKETS: Codec<Buffer> = { typeOf: () => "sealed", encode: (packet) => packet, decode: bufferOf };
 
@@ -83,7 +89,9 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
   readonly #outgoingById: Map<number, Outgoing> = new Map();
   readonly #incoming: Map<number, Incoming> = new Map();
   readonly #unproven: Map<number, Incoming> = new Map();
-  /** A foreign service may respond to each refusal, which must not go on forever. */
+  /**
+   * Limits the rate of refusals. An unrelated service may reply to each refusal, which would otherwise loop forever.
+   */
   readonly #mayRefuse: (source: string) => boolean = throttle(1_000, 256);
   #isClosed = false;
 
@@ -164,7 +172,7 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
       const id = session.ids.readUIntBE(NUMBER_BYTES, NUMBER_BYTES);
       put(this.#unproven, UNPROVEN_MAX, id, { session, source, accepted: null });
     }
-    // The source may be forged, so it never gets more bytes than it has sent.
+    // The source address may be forged, so never reply with more bytes than were received (no amplification).
     if (reply.length <= packet.length && (reply !== REFUSAL || this.#mayRefuse(textOf(source))))
       this.#socket.send(source, reply);
   }
@@ -173,7 +181,8 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
     const outgoing = this.#outgoingById.get(numberAt(packet, 0));
     if (outgoing === undefined) return;
     if (outgoing.session !== null) {
-      // It is not authenticated, but a forger must have seen the id, and causes only another handshake.
+      // A `forgotten` packet is not authenticated. But a forger must have seen the session's ID, and causes only a new
+      // handshake.
       if (kind === KIND.forgotten) this.#forget(outgoing);
       return;
     }
@@ -215,14 +224,15 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
   #establish(id: number, incoming: Incoming): Float64Array {
     this.#unproven.delete(id);
     put(this.#incoming, SESSIONS_MAX, id, incoming);
-    // If the peer has restarted, the response to this message would be lost.
+    // If the peer has restarted, drop the outgoing session to it. The reply to this message would be lost on that
+    // session.
     const back = this.#outgoing.get(textOf(incoming.session.remote));
     if (back?.session && back.session.boot !== incoming.session.boot) this.#forget(back);
     return new Float64Array(WINDOW);
   }
 }
 
-/** The message, once both of its parts have arrived, in either order. */
+/** Reassembles a split message from its two packets, which may arrive in either order. Null until both have arrived. */
 function joined(incoming: Incoming, isHead: boolean, counter: number, body: Buffer): Buffer | null {
   const head = isHead ? counter : counter - 1;
   const other = incoming.part;
@@ -230,7 +240,7 @@ function joined(incoming: Incoming, isHead: boolean, counter: number, body: Buff
   return other?.head === head ? Buffer.concat(isHead ? [body, other.body] : [other.body, body]) : null;
 }
 
-/** The number at this index in the fields; -1 if the packet is too short. */
+/** Returns the number at this index in a packet's cleartext fields, or -1 if the packet is too short. */
 function numberAt(packet: Buffer, index: number): number {
   const offset = PREFIX_BYTES + index * NUMBER_BYTES;
   return packet.length < offset + NUMBER_BYTES ? -1 : packet.readUIntBE(offset, NUMBER_BYTES);

@@ -1,8 +1,8 @@
 /**
- * Agrees on the keys of a session in one round trip: a hello, and a welcome. Both carry fresh random bytes, from which
- * HKDF derives the session's keys with the cluster key. No key is therefore used by two sessions, boots or directions,
- * and no clock or stored counter is needed. A hello can be replayed, so the responder trusts a session only after its
- * first packet. There is no forward secrecy.
+ * Agrees on the keys of a session in one round trip: a hello packet, and a welcome packet in reply. Both carry fresh
+ * random bytes, from which HKDF derives the session's keys with the cluster key. So no key is used by two sessions,
+ * boots or directions, and no clock or stored counter is needed. A hello can be replayed, so the responder trusts a
+ * session only after its first data packet. There is no forward secrecy.
  */
 import { hkdfSync, randomBytes } from "node:crypto";
 import type { Address } from "../../../sim/host.ts";
@@ -13,39 +13,51 @@ import type { WarnAbout } from "./warnings.ts";
 export type Protocol = "TCP" | "UDP";
 
 export type Session = {
-  /** The initiator's id for it, and then the responder's. */
+  /** The initiator's ID for this session, followed by the responder's ID. */
   readonly ids: Buffer;
   readonly sendKey: Buffer;
   readonly receiveKey: Buffer;
-  /** The peer, as the program sees it. */
+  /** The peer's address, as the program sees it. */
   readonly remote: Address;
-  /** Changes when the peer restarts. */
+  /** A random ID of the peer's boot, which changes when the peer restarts. */
   readonly boot: string;
 };
 
-/** `finish` returns null unless the packet is the welcome to this hello. */
+/**
+ * The initiator's side of a handshake. `finish` returns the session, or null unless the packet is a welcome that
+ * accepts this hello.
+ */
 export type Offer = { readonly id: number; readonly hello: Buffer; finish(packet: Buffer): Session | null };
 
-/** The reply is never longer than an authentic hello. */
+/**
+ * The responder's result for a hello: the reply to send, and the session, which is null for a refusal. The reply is
+ * never longer than an authentic hello.
+ */
 export type Answer = { readonly reply: Buffer; readonly session: Session | null };
 
 type Hello = {
   readonly boot: string;
   readonly from: string;
   readonly to: Address;
-  /** `to.host` is in the sender's `peers`, so it is the receiver's name. */
+  /** True if `to.host` is in the sender's `peers`, and must therefore be the receiver's name. */
   readonly isListed: boolean;
-  /** The sender's name is the address of the sending socket, as in `seedbed serve`. */
+  /** True if the sender's name is the "host:port" address of its socket, as in `seedbed serve`. */
   readonly isAdvertised: boolean;
-  /** The sender means to reach itself. */
+  /** True if the sender deliberately addresses itself. */
   readonly isOwn: boolean;
 };
 
-/** The initiator's id, and 192 random bits. Those of a welcome begin with the responder's id. */
+/**
+ * Size of the cleartext fields of a hello or a welcome: the initiator's ID and 192 random bits. In a welcome, the
+ * random bits begin with the responder's ID.
+ */
 const FIELD_BYTES = NUMBER_BYTES + 24;
 const KEY_BYTES = 32;
 
-/** `port` is always that of this host's socket, or 0 if the system has chosen it. */
+/**
+ * Performs both sides of the handshake for one host. In its methods, `port` is the port of this host's socket, or 0 if
+ * the operating system chose it.
+ */
 export class Handshakes {
   /** The ports that this host has opened. */
   readonly ownPorts: Set<number> = new Set();
@@ -64,7 +76,7 @@ export class Handshakes {
 
   offer(protocol: Protocol, port: number, to: Address): Offer {
     const key = this.#keys[0]!;
-    const own = randomBytes(FIELD_BYTES); // there is at least one key
+    const own = randomBytes(FIELD_BYTES); // the key above exists: `keysOf` requires at least one
     const hello: Hello = {
       boot: this.#boot,
       from: this.#name,
@@ -102,7 +114,10 @@ export class Handshakes {
     return { reply: REFUSAL, session: null };
   }
 
-  /** Null if the hello was meant for another host or port. A source address alone does not make its sender a peer. */
+  /**
+   * Returns the sender's address as the program should see it, or null if the hello was meant for another host or port.
+   * A sender gets a peer's name only if its hello claims that name: the source address is not enough.
+   */
   #senderOf(hello: Hello, port: number, source: Address): Address | null {
     const { from, to } = hello;
     if (hello.boot === this.#boot && !hello.isOwn) return null;
@@ -114,7 +129,7 @@ export class Handshakes {
       return `${to.host}:${to.port}` === this.#name ? advertised : null;
     }
     if (source.host === from || !this.#names.isListed(source.host)) return source;
-    const { ip, address, portOffset } = this.#names.find(source.host)!; // it is listed
+    const { ip, address, portOffset } = this.#names.find(source.host)!; // `isListed` was checked above
     return { host: ip ?? address, port: source.port + portOffset };
   }
 
@@ -145,7 +160,7 @@ function sessionKeys(key: string, protocol: Protocol, hello: Buffer, welcome: Bu
   const salt = Buffer.concat([hello, welcome]);
   const bytes = hkdfSync("sha256", key, salt, `seedbed 1 session ${protocol}`, 3 * KEY_BYTES);
   const part = (i: number): Buffer => Buffer.from(bytes, i * KEY_BYTES, KEY_BYTES);
-  // A copy outside of Node's pool of buffers, so that a session keeps no other memory alive.
+  // Copy the IDs out of Node's buffer pool, so that a session does not keep a whole pool slab alive.
   const ids = Buffer.alloc(2 * NUMBER_BYTES);
   welcome.copy(ids);
   return { ids, welcome: part(0), forward: part(1), backward: part(2) };

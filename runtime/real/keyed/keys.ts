@@ -1,21 +1,29 @@
 /** Reads the text of a cluster key file. */
 import { StartError } from "../errors.ts";
 
-/** 128 bits in hexadecimal. Recorded traffic allows guessing offline, so a password is not enough. */
+/**
+ * Minimum length of a key: 128 bits in hexadecimal. Recorded traffic allows guessing offline, so a password is not
+ * enough.
+ */
 const CHARACTERS_MIN = 32;
-/** A receiver tries each key on a packet from a stranger. */
+/** Maximum number of cluster keys. It is small, because a receiver tries every key on each unauthenticated hello. */
 const KEYS_MAX = 8;
-/** Of 32 random hexadecimal digits, 26 are unpredictable on average. */
+/**
+ * A key with fewer unpredictable characters than this gets a warning. 32 random hexadecimal digits have 26 on average.
+ */
 const UNPREDICTABLE_MIN = 14;
 const REMEDY = "Create a key with: (umask 077; openssl rand -base64 32 > cluster.key)";
 
-/** One key for each line but blank ones and comments. Throws StartError, which names `source` and quotes no key. */
+/**
+ * Parses a key file: one key per line, ignoring blank lines and comments. Throws StartError, whose message names
+ * `source` and never contains a key.
+ */
 export function keysOf(text: unknown, source: string): readonly string[] {
   const refusal = (problem: string): StartError => new StartError("options", `${source} ${problem}. ${REMEDY}`);
   if (typeof text !== "string") throw refusal("must be a string, the text of a key file");
   const keys: string[] = [];
   for (const [i, line] of text.split(/\r\n?|\n/).entries()) {
-    // This removes a byte order mark too.
+    // `trim` also removes a byte order mark.
     const key = line.trim();
     if (key === "" || key.startsWith("#")) continue;
     if (!/^[\w+/-]+=*$/.test(key)) throw refusal(`has no key in line ${i + 1}: expected base64 or hexadecimal digits`);
@@ -27,7 +35,10 @@ export function keysOf(text: unknown, source: string): readonly string[] {
   return keys;
 }
 
-/** One for each key that does not look random. Such keys still work, because running clusters use them. */
+/**
+ * Returns a warning for each key that does not look random. Such keys are still accepted, because running clusters use
+ * them.
+ */
 export function keyWarnings(keys: readonly string[]): string[] {
   return keys.flatMap((key, i) => {
     const weakness = weaknessOf(key.replace(/=+$/, ""));

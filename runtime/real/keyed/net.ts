@@ -12,15 +12,21 @@ export type KeyedNetInit = {
   readonly timers: Timers;
   readonly name: string;
   readonly names: Names;
-  /** The first one starts sessions, and all are accepted. */
+  /** The cluster keys. The first key is used to start sessions, and all keys are accepted from peers. */
   readonly keys: readonly string[];
   readonly isPlainPort?: ((port: number, protocol: Protocol) => boolean) | undefined;
 };
 
 const HANDSHAKE_US_MAX = 10_000_000;
-/** For each listener. A further one replaces the oldest, so that idle strangers cannot keep members out. */
+/**
+ * Maximum number of unfinished handshakes per listener. A further connection evicts the oldest, so that idle outsiders
+ * cannot lock members out.
+ */
 const HANDSHAKES_MAX = 256;
-/** A peer that is starting ends connections too, so that is reported only after this time. */
+/**
+ * How long peers must keep closing connections during the handshake before a warning is logged. A peer that is starting
+ * up does that briefly too.
+ */
 const HANG_UP_MS = 5_000;
 
 export function keyedNet(plain: RealNet, { life, timers, name, names, keys, isPlainPort }: KeyedNetInit): Net {
@@ -36,7 +42,7 @@ export function keyedNet(plain: RealNet, { life, timers, name, names, keys, isPl
     open: (options) => {
       if (isPlainPort?.(options.port, "UDP")) return plain.open(options);
       const socket = new KeyedSocket(keyed, options);
-      // Plain functions: a program may spread or destructure them.
+      // Return bound functions, because a program may spread or destructure the socket.
       return own({ address: socket.address, send: socket.send.bind(socket), close: socket.close.bind(socket) });
     },
     listen: (...args) => (isPlainPort?.(args[0], "TCP") ? plain.listen(...args) : own(listen(keyed, ...args))),

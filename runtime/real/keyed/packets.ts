@@ -7,12 +7,12 @@ import { createCipheriv, createDecipheriv } from "node:crypto";
 
 export const KIND = { foreign: 0, hello: 1, welcome: 2, forgotten: 3, data: 4, head: 5, tail: 6, end: 7 } as const;
 export const PREFIX_BYTES = 6;
-/** Of an id or a counter in the fields. */
+/** Size of a session ID or a packet counter in a packet's cleartext fields. */
 export const NUMBER_BYTES = 6;
-/** A longer body might not fit a datagram. */
+/** Maximum size of a packet's body. A longer body might not fit in a UDP datagram. */
 export const BODY_BYTES_MAX = 65_400;
 export const NO_BYTES: Buffer = Buffer.alloc(0);
-/** The reply to a sender without the right key. Anyone can forge it, so it leads only to a warning. */
+/** The reply to a sender without the right key. Anyone can forge it, so its receiver only logs a warning. */
 export const REFUSAL: Buffer = Buffer.from("cluster key needed\n");
 
 const MAGIC_AND_VERSION = 0xc5_5b_01;
@@ -31,7 +31,9 @@ export function lengthOf(packet: Buffer): number {
   return packet.readUInt16BE(4);
 }
 
-/** The prefix and the fields of a packet that has `restBytes` after them. */
+/**
+ * Builds a packet's cleartext header: the prefix and `fields`. `restBytes` is the length of what follows the header.
+ */
 export function headerOf(kind: number, fields: Uint8Array, restBytes: number): Buffer {
   const header = Buffer.allocUnsafe(PREFIX_BYTES + fields.length);
   header.writeUIntBE(MAGIC_AND_VERSION, 0, 3);
@@ -41,7 +43,10 @@ export function headerOf(kind: number, fields: Uint8Array, restBytes: number): B
   return header;
 }
 
-/** The counter is the nonce, so the caller must never use it twice with one key. */
+/**
+ * Builds a packet with an encrypted, authenticated body. `counter` is the nonce, so it must never repeat with the same
+ * key.
+ */
 export function seal(key: Buffer, counter: number, kind: number, fields: Uint8Array, body: Uint8Array): Buffer {
   const header = headerOf(kind, fields, body.length + TAG_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonceOf(counter), { authTagLength: TAG_BYTES });
@@ -49,7 +54,9 @@ export function seal(key: Buffer, counter: number, kind: number, fields: Uint8Ar
   return Buffer.concat([header, cipher.update(body), cipher.final(), cipher.getAuthTag()]);
 }
 
-/** The body; null unless the packet is exactly what `seal` has returned for this key and counter. */
+/**
+ * Decrypts a packet's body. Returns null unless the packet is exactly what `seal` produced for this key and counter.
+ */
 export function unseal(key: Buffer, counter: number, packet: Buffer, fieldBytes: number): Buffer | null {
   const start = PREFIX_BYTES + fieldBytes;
   const end = packet.length - TAG_BYTES;

@@ -1,4 +1,7 @@
-/** What a host logs about peers whose key differs. Strangers can cause each warning, so their rate is limited. */
+/**
+ * Warnings about peers whose cluster key or name does not match. Outsiders can trigger each warning, so their rate is
+ * limited.
+ */
 import type { Address } from "../../../sim/host.ts";
 import { KIND, kindOf, REFUSAL } from "./packets.ts";
 
@@ -18,7 +21,7 @@ export type WarnAbout = (peer: Address, problem: keyof typeof PROBLEMS) => void;
 const WARN_EVERY_MS = 60_000;
 const WARNINGS_MAX = 16;
 
-/** Returns a test that is true once in each period for a subject, and for at most `subjectsMax` of them. */
+/** Returns a rate limiter. In each period, it returns true once per subject, and for at most `subjectsMax` subjects. */
 export function throttle(periodMs: number, subjectsMax: number): (subject: string) => boolean {
   const subjects = new Set<string>();
   let endMs = 0;
@@ -40,7 +43,10 @@ export function keyWarnings(warn: (message: string) => void): WarnAbout {
   };
 }
 
-/** What the first bytes from a peer reveal to a port without a key; null for ordinary traffic. */
+/**
+ * Detects a key mismatch from a peer's first bytes: "hasKey" for a handshake's hello, "refused" for a refusal, and null
+ * for ordinary traffic.
+ */
 export function signOfKey(bytes: Buffer): "refused" | "hasKey" | null {
   if (kindOf(bytes) === KIND.hello) return "hasKey";
   return bytes.length === REFUSAL.length && REFUSAL.equals(bytes) ? "refused" : null;
