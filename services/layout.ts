@@ -23,7 +23,7 @@ export type Node = {
  * The prefix of a placeholder host name, to which DNS resolves a name that is not a node's. No node can have such a
  * name.
  */
-export const STAND_IN = "at ";
+export const PLACEHOLDER_PREFIX = "at ";
 const LOOPBACK = "localhost";
 /** The HTTP and HTTPS ports. On these, connections to any public name go to the host that emulates outside services. */
 export const WEB_PORTS: readonly number[] = [80, 443];
@@ -69,7 +69,8 @@ export class Layout {
     if (this.outside === undefined) return;
     this.dns = new Proxy(this.dns, {
       get: (known, name) =>
-        Reflect.get(known, name) ?? (typeof name === "string" && isOutsideName(name) ? STAND_IN + name : undefined),
+        Reflect.get(known, name) ??
+        (typeof name === "string" && isOutsideName(name) ? PLACEHOLDER_PREFIX + name : undefined),
     });
   }
 
@@ -113,8 +114,8 @@ export class Layout {
   }
 
   #outsideAt({ host, port }: Address): Address | undefined {
-    const name = host.slice(STAND_IN.length);
-    if (!host.startsWith(STAND_IN) || !isOutsideName(name) || !WEB_PORTS.includes(port)) return undefined;
+    const name = host.slice(PLACEHOLDER_PREFIX.length);
+    if (!host.startsWith(PLACEHOLDER_PREFIX) || !isOutsideName(name) || !WEB_PORTS.includes(port)) return undefined;
     const isDescribed = this.outside && responderOf(this.outside.definition as ServerHost).names.has(name);
     if (this.#aws !== undefined && isAwsName(name) && !isDescribed) return { host: this.#aws.name, port };
     return this.outside && { host: this.outside.name, port: SERVERS.http.port };
@@ -123,7 +124,7 @@ export class Layout {
   #keyOf(address: string): string {
     const [name, port] = address.toLowerCase().split(":") as [string, string];
     if (name === LOOPBACK || name === "0.0.0.0" || isLoopback(name)) return `${LOOPBACK}:${port}`;
-    if (!Object.hasOwn(this.dns, name)) this.dns[name] = `${STAND_IN}${name}`;
+    if (!Object.hasOwn(this.dns, name)) this.dns[name] = `${PLACEHOLDER_PREFIX}${name}`;
     return `${this.dns[name]}:${port}`;
   }
 }

@@ -35,7 +35,7 @@ export async function recordEither({ port: given, ...args }: Arguments): Promise
     const own = programs.all[0]!.port;
     let writes = 0;
     const target = {
-      connect: () => stack.sandbox.ask("connect", own),
+      connect: () => stack.sandbox.call("connect", own),
       port: own,
       writes: (): number => {
         writes += tap.messages.filter(

@@ -1,6 +1,6 @@
 /** The accounts of a flow, and the ways in which a request may show that it is theirs. */
 import type { PlainJson } from "../../checkers/history.ts";
-import type { Answered } from "../flows/http.ts";
+import type { ReceivedResponse } from "../flows/http.ts";
 import { cookiesOf, jsonOrText } from "../flows/session.ts";
 import { distinct, plain } from "./words.ts";
 
@@ -50,7 +50,7 @@ export function leavesOf(value: PlainJson, path: readonly string[] = []): Leaf[]
 }
 
 /** The tokens in the response to the step of this name. */
-export function tokensIn(step: string, response: Answered): Account["tokens"] {
+export function tokensIn(step: string, response: ReceivedResponse): Account["tokens"] {
   const parts = {
     body: jsonOrText(response.text),
     headers: Object.fromEntries(response.headers.filter(([name]) => /token|^authorization$|^x-auth/.test(name))),

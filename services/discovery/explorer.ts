@@ -1,7 +1,7 @@
 /** Builds one flow: finds a working request for one route after another, and keeps what their responses offer. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Step } from "../flows/flow.ts";
-import type { Answered } from "../flows/http.ts";
+import type { ReceivedResponse } from "../flows/http.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { filled } from "../default-client/http-request.ts";
 import { type Account, agreed, leavesOf, MAIN, OTHER, type Scheme, SEEDED, tokensIn } from "./accounts.ts";
@@ -149,7 +149,7 @@ export class Explorer {
   /** Appends the step, and learns from its response. */
   #adopt(attempt: Attempt, { role, isOptional, owner }: Visit, kind: string): Visited {
     const { target, outcome } = attempt;
-    const response = outcome.response as Answered;
+    const response = outcome.response as ReceivedResponse;
     const step = { ...attempt.step, status: response.status };
     const { account } = target;
     this.journal.append(step, response);

@@ -1,5 +1,5 @@
 /** Brings the pool of resources up to date after a request that has succeeded. */
-import type { Answered } from "../flows/http.ts";
+import type { ReceivedResponse } from "../flows/http.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { filled, wordOf } from "../default-client/http-request.ts";
 import { leavesOf } from "./accounts.ts";
@@ -17,7 +17,7 @@ export function harvest(
   { step, target, outcome }: Attempt,
   { role, kind, owner, number }: Harvest,
 ): Entity | undefined {
-  const response = outcome.response as Answered;
+  const response = outcome.response as ReceivedResponse;
   const isCreation = ["create", "sign-up", "login"].includes(role) || (role === "action" && response.status === 201);
   const found = pool.collect(step.name!, kind, jsonOrText(response.text), isCreation ? owner : null, wordOf(number));
   const named = target.filled.entities.at(-1) ?? null;

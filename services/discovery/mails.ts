@@ -1,7 +1,7 @@
 /** Finds the request that uses the link or the code in a mail: the link itself, or a route that takes its token. */
 import { filled } from "../default-client/http-request.ts";
 import type { Step } from "../flows/flow.ts";
-import type { Answered } from "../flows/http.ts";
+import type { ReceivedResponse } from "../flows/http.ts";
 import type { MailValues } from "../flows/mail.ts";
 import { WRITE } from "../probe/tables.ts";
 import type { Explorer, Visit, Visited } from "./explorer.ts";
@@ -24,7 +24,7 @@ export async function redeemMail(
   visit: Visitor,
 ): Promise<Route | undefined> {
   const { journal, accounts } = explorer;
-  const { outgoing } = origin.outcome.response as Answered;
+  const { outgoing } = origin.outcome.response as ReceivedResponse;
   await outgoing?.untilMail();
   const mail = outgoing?.mail();
   if (!mail || (mail.token ?? mail.code) === undefined) return;

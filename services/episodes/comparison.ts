@@ -36,8 +36,8 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
   const { ignore, compare, onLeftOut, onNote } = context;
   const isStrict: Masks["isIgnored"] = ({ name }, field) =>
     compare.includes(name) || compare.includes(placeOf(name, field));
-  const excuse = (collection: Collection, field: string | null): string | null =>
-    isStrict(collection, field) ? null : excuseOf(event, context, collection, field);
+  const warningReason = (collection: Collection, field: string | null): string | null =>
+    isStrict(collection, field) ? null : warningReasonOf(event, context, collection, field);
   return {
     isIgnored: (collection, field) => {
       const place = placeOf(collection.name, field);
@@ -54,13 +54,13 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
       );
       return (event === "a fault" || event === "an outage") && !isStrict(collection, null);
     },
-    isMinor: (collection, field) => excuse(collection, field) !== null,
+    isMinor: (collection, field) => warningReason(collection, field) !== null,
     onMinor: (mismatch) => {
       const { extra, missing } = nearestOf(mismatch).difference;
       for (const { collection, row } of [...extra, ...missing])
-        for (const field of excuse(collection, null) === null ? Object.keys(row) : [null]) {
+        for (const field of warningReason(collection, null) === null ? Object.keys(row) : [null]) {
           const place = placeOf(collection.name, field);
-          const reason = excuse(collection, field);
+          const reason = warningReason(collection, field);
           if (reason !== null) onNote(`${place} differs after ${event}, but ${reason}. ${choiceFor([place])}`);
         }
     },
@@ -85,8 +85,13 @@ export function leftOutBy({ columns, collections }: Noise, ignore: readonly stri
 }
 
 /** Returns the reason why a difference in this collection or field is only a warning, or null if it fails the check. */
-function excuseOf(event: Event, { bench }: Context, collection: Collection, field: string | null): string | null {
-  const { profiles, flow, step, profile } = bench;
+function warningReasonOf(
+  event: Event,
+  { executor }: Context,
+  collection: Collection,
+  field: string | null,
+): string | null {
+  const { profiles, flow, step, profile } = executor;
   const isRepeat = event === "a repeated request";
   if (collection.isMail) return isRepeat && !isKeyed(step) && !isRedelivered(step) ? "only a mail is repeated" : null;
   if (collection.isJobs === true)

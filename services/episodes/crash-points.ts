@@ -8,7 +8,7 @@ import { comparisonAfter } from "./comparison.ts";
 import { type Context, holdsOf } from "./episode.ts";
 import { hasSucceeded, messagesOf } from "./execution.ts";
 import { isWriting } from "./footprints.ts";
-import { type Snapshots, stateOf } from "./lab.ts";
+import { type Snapshots, stateOf } from "./harness.ts";
 import type { Message } from "./tap.ts";
 
 /**
@@ -29,42 +29,43 @@ export const KILLS_MAX = 8;
  * state in which work remains after the response.
  */
 export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
-  const { bench, solo } = context;
-  const { lab } = bench;
-  const { tap } = lab;
+  const { executor, solo } = context;
+  const { harness } = executor;
+  const { tap } = harness;
   const holds = holdsOf(context);
   const seen: (CrashPoint & { readonly after: Snapshots | null })[] = [];
-  const stepped = await bench.execute(async (session) => {
-    const sent = await bench.sendHeld(session, 0);
+  const stepped = await executor.execute(async (session) => {
+    const sent = await executor.sendHeld(session, 0);
     while (tap.held !== null && seen.length < holds.length) {
-      seen.push({ holdAt: tap.holdAt, isAcknowledged: hasSucceeded(sent), after: await lab.peek() });
+      seen.push({ holdAt: tap.holdAt, isAcknowledged: hasSucceeded(sent), after: await harness.peek() });
       tap.step();
-      await bench.untilHeld(sent);
+      await executor.untilHeld(sent);
     }
     return [sent];
   });
   const states = seen.map((each) => ({ ...each, change: stepped.change }));
   for (const holdAt of synchronousPointsOf(context)) {
     let after: (typeof states)[number]["after"] = null;
-    const { sent, change } = await bench.execute(async (session) => {
+    const { sent, change } = await executor.execute(async (session) => {
       tap.instead = "kill";
-      const killed = await bench.sendHeld(session, holdAt);
-      after = await lab.peek();
+      const killed = await executor.sendHeld(session, holdAt);
+      after = await harness.peek();
       return [killed];
     });
     states.push({ holdAt, isAcknowledged: hasSucceeded(sent[0]!), after, change });
   }
   // Also kill right after the response, because a timer may later write a file without a message that could be
   // suspended.
-  if (bench.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
+  if (executor.profile.isLate && !seen.some(({ isAcknowledged }) => isAcknowledged))
     return [...distinct(), { holdAt: null, isAcknowledged: true }];
   context.onSchedule("all-or-nothing", "acknowledged-survives");
   return distinct();
 
   function distinct(): CrashPoint[] {
     const lasting = comparisonAfter("a fault", context).isIgnored;
-    const whole = [stepped, solo].map(({ change }) => bench.effectOf(change, lasting));
-    const [midway, acknowledged]: [Effect[], Effect[]] = [[[], ...whole], whole];
+    const whole = [stepped, solo].map(({ change }) => executor.effectOf(change, lasting));
+    const midway: Effect[] = [[], ...whole];
+    const acknowledged = whole;
     return states.filter(({ after, change, holdAt, isAcknowledged }, i) => {
       context.onSchedule(isAcknowledged ? "acknowledged-survives" : "all-or-nothing");
       if (context.isExhaustive) return true;
@@ -76,7 +77,7 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
           before !== undefined && (before.isInTransaction ? before.statement.role === "commit" : isWriting(before));
         return hasWritten || (isAcknowledged && states[i - 1]?.isAcknowledged !== true);
       }
-      const effect = bench.effectOf(changeOf(change.before, stateOf(after), change.span), lasting);
+      const effect = executor.effectOf(changeOf(change.before, stateOf(after), change.span), lasting);
       const known = isAcknowledged ? acknowledged : midway;
       if (known.some((each) => differenceOf(effect, each) === null)) return false;
       known.push(effect);
@@ -89,7 +90,7 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
  * Returns the synchronous statements (of SQLite) before which to kill the program, since a request cannot be suspended
  * there. These are the first ones after each commit or other kind of message.
  */
-function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): number[] {
+function synchronousPointsOf({ executor, solo, onGap, isExhaustive }: Context): number[] {
   const messages = messagesOf(solo);
   const mayChange = ({ embedded }: Message): boolean => embedded === undefined || embedded.commits === true;
   const isPoint = (i: number): boolean =>
@@ -101,7 +102,7 @@ function synchronousPointsOf({ bench, solo, onGap, isExhaustive }: Context): num
   const points = [...messages.keys()].filter(isPoint);
   if (points.length > KILLS_MAX)
     onGap({
-      subject: bench.route,
+      subject: executor.route,
       kind: "limit",
       reason: `it commits more than ${KILLS_MAX} times, and was not killed after the later ones`,
     });

@@ -1,14 +1,14 @@
 /** The types and helpers that all kinds of episodes share. */
 import type { CHECKS, Finding } from "../../run/episodes/episodes.ts";
 import type { Gap, GapKind } from "../gaps.ts";
-import type { Bench } from "./bench.ts";
+import type { Executor } from "./executor.ts";
 import { type Execution, messagesOf } from "./execution.ts";
 import { type Candidates, type Cost, holdsIn } from "./pruning.ts";
 
 export type CheckName = (typeof CHECKS)[number];
 
 export type Context = {
-  readonly bench: Bench;
+  readonly executor: Executor;
   /** The execution of the request under test (A) without a concurrent request. */
   readonly solo: Execution;
   /** True with `--exhaustive`: no schedule is pruned, and the limits on their number do not apply. */
@@ -38,17 +38,17 @@ export type Context = {
   readonly onLeftOut: (what: string) => void;
 };
 
-export function hasCostlyBoots({ alwaysBoots, lab }: Bench): boolean {
-  return alwaysBoots && lab.pace.rules.avoidsBoots;
+export function hasCostlyBoots({ alwaysBoots, harness }: Executor): boolean {
+  return alwaysBoots && harness.pace.rules.avoidsBoots;
 }
 
 /**
  * Returns why the request is costly to execute, or null if it is not. A costly request's races with itself are pruned
  * like those with other routes, and each of its episodes ends at the first finding.
  */
-export function costOf({ bench, solo }: Pick<Context, "bench" | "solo">): Cost | null {
-  if (hasCostlyBoots(bench)) return "boots";
-  return messagesOf(solo).length > bench.lab.pace.limits.cheapMessagesMax ? "messages" : null;
+export function costOf({ executor, solo }: Pick<Context, "executor" | "solo">): Cost | null {
+  if (hasCostlyBoots(executor)) return "boots";
+  return messagesOf(solo).length > executor.harness.pace.limits.cheapMessagesMax ? "messages" : null;
 }
 
 /** Returns the `cause` of a finding in which a read fails on the half-done work of this route. */
@@ -56,8 +56,8 @@ export function halfDoneCause(route: string): string {
   return `reads in the middle of ${route}`;
 }
 
-export function candidatesOf({ bench, solo, isExhaustive }: Context): Candidates {
-  return { route: bench.route, solo, holdsMax: bench.lab.pace.limits.holdsMax, isExhaustive };
+export function candidatesOf({ executor, solo, isExhaustive }: Context): Candidates {
+  return { route: executor.route, solo, holdsMax: executor.harness.pace.limits.holdsMax, isExhaustive };
 }
 
 /**

@@ -7,12 +7,12 @@ import type { Collection, Row } from "../../checkers/states/state.ts";
 import type { Finding, FindingStep } from "../../run/episodes/episodes.ts";
 import { endsTransaction } from "../../servers/kit/statement.ts";
 import { isSetup } from "../flows/flow.ts";
-import type { Bench } from "./bench.ts";
+import type { Executor } from "./executor.ts";
 import { differingIn } from "./columns.ts";
 import { type Compared, type Execution, hasSucceeded, type Mismatch } from "./execution.ts";
-import { aroundTurns } from "./excerpt.ts";
+import { aroundKeyEvents } from "./excerpt.ts";
 import { isWriting, uses } from "./footprints.ts";
-import type { Sent } from "./lab.ts";
+import type { Sent } from "./harness.ts";
 import type { Message } from "./tap.ts";
 
 type ChangedRow = Pick<Entry, "collection" | "isAdded" | "row">;
@@ -30,7 +30,7 @@ const ROWS_MAX = 6;
 
 export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Finding, "requests" | "steps" | "rows"> {
   const { sent } = execution;
-  const steps = aroundTurns(relevantLog(execution, mismatch)).map((each): FindingStep => {
+  const steps = aroundKeyEvents(relevantLog(execution, mismatch)).map((each): FindingStep => {
     if (typeof each === "string") return { text: cut(each, 2 * TEXT_MAX) };
     const { who, text, reply, site } = each;
     const replyMax = reply?.startsWith("ERROR") ? TEXT_MAX : REPLY_MAX;
@@ -48,7 +48,7 @@ export function evidenceOf(execution: Execution, mismatch?: Mismatch): Pick<Find
  * Prepends the flow's earlier SQL setup steps to a finding, because SQL may have created a state that no request can
  * reach.
  */
-export function withSetup<F extends Pick<Finding, "steps">>(finding: F, { flow, step }: Bench): F {
+export function withSetup<F extends Pick<Finding, "steps">>(finding: F, { flow, step }: Executor): F {
   const earlier = flow.steps.slice(0, flow.steps.indexOf(step)).filter(isSetup);
   const texts = earlier.map(({ sql, body }) => `setup by SQL: ${sql} ${JSON.stringify(body) ?? ""}`);
   return { ...finding, steps: [...texts.map((text) => ({ text: cut(text, PAGE_MAX) })), ...finding.steps] };
@@ -60,7 +60,7 @@ export function withSetup<F extends Pick<Finding, "steps">>(finding: F, { flow, 
  */
 export function withHistory<F extends Pick<Finding, "requests">>(
   finding: F,
-  { flow }: Bench,
+  { flow }: Executor,
   history: readonly Sent[],
 ): F {
   const index = history.length;

@@ -11,7 +11,7 @@ const WRITE_WEIGHT = 6;
 /**
  * Shortens a long log to the entries nearest to its key events: remarks, errors, and switches between requests A and B.
  */
-export function aroundTurns(log: Tap["log"]): Tap["log"] {
+export function aroundKeyEvents(log: Tap["log"]): Tap["log"] {
   if (log.length <= STEPS_MAX) return log;
   const turns = [...log.keys()].filter((i) => {
     const each = log[i]!;

@@ -4,7 +4,7 @@ import type { Difference, Effect } from "../../checkers/states/effect.ts";
 import type { Noise } from "../../checkers/states/noise.ts";
 import { isSuccess } from "../default-client/http-request.ts";
 import type { Session } from "../flows/session.ts";
-import type { Sent } from "./lab.ts";
+import type { Sent } from "./harness.ts";
 import type { Point } from "./profile.ts";
 import type { Message, Tap } from "./tap.ts";
 

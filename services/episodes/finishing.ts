@@ -20,11 +20,11 @@ export async function isFinishedLater(
   { references }: Mismatch,
   sendAndKill: (session: Session) => Promise<unknown>,
 ): Promise<boolean> {
-  const { bench, compare } = context;
-  const { flow, profiles, route } = bench;
+  const { executor, compare } = context;
+  const { flow, profiles, route } = executor;
   const names = [...new Set(references[0]!.difference.missing.map(({ collection }) => collection.name))];
   if (names.some((name) => compare.includes(name))) return false;
-  const candidates = partnersOf(flow, flow.steps.indexOf(bench.step))
+  const candidates = partnersOf(flow, flow.steps.indexOf(executor.step))
     .filter((i) =>
       names.every((name) => profiles[i]!.change.changed.some(({ collection }) => collection.name === name)),
     )
@@ -33,12 +33,12 @@ export async function isFinishedLater(
   const usual = comparisonAfter("a fault", context);
   const isIgnored: typeof usual.isIgnored = (each, field) => !names.includes(each.name) || usual.isIgnored(each, field);
   for (const step of candidates.slice(0, CANDIDATES_MAX)) {
-    if (hasSucceeded((await bench.execute((session) => bench.inTurn(session, [step]))).sent[0]!)) continue;
-    const execution = await bench.execute(async (session) => {
+    if (hasSucceeded((await executor.execute((session) => executor.inTurn(session, [step]))).sent[0]!)) continue;
+    const execution = await executor.execute(async (session) => {
       await sendAndKill(session);
-      return bench.inTurn(session, [step]);
+      return executor.inTurn(session, [step]);
     });
-    if ((await bench.mismatchOf(execution, [bench.once], { ...usual, isIgnored })) !== null) continue;
+    if ((await executor.mismatchOf(execution, [executor.once], { ...usual, isIgnored })) !== null) continue;
     context.onNote(
       `a kill in the middle of ${route} loses rows of ${names.join(", ")}, but ${routeOfStep(step)} adds them. ${choiceFor(names)}`,
     );

@@ -9,7 +9,7 @@ import { roleOf } from "../discovery/order.ts";
 import { cookiesOf, jsonOrText } from "../flows/session.ts";
 import { type Execution, hasSucceeded } from "./execution.ts";
 import type { Context } from "./episode.ts";
-import type { Sent } from "./lab.ts";
+import type { Sent } from "./harness.ts";
 
 /** Matches a token: a word of at least 16 characters with both letters and digits. No part of a date is that long. */
 const TOKEN = /(?<![\w.-])(?=[\w.-]*\d)(?=[\w.-]*[a-z])[\w.-]{16,}/gi;
@@ -22,7 +22,7 @@ const SECRET_LENGTH_MIN = 8;
  * Describes what both requests obtained although a serial order grants it once, or returns null if there is no such
  * thing. Both requests of `race` must have succeeded.
  */
-export function doubleGrant({ bench }: Context, race: Execution, serial: readonly Execution[]): string | null {
+export function doubleGrant({ executor }: Context, race: Execution, serial: readonly Execution[]): string | null {
   const isEdit = race.sent.some(({ request }) => /^(?:update|delete|credentials|logout)/.test(roleOf(request!)));
   const isExclusive = serial.every(({ sent }) => sent.filter(hasSucceeded).length === 1);
   const [a, b] = tokensOf(race);
@@ -44,12 +44,12 @@ export function doubleGrant({ bench }: Context, race: Execution, serial: readonl
     .flatMap(({ removed }) => removed.flatMap((row) => leavesOf(row).map(({ value }) => String(value))))
     .some((value) => value.length >= SECRET_LENGTH_MIN && isRevealed(value) && !textOf(after).includes(value));
   // Only routes that fetch a value count, because any other route may simply echo the row that it deletes.
-  if (isSecretShared && FETCHING.test(bench.route)) return "both get a value that is erased on use";
+  if (isSecretShared && FETCHING.test(executor.route)) return "both get a value that is erased on use";
   const isOverwritten = changed.some((each) =>
     updatesOf(each).some(([was, is]) =>
       Object.keys(is).some(
         (field) =>
-          bench.noise.values.has(`${each.collection.name}.${field}`) &&
+          executor.noise.values.has(`${each.collection.name}.${field}`) &&
           [was[field], is[field]].every((value) => typeof value === "string" && value !== "") &&
           was[field] !== is[field],
       ),

@@ -7,7 +7,7 @@ import { type Execution, isError, messagesOf } from "./execution.ts";
 import { type Context, hasCostlyBoots, holdsOf } from "./episode.ts";
 import { evidenceOf } from "./evidence.ts";
 import { footprintOf } from "./footprints.ts";
-import type { Sent } from "./lab.ts";
+import type { Sent } from "./harness.ts";
 import type { TappedConnection } from "./tapped-connection.ts";
 
 /** Maximum number of times to fail one statement. It exceeds the size of any usual connection pool. */
@@ -15,18 +15,18 @@ const REPEATS_MAX = 110;
 const SHIFT_MAX = 20;
 
 export async function leak(context: Context): Promise<void> {
-  const { bench, solo } = context;
+  const { executor, solo } = context;
   const holds = holdsOf(context);
-  const usual = await locksAfter(context, () => bench.execute(bench.once.script));
+  const usual = await locksAfter(context, () => executor.execute(executor.once.script));
   const check = async (execute: () => Promise<Execution>): Promise<Execution> => {
     const { execution, locks } = await locksAfter(context, execute);
     const kept = locks.length > usual.locks.length ? locks.find((each) => !usual.locks.includes(each)) : undefined;
     if (kept === undefined) return execution;
-    bench.reboot();
+    executor.reboot();
     context.onFinding({
       check: "releases-resources",
-      cause: `a lock of ${bench.route}`,
-      title: `after an error, ${bench.route} keeps ${kept}`,
+      cause: `a lock of ${executor.route}`,
+      title: `after an error, ${executor.route} keeps ${kept}`,
       remedy: "release the lock in a finally block, and give it an expiry or the scope of a transaction.",
       ...evidenceOf(execution),
     });
@@ -47,9 +47,9 @@ export async function leak(context: Context): Promise<void> {
       context.isDone()
     )
       continue;
-    await bench.execute(async (session) => {
-      Object.assign(bench.lab.tap, { instead: "fail", holdAt });
-      return bench.once.script(session);
+    await executor.execute(async (session) => {
+      Object.assign(executor.harness.tap, { instead: "fail", holdAt });
+      return executor.once.script(session);
     });
     context.onSchedule("releases-resources");
   }
@@ -59,17 +59,17 @@ export async function leak(context: Context): Promise<void> {
   );
   for (const holdAt of first < 0 ? [] : holds.filter((each) => each >= first)) {
     if (context.isDone()) return;
-    await check(() => bench.execute((session) => abortAt(context, session, holdAt)));
+    await check(() => executor.execute((session) => abortAt(context, session, holdAt)));
     context.onSchedule("releases-resources");
   }
 }
 
 /** Reports a finding if the execution left a transaction open. Called after every execution, whatever it tests. */
 export function reportTransaction(
-  { bench, onFinding }: Pick<Context, "bench" | "onFinding">,
+  { executor, onFinding }: Pick<Context, "executor" | "onFinding">,
   execution: Execution,
 ): void {
-  const { route } = bench;
+  const { route } = executor;
   // A transaction that another route left open is reported by that route's own run.
   if (execution.leak === undefined || (execution.leak.who === "B" && execution.sent[1]?.route !== route)) return;
   onFinding({
@@ -82,11 +82,11 @@ export function reportTransaction(
 }
 
 async function locksAfter(
-  { bench }: Context,
+  { executor }: Context,
   execute: () => Promise<Execution>,
 ): Promise<{ readonly execution: Execution; readonly locks: readonly string[] }> {
   const execution = await execute();
-  return { execution, locks: await bench.lab.locks() };
+  return { execution, locks: await executor.harness.locks() };
 }
 
 /**
@@ -98,8 +98,8 @@ async function failAt(
   holdAt: number,
   check: (execute: () => Promise<Execution>) => Promise<Execution>,
 ): Promise<boolean> {
-  const { bench, solo } = context;
-  const { lab } = bench;
+  const { executor, solo } = context;
+  const { harness } = executor;
   const failed = new Set<TappedConnection>();
   let first: Execution | undefined;
   const usual = messagesOf(solo)[holdAt]!;
@@ -107,21 +107,21 @@ async function failAt(
   while (failed.size < REPEATS_MAX) {
     let connection = null as TappedConnection | null;
     const execution = await check(() =>
-      bench.execute(async (session) => {
-        const sent = await bench.sendHeld(session, holdAt);
+      executor.execute(async (session) => {
+        const sent = await executor.sendHeld(session, holdAt);
         // Skip ahead to the statement that should fail, since an expired cache adds statements before it.
-        for (let i = 0; i < SHIFT_MAX && lab.tap.held !== null; i++) {
-          wanted ??= footprintOf(lab.tap.held.message);
-          if (footprintOf(lab.tap.held.message) === wanted) break;
-          lab.tap.step();
-          await bench.untilHeld(sent);
+        for (let i = 0; i < SHIFT_MAX && harness.tap.held !== null; i++) {
+          wanted ??= footprintOf(harness.tap.held.message);
+          if (footprintOf(harness.tap.held.message) === wanted) break;
+          harness.tap.step();
+          await executor.untilHeld(sent);
         }
-        if (lab.tap.held?.message.connection?.failHeld() !== true) return [sent];
-        connection = lab.tap.held.message.connection;
-        lab.tap.log.push("the next statement fails, as after a timeout");
-        lab.tap.release();
-        await lab.untilQuiet(() => sent.response !== undefined);
-        await lab.until(() => sent.response !== undefined, lab.settleUs);
+        if (harness.tap.held?.message.connection?.failHeld() !== true) return [sent];
+        connection = harness.tap.held.message.connection;
+        harness.tap.log.push("the next statement fails, as after a timeout");
+        harness.tap.release();
+        await harness.untilQuiet(() => sent.response !== undefined);
+        await harness.until(() => sent.response !== undefined, harness.settleUs);
         sent.abort();
         return [sent];
       }),
@@ -129,38 +129,38 @@ async function failAt(
     if (first === undefined && connection !== null) context.onSchedule("releases-resources");
     if (execution.crashes.length > 0) {
       context.onGap({
-        subject: bench.route,
+        subject: executor.route,
         kind: "limit",
         reason: `errors after the first, since a failed statement ends the program (${execution.crashes[0]!.split("\n")[0]})`,
       });
       return false;
     }
     if (connection === null && first !== undefined && isError(execution.sent[0]!)) {
-      bench.reboot();
+      executor.reboot();
       const evidence = evidenceOf(first);
       context.onFinding({
         check: "releases-resources",
         // A leak at BEGIN has one cause for all routes, because they begin their transactions with the same code.
-        cause: usual.statement.role === "begin" ? "the pool after a failed BEGIN" : `the pool of ${bench.route}`,
-        title: `each failed statement of ${bench.route} keeps a connection, and after ${failed.size} the pool is empty`,
+        cause: usual.statement.role === "begin" ? "the pool after a failed BEGIN" : `the pool of ${executor.route}`,
+        title: `each failed statement of ${executor.route} keeps a connection, and after ${failed.size} the pool is empty`,
         remedy: "release the connection in a finally block that also covers BEGIN.",
         ...evidence,
       });
       return false;
     }
-    if (connection === null || failed.has(connection) || !lab.tap.connections.has(connection)) break;
+    if (connection === null || failed.has(connection) || !harness.tap.connections.has(connection)) break;
     // If the programs restart for every execution, the pool is refilled each time, so repeating would show nothing.
-    if (hasCostlyBoots(bench) || (lab.pace.rules.endsEarly && context.isDone())) break;
+    if (hasCostlyBoots(executor) || (harness.pace.rules.endsEarly && context.isDone())) break;
     failed.add(connection);
     first ??= execution;
   }
   return true;
 }
 
-async function abortAt({ bench }: Context, session: Session, holdAt: number): Promise<Sent[]> {
-  const sent = await bench.sendHeld(session, holdAt);
+async function abortAt({ executor }: Context, session: Session, holdAt: number): Promise<Sent[]> {
+  const sent = await executor.sendHeld(session, holdAt);
   sent.abort();
-  bench.lab.tap.log.push("the client disconnects");
-  await bench.lab.sleep(5_000);
+  executor.harness.tap.log.push("the client disconnects");
+  await executor.harness.sleep(5_000);
   return [sent];
 }

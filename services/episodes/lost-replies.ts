@@ -17,11 +17,11 @@ const LOSSES_MAX = 3;
 const CALLS_MAX = 8;
 
 export async function loseReplies(context: Context): Promise<void> {
-  const { bench, solo } = context;
+  const { executor, solo } = context;
   const count = solo.change.changed.flatMap(({ collection, added }) => (collection.isOutside ? added : [])).length;
   if (count > CALLS_MAX)
     context.onGap({
-      subject: bench.route,
+      subject: executor.route,
       kind: "limit",
       reason: `it makes ${count} outside calls, and only the first ${CALLS_MAX} lost their replies`,
     });
@@ -29,7 +29,7 @@ export async function loseReplies(context: Context): Promise<void> {
     const isSafe = await lose(context, number, "reset");
     // Also try a 500 response: a program may handle a connection reset correctly, and still take a 500 as proof that
     // nothing happened.
-    if (isSafe && bench.lab.deployment.outside!.isStrict) await lose(context, number, 500);
+    if (isSafe && executor.harness.deployment.outside!.isStrict) await lose(context, number, 500);
   }
 }
 
@@ -39,41 +39,41 @@ export async function loseReplies(context: Context): Promise<void> {
  */
 async function lose(context: Context, number: number, loss: "reset" | 500): Promise<boolean> {
   const [reply, event] = loss === "reset" ? ["lost", "a lost reply"] : ["500", "a 500 response"];
-  const { bench } = context;
-  const { lab, route } = bench;
-  const outside = lab.deployment.outside!; // it exists, since the request has called it
+  const { executor } = context;
+  const { harness, route } = executor;
+  const outside = harness.deployment.outside!; // it exists, since the request has called it
   const seen: Done[] = [];
-  const execution = await bench.execute(async (session) => {
+  const execution = await executor.execute(async (session) => {
     let losses = 0;
     outside.losesReply = (done) => {
       if (done.call.hasEffect && !seen.includes(done)) seen.push(done);
       if (done !== seen[number] || losses++ >= LOSSES_MAX) return false;
-      lab.tap.log.push(
+      harness.tap.log.push(
         `${done.call.host} ${losses === 1 ? "carries that out" : "knows that key"}, and the reply is ${reply}`,
       );
       return loss;
     };
-    const sent = [lab.send(bench.step, session)];
-    await lab.responseOf(sent[0]!);
+    const sent = [harness.send(executor.step, session)];
+    await harness.responseOf(sent[0]!);
     if (!hasSucceeded(sent[0]!)) {
       losses = LOSSES_MAX;
-      await lab.untilUp();
-      lab.tap.log.push("the client retries, as B");
-      lab.tap.running = ["B"];
-      sent.push(lab.send(bench.step, session));
+      await harness.untilUp();
+      harness.tap.log.push("the client retries, as B");
+      harness.tap.running = ["B"];
+      sent.push(harness.send(executor.step, session));
     }
-    await lab.sleep(lab.recoveryUs);
+    await harness.sleep(harness.recoveryUs);
     outside.losesReply = () => false;
     return sent;
   });
   context.onSchedule("safe-to-retry");
   if (seen[number] === undefined) return false;
   const once = { ...(await undisturbed(context)), label: "without the loss" };
-  const references = [once, ...(execution.sent.length === 2 ? [bench.twice] : [])];
-  const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a fault", context));
+  const references = [once, ...(execution.sent.length === 2 ? [executor.twice] : [])];
+  const mismatch = await executor.mismatchOf(execution, references, comparisonAfter("a fault", context));
   if (mismatch === null) return true;
   const call = callRoute(seen[number].call);
-  const repeated = repeatedCallIn(mismatch, bench.step);
+  const repeated = repeatedCallIn(mismatch, executor.step);
   const absent = absentRowsIn(mismatch);
   if (repeated === undefined && absent === undefined) {
     context.onNote(`after ${event} to ${call}, ${route} leaves other data in ${placesOf(mismatch)}`);

@@ -16,39 +16,41 @@ const TRIES = 3;
  * up would miss.
  */
 export async function outage(context: Context, isAlways: boolean): Promise<void> {
-  const { bench, solo } = context;
-  const { lab, route } = bench;
+  const { executor, solo } = context;
+  const { harness, route } = executor;
   const messages = messagesOf(solo);
   const hasWorker =
-    bench.profile.isLate ||
+    executor.profile.isLate ||
     messages.some(({ from, text }) => from !== messages[0]!.from || /\bbull(?:mq)?\}?:/.test(text));
-  const earlier = bench.profiles.filter(
-    (_, i) => i < bench.profiles.indexOf(bench.profile) && isTested(bench.flow.steps[i]!),
+  const earlier = executor.profiles.filter(
+    (_, i) => i < executor.profiles.indexOf(executor.profile) && isTested(executor.flow.steps[i]!),
   );
-  for (const server of lab.deployment.servers.filter((name) => messages.some(({ to }) => to === name))) {
+  for (const server of harness.deployment.servers.filter((name) => messages.some(({ to }) => to === name))) {
     if (context.isDone()) return;
     const isFirst = !earlier.some((each) => each.messages.some(({ to }) => to === server));
     if (!isAlways && !hasWorker && !isFirst) continue;
-    const downUs = lab.recoveryUs;
-    await lab.kill([server], () => lab.sleep(downUs));
+    const downUs = harness.recoveryUs;
+    await harness.kill([server], () => harness.sleep(downUs));
     context.onSchedule("recovers");
     let execution: Execution | undefined;
-    for (let tries = 0; tries < TRIES && (execution === undefined || !bench.isAsUsual(execution)); tries++) {
-      await lab.sleep(tries === 1 ? bench.recoveryUs : lab.recoveryUs);
-      await lab.untilUp();
-      execution = await bench.execute(async (session) => {
-        lab.tap.log.push(`${server} was down for ${Math.round(downUs / 1e6)} s, and has been up for at least as long`);
-        const sent = await bench.once.script(session);
-        await lab.sleep(lab.settleUs);
+    for (let tries = 0; tries < TRIES && (execution === undefined || !executor.isAsUsual(execution)); tries++) {
+      await harness.sleep(tries === 1 ? executor.recoveryUs : harness.recoveryUs);
+      await harness.untilUp();
+      execution = await executor.execute(async (session) => {
+        harness.tap.log.push(
+          `${server} was down for ${Math.round(downUs / 1e6)} s, and has been up for at least as long`,
+        );
+        const sent = await executor.once.script(session);
+        await harness.sleep(harness.settleUs);
         return sent;
       });
     }
-    const hasStatus = execution!.sent[0]!.response!.status === bench.profile.status;
+    const hasStatus = execution!.sent[0]!.response!.status === executor.profile.status;
     // Restart the programs, so that lasting damage from the outage does not affect the reference executions.
-    if (!bench.isAsUsual(execution!)) bench.reboot();
-    const mismatch = await bench.mismatchOf(
+    if (!executor.isAsUsual(execution!)) executor.reboot();
+    const mismatch = await executor.mismatchOf(
       execution!,
-      [{ ...bench.once, label: "without the outage" }],
+      [{ ...executor.once, label: "without the outage" }],
       comparisonAfter("an outage", context),
     );
     if (hasStatus && mismatch === null) continue;

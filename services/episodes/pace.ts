@@ -31,14 +31,14 @@ export type Pace = {
   /** Waits for background work that may continue after a response. The wait may be shorter after a read. */
   observe(isAfterRead: boolean): Promise<void>;
   /** Returns the reason why a request with these messages cannot be tested, or null if it can. */
-  objectionTo(messages: readonly Message[]): string | null;
+  whyUntestable(messages: readonly Message[]): string | null;
 };
 
 export type PaceLimits = {
   /** How long to wait after a fault, so that stalled jobs are retried and locks expire. */
   readonly recoveryUs: number;
   /** Replaces `recoveryUs`, the wait after a fault, while a finding is being confirmed. */
-  readonly patienceUs: number;
+  readonly confirmationRecoveryUs: number;
   /** Maximum extra wait after a kill, while queued jobs are still unfinished. */
   readonly jobsUs: number;
   /** How long a program may take to start. */

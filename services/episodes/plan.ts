@@ -52,7 +52,8 @@ export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searc
     forms.set(`${isTested(step)} ${route}`, known.add(form));
     return true;
   };
-  const [writes, others]: PlannedOperation[][][] = [[], []];
+  const writes: PlannedOperation[][] = [];
+  const others: PlannedOperation[][] = [];
   const planned = new Set<Step>();
   const isLeft = (step: Step, route: unknown): boolean =>
     !planned.has(step) && isTested(step) && routeOfStep(step) === route;
@@ -64,27 +65,27 @@ export function planEpisodes(flows: readonly Flow[], isExhaustive = false, searc
       const route = routeOfStep(flow.steps[like]!);
       const repeats = [...flow.steps.keys()].filter((i) => isLeft(flow.steps[i]!, route)).slice(-REPEATS_MAX);
       for (const index of repeats) planned.add(flow.steps[index]!);
-      writes!.push([
-        ...episodesOf(flow, like, isExhaustive || writes!.length === 0),
+      writes.push([
+        ...episodesOf(flow, like, isExhaustive || writes.length === 0),
         ...repeats.flatMap((index) => episodesOf(flow, index, false).map((each) => extended(each, { like }))),
       ]);
     }
     const rest = chosen
       .filter((each) => !isTested(flow.steps[each]!) && !isSetup(flow.steps[each]!))
       .map((index) => operationOf("other", flow, index));
-    if (rest.length > 0) others!.push(rest);
+    if (rest.length > 0) others.push(rest);
   }
-  for (const run of writes!) {
+  for (const run of writes) {
     const omitted = flows.flatMap(({ steps }) => steps).filter((step) => isLeft(step, run[0]!.key)).length;
     if (omitted > 0) run[0] = extended(run[0]!, { omitted });
   }
   // State searches come last, so that they do not affect the other episodes of a run.
-  for (const run of searches ? [...writes!, ...others!] : [])
+  for (const run of searches ? [...writes, ...others] : [])
     for (const each of run.filter(({ f }, i) => i === 0 || f === "other")) {
       const { flow, step } = each.value as EpisodeValue;
       run.push({ ...each, f: "search", value: { flow, step } });
     }
-  return [...writes!, ...others!];
+  return [...writes, ...others];
 }
 
 function extended(operation: PlannedOperation, more: Partial<EpisodeValue>): PlannedOperation {

@@ -6,7 +6,7 @@ import { type Flow, isExpected, isSetup, isWriteStep, routeOfStep, type Step } f
 import type { HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { uses } from "./footprints.ts";
-import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
+import { type Harness, type Sent, type Snapshots, stateOf } from "./harness.ts";
 import type { Message } from "./tap.ts";
 
 /**
@@ -35,7 +35,7 @@ export type Profile = {
   /** True if the step's background work resumes after the programs have gone quiet. */
   readonly isLate: boolean;
   /** True if the step crashed a program, or left a transaction open. */
-  readonly isHarmful: boolean;
+  readonly crashesOrLeaks: boolean;
 };
 
 /**
@@ -68,82 +68,83 @@ export function cachesFilledBy({ change, messages }: Profile, later: Change): st
 }
 
 /**
- * Replays the first steps of a flow, and returns the state that they reach. With `mindsLimits`, it returns null if a
- * step fails in a way that a restart may fix, such as a rate limit.
+ * Replays the first steps of a flow, and returns the state that they reach. With `stopsIfBootNeeded`, it returns null
+ * if a step fails in a way that a restart may fix, such as a rate limit.
  */
 export async function replayed(
-  lab: Lab,
+  harness: Harness,
   steps: readonly Step[],
   profiles: readonly Profile[],
-  mindsLimits: boolean,
+  stopsIfBootNeeded: boolean,
 ): Promise<Point | null> {
-  const madeUs = lab.nowUs;
+  const madeUs = harness.nowUs;
   let session = new Session(NUMBER);
   const history: Sent[] = [];
   for (const [i, step] of steps.entries()) {
-    const { isHarmful, isLate, status, works } = profiles[i]!;
+    const { crashesOrLeaks, isLate, status, works } = profiles[i]!;
     // Skip a step that crashes the program without a response. The rest of the flow does not need it.
-    if (isHarmful && status === null) continue;
-    history.push(lab.send(step, session));
-    const response = await lab.responseOf(history.at(-1)!);
-    const isStale = !lab.pace.rules.restoresFiles && works && !isExpected(step, response);
-    if ((isStale || (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS)) && mindsLimits)
+    if (crashesOrLeaks && status === null) continue;
+    history.push(harness.send(step, session));
+    const response = await harness.responseOf(history.at(-1)!);
+    const isStale = !harness.pace.rules.restoresFiles && works && !isExpected(step, response);
+    if ((isStale || (response.status === TOO_MANY_REQUESTS && status !== TOO_MANY_REQUESTS)) && stopsIfBootNeeded)
       return null;
     session = session.after(step, response);
-    await lab.untilQuiet();
-    if (isLate) await lab.sleep(lab.settleUs);
-    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
-    await lab.untilUp();
+    await harness.untilQuiet();
+    if (isLate) await harness.sleep(harness.settleUs);
+    if (!(await harness.untilClosed())) await harness.kill(harness.programs);
+    await harness.untilUp();
   }
-  return { snapshots: await lab.read(), session, boots: lab.boots, madeUs, history };
+  return { snapshots: await harness.read(), session, boots: harness.boots, madeUs, history };
 }
 
 /** Runs the flow without faults, and returns the profile of each step. The application's data must equal `initial`. */
 export async function profilesOf(
-  lab: Lab,
+  harness: Harness,
   flow: Flow,
   initial: Snapshots,
   onStep?: (step: Step, sent: Sent, profile: Profile) => void,
 ): Promise<Profile[]> {
-  const { tap } = lab;
+  const { tap } = harness;
   const profiles: Profile[] = [];
   let snapshots = initial;
   let session = new Session(NUMBER);
-  let madeUs = lab.nowUs;
+  let madeUs = harness.nowUs;
   for (const [i, step] of flow.steps.entries()) {
-    let point: Point = { snapshots, session, boots: lab.boots, madeUs };
+    let point: Point = { snapshots, session, boots: harness.boots, madeUs };
     tap.begin();
-    let sent = lab.send(step, session);
-    let response = await lab.responseOf(sent);
-    if (isLoggedOut(step, response) && lab.nowUs - madeUs > TOKEN_US_MIN) {
+    let sent = harness.send(step, session);
+    let response = await harness.responseOf(sent);
+    if (isLoggedOut(step, response) && harness.nowUs - madeUs > TOKEN_US_MIN) {
       // The session's token may have expired during the waits after each step, so replay the flow without them.
-      await lab.restore(initial, await lab.needsBoot(initial), "to replay");
-      point = (await replayed(lab, flow.steps.slice(0, i), profiles, false))!;
+      await harness.restore(initial, await harness.needsBoot(initial), "to replay");
+      point = (await replayed(harness, flow.steps.slice(0, i), profiles, false))!;
       ({ session, madeUs } = point);
       tap.begin();
-      sent = lab.send(step, session);
-      response = await lab.responseOf(sent);
+      sent = harness.send(step, session);
+      response = await harness.responseOf(sent);
     }
     if (isSetup(step) && !isExpected(step, response))
-      lab.onGap({
+      harness.onGap({
         subject: routeOfStep(step),
         kind: "routes",
         reason: "it fails without any fault, and later steps may need it",
       });
     const answered = tap.messages;
-    await lab.untilQuiet();
-    const early = await lab.peek();
+    await harness.untilQuiet();
+    const early = await harness.peek();
     const { activity, version } = tap;
-    await lab.observe(!isWriteStep(step));
+    await harness.observe(!isWriteStep(step));
     const { messages } = tap;
     // If the program kept sending messages, those after the response may come from a timer, so they are not attributed
     // to the request.
     const requested = (tap.activity === activity ? tap.messages : answered).filter(({ from }) =>
       tap.listening.has(from),
     );
-    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
-    await lab.untilUp();
-    snapshots = early !== null && tap.version === version && lab.boots === point.boots ? early : await lab.read();
+    if (!(await harness.untilClosed())) await harness.kill(harness.programs);
+    await harness.untilUp();
+    snapshots =
+      early !== null && tap.version === version && harness.boots === point.boots ? early : await harness.read();
     const isLate = early === null || changeOf(stateOf(early), stateOf(snapshots)).changed.length > 0;
     const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
     profiles.push({
@@ -155,14 +156,14 @@ export async function profilesOf(
       messages,
       requested,
       isLate,
-      isHarmful: lab.boots > point.boots,
+      crashesOrLeaks: harness.boots > point.boots,
     });
     onStep?.(step, sent, profiles[i]!);
     session = session.after(step, response);
   }
-  await lab.counters.moveTo("highest");
+  await harness.counters.moveTo("highest");
   // Read the catalogues again, since a step may have changed the schema.
-  await lab.readCatalogs();
+  await harness.readCatalogs();
   for (const each of profiles.flatMap(({ messages }) => messages)) each.statement = tap.resolve(each.statement);
   return profiles;
 }

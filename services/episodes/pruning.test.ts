@@ -7,7 +7,7 @@ function executionOf(text: string, who = "A") {
   const log = (text.match(/\S+/g) ?? []).map((word, i) => {
     const [verb, table] = word.split(":");
     const statement = { ...EMPTY, reads: [table], writes: verb === "w" ? [table] : [], isUnknown: verb === "?" };
-    return { who, to: "db", connection: null, statement, sentAt: 2 * i, answeredAt: 2 * i + 1 };
+    return { who, to: "db", connection: null, statement, sentAt: 2 * i, repliedAt: 2 * i + 1 };
   });
   return { log, change: { changed: [] }, undecoded: new Map() };
 }

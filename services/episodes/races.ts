@@ -6,7 +6,7 @@ import { hasSucceeded, messagesOf, type Reference } from "./execution.ts";
 import { isWriting } from "./footprints.ts";
 import { NUMBER } from "./profile.ts";
 import { type Pairing, prune, type Raced, SHIFTS } from "./pruning.ts";
-import { judge, type Pair } from "./race-verdict.ts";
+import { checkRace, type Pair } from "./race-verdict.ts";
 import type { Held } from "./tap.ts";
 
 /**
@@ -30,17 +30,17 @@ type Counts = { raced: number; unreached: number };
 const TIMEOUTS_MAX = 3;
 
 export async function race(context: Context, partner: Partner): Promise<void> {
-  const { bench } = context;
-  const profile = bench.profiles[partner.index]!;
+  const { executor } = context;
+  const profile = executor.profiles[partner.index]!;
   const pair = pairOf(context, partner);
-  if (profile !== bench.profile && (profile.status === null || profile.isHarmful))
+  if (profile !== executor.profile && (profile.status === null || profile.crashesOrLeaks))
     return context.onGap({
       subject: routeOfStep(pair.other),
       kind: "routes",
       reason: "races with it, since it fails without any fault",
     });
   for (const [host, why] of context.solo.undecoded)
-    if (why === "broken" || !bench.lab.pace.rules.allowsOtherProtocols)
+    if (why === "broken" || !executor.harness.pace.rules.allowsOtherProtocols)
       context.onUntested("traffic", `its traffic with ${host} could not be decoded`);
     else
       context.onGap({
@@ -48,7 +48,7 @@ export async function race(context: Context, partner: Partner): Promise<void> {
         kind: "traffic",
         reason: "its traffic is not decoded, so no request was suspended there",
       });
-  const { raced, unreached } = await bench.with({ partner: profile }, () => raceUnspoiled(context, pair));
+  const { raced, unreached } = await executor.with({ partner: profile }, () => raceWithBootsIfNeeded(context, pair));
   for (let i = 0; i < raced; i++) context.onSchedule("as-if-serial", "no-new-errors");
   if (unreached > 0)
     context.onUntested(
@@ -61,34 +61,35 @@ export async function race(context: Context, partner: Partner): Promise<void> {
  * Runs all races of a pair. If request B has changed state in the programs' memory, such as a session, it repeats them
  * with a restart for each.
  */
-async function raceUnspoiled(context: Context, pair: Pair): Promise<Counts> {
-  const { bench } = context;
+async function raceWithBootsIfNeeded(context: Context, pair: Pair): Promise<Counts> {
+  const { executor } = context;
   const counts = await raceAll(context, pair, false);
   const mayBeSpoiled = counts.unreached > 0 || methodOf(pair.other) !== "GET";
-  if (bench.alwaysBoots || context.isDone() || !mayBeSpoiled) return counts;
-  if (bench.isAsUsual(await bench.execute(bench.once.script))) return counts;
+  if (executor.alwaysBoots || context.isDone() || !mayBeSpoiled) return counts;
+  if (executor.isAsUsual(await executor.execute(executor.once.script))) return counts;
   // A request B that sends no messages, such as a logout, is not worth a restart for each suspension.
-  const isSilent = counts.raced + counts.unreached === 0 && messagesOf(await bench.reference(pair.alone)).length === 0;
-  bench.forgetReferences();
+  const isSilent =
+    counts.raced + counts.unreached === 0 && messagesOf(await executor.reference(pair.alone)).length === 0;
+  executor.forgetReferences();
   if (isSilent)
     context.onGap({
       subject: routeOfStep(pair.other),
       kind: "memory",
       reason: "races with it, since it changes only memory",
     });
-  const repeated = isSilent ? counts : await bench.with({ boots: true }, () => raceAll(context, pair, true));
-  bench.reboot();
+  const repeated = isSilent ? counts : await executor.with({ boots: true }, () => raceAll(context, pair, true));
+  executor.reboot();
   return repeated;
 }
 
 async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Promise<Counts> {
-  const { bench, solo } = context;
+  const { executor, solo } = context;
   const counts = { raced: 0, unreached: 0 };
   const messages = messagesOf(solo);
-  const alone = await bench.reference(pair.alone);
+  const alone = await executor.reference(pair.alone);
   let timeouts = 0;
-  const { suspects } = bench.lab.pace;
-  const keyOf = (at: number | null): string => `${bench.route} ${pair.alone.key} ${at}`;
+  const { suspects } = executor.harness.pace;
+  const keyOf = (at: number | null): string => `${executor.route} ${pair.alone.key} ${at}`;
   const check = async (hold: Hold, isRepeated = false): Promise<Race> => {
     let outcome = await interleave(context, pair, hold);
     // Retry the first timeout. A mutex would block request B again, whereas a stall of the machine would not.
@@ -99,26 +100,26 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
       const { history = [] } = outcome.execution.point;
       let isDoubtful = false;
       const onFinding: Context["onFinding"] = (finding) => {
-        const name = `${bench.route} ${finding.accept ?? finding.cause}`;
+        const name = `${executor.route} ${finding.accept ?? finding.cause}`;
         // With real processes, executions vary, so a finding is confirmed only if the same difference appears twice.
-        isDoubtful = bench.isConfirming && suspects?.has(name) === false;
+        isDoubtful = executor.isConfirming && suspects?.has(name) === false;
         suspects?.add(name).add(keyOf(hold.at));
-        if (!isDoubtful) context.onFinding(context.searched ? withHistory(finding, bench, history) : finding);
+        if (!isDoubtful) context.onFinding(context.searched ? withHistory(finding, executor, history) : finding);
       };
-      await judge({ ...context, onFinding }, pair, outcome.execution);
-      if (isDoubtful) bench.forgetReferences();
+      await checkRace({ ...context, onFinding }, pair, outcome.execution);
+      if (isDoubtful) executor.forgetReferences();
       if (isDoubtful && !isRepeated) return check(hold, true);
     }
     // Request A never sent that message. This is harmless if it still had its usual effect: it needed fewer messages,
     // or a timer had sent this one.
-    else if (!bench.isAsUsual(outcome.execution)) counts.unreached++;
+    else if (!executor.isAsUsual(outcome.execution)) counts.unreached++;
     return outcome;
   };
-  const places = bench.isConfirming ? [...Array(messages.length + Math.max(...SHIFTS)).keys()] : [];
+  const places = executor.isConfirming ? [...Array(messages.length + Math.max(...SHIFTS)).keys()] : [];
   const pairing: Pairing = {
     ...candidatesOf(context),
     alone,
-    isRival: isSameRequest(pair.other, bench.step) && hasSucceeded(alone.sent[0]!),
+    isRival: isSameRequest(pair.other, executor.step) && hasSucceeded(alone.sent[0]!),
     sharesMemory,
     cost: costOf(context),
     suspects: places.filter((at) => suspects?.has(keyOf(at))),
@@ -139,7 +140,7 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
     if (before.connection === null) {
       if (held?.blocksB && !before.embedded?.isSynchronous)
         context.onGap({
-          subject: bench.route,
+          subject: executor.route,
           kind: "replicas",
           reason: `races on its shared connection to ${held.message.to}`,
         });
@@ -161,7 +162,7 @@ async function raceAll(context: Context, pair: Pair, sharesMemory: boolean): Pro
  * does not see their work until their implicit commit.
  */
 function implicitCommitsOf(context: Context): number[] {
-  const { bench, solo } = context;
+  const { executor, solo } = context;
   const messages = messagesOf(solo);
   const hasHiddenWrite =
     solo.change.changed.length > 0 && messages.every(({ statement }) => statement.writes.length === 0);
@@ -171,7 +172,7 @@ function implicitCommitsOf(context: Context): number[] {
     if (isInTransaction || connection === null || !isWriting(messages[at]!)) return false;
     if (wrappable === undefined && names !== undefined && hasHiddenWrite)
       context.onGap({
-        subject: bench.route,
+        subject: executor.route,
         kind: "suspensions",
         reason: "races inside a procedure that it calls outside of a transaction",
       });
@@ -179,26 +180,26 @@ function implicitCommitsOf(context: Context): number[] {
   });
 }
 
-function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner): Pair {
-  const { step } = bench;
-  const other = asOther ?? bench.flow.steps[index]!;
+function pairOf({ executor }: Context, { index, hasOtherValues, asOther }: Partner): Pair {
+  const { step } = executor;
+  const other = asOther ?? executor.flow.steps[index]!;
   const bodyNumber = hasOtherValues ? NUMBER + 1 : NUMBER;
   const isSame = other === step && !hasOtherValues;
   const key = `${index} ${bodyNumber} ${asOther?.as}`;
   const first: Reference = {
-    key: isSame ? bench.twice.key : `A ${key}`,
+    key: isSame ? executor.twice.key : `A ${key}`,
     label: "A then B",
-    script: (session) => bench.inTurn(session, [step, other], [NUMBER, bodyNumber]),
+    script: (session) => executor.inTurn(session, [step, other], [NUMBER, bodyNumber]),
   };
   const second: Reference = {
     key: `${key} A`,
     label: "B then A",
-    script: async (session) => (await bench.inTurn(session, [other, step], [bodyNumber])).reverse(),
+    script: async (session) => (await executor.inTurn(session, [other, step], [bodyNumber])).reverse(),
   };
   const alone: Reference = {
-    key: isSame ? bench.once.key : key,
+    key: isSame ? executor.once.key : key,
     label: "B alone",
-    script: (session) => bench.inTurn(session, [other], [bodyNumber]),
+    script: (session) => executor.inTurn(session, [other], [bodyNumber]),
   };
   return { other, bodyNumber, isSame, serial: isSame ? [first] : [first, second], alone };
 }
@@ -207,27 +208,27 @@ function pairOf({ bench }: Context, { index, hasOtherValues, asOther }: Partner)
  * Runs one race: suspends request A as specified, and sends request B. If A never sends that message, B is not sent.
  */
 async function interleave(
-  { bench, solo }: Context,
+  { executor, solo }: Context,
   { other, bodyNumber, alone }: Pair,
   { at, instead }: Hold,
 ): Promise<Race> {
-  const { lab } = bench;
-  const { tap } = lab;
-  const usual = messagesOf(await bench.reference(alone));
+  const { harness } = executor;
+  const { tap } = harness;
+  const usual = messagesOf(await executor.reference(alone));
   let held = null as Held | null;
   let hasWaited = false;
   let timeout = null as string | null;
-  const execution = await bench.execute(async (session) => {
+  const execution = await executor.execute(async (session) => {
     tap.instead = instead ?? null;
-    const a = at === null ? lab.send(bench.step, session) : await bench.sendHeld(session, at);
+    const a = at === null ? harness.send(executor.step, session) : await executor.sendHeld(session, at);
     ({ held } = tap);
     if (at !== null && held === null) return [a];
     tap.isAtOnce = at === null;
     // Send B slightly later, because statements at the same instant would be attributed to one request.
-    if (tap.isAtOnce && messagesOf(solo).length > 0) await lab.sleep(10);
+    if (tap.isAtOnce && messagesOf(solo).length > 0) await harness.sleep(10);
     tap.running = ["B"];
-    const b = lab.send(other, session, { replica: 1, bodyNumber });
-    if (!(await lab.untilBlocked(b, usual)))
+    const b = harness.send(other, session, { replica: 1, bodyNumber });
+    if (!(await harness.untilBlocked(b, usual)))
       timeout = tap.messages.some(({ who }) => who === "B")
         ? `a suspension was released by timeout: ${b.route} waited outside of the database, as for a mutex or a pool`
         : `a suspension was released by timeout: ${b.route} did not begin. If the server handles one request at a time, give it two workers or threads`;

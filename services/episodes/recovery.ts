@@ -1,7 +1,7 @@
 /** Decides how long to wait after a kill before the data is compared. */
 import type { Collection } from "../../checkers/states/state.ts";
-import type { Bench } from "./bench.ts";
-import { stateOf } from "./lab.ts";
+import type { Executor } from "./executor.ts";
+import { stateOf } from "./harness.ts";
 
 const EXTRA_WAITS = 8;
 
@@ -10,18 +10,18 @@ const EXTRA_WAITS = 8;
  * killed worker, so this waits longer while more jobs are unfinished than in the `usual` state.
  */
 export async function untilRecovered(
-  { lab, recoveryUs }: Bench,
+  { harness, recoveryUs }: Executor,
   { atKill, usual }: { readonly atKill: readonly Collection[]; readonly usual: readonly Collection[] },
 ): Promise<void> {
-  await lab.sleep(recoveryUs);
-  lab.recoveringUs += recoveryUs;
+  await harness.sleep(recoveryUs);
+  harness.recoveringUs += recoveryUs;
   if (jobsIn(atKill) === 0) return;
-  const stepUs = Math.ceil(lab.recoveryUs / EXTRA_WAITS);
-  for (let us = 0; us < lab.pace.limits.jobsUs; us += stepUs) {
-    const now = await lab.peek();
+  const stepUs = Math.ceil(harness.recoveryUs / EXTRA_WAITS);
+  for (let us = 0; us < harness.pace.limits.jobsUs; us += stepUs) {
+    const now = await harness.peek();
     if (now === null || jobsIn(stateOf(now)) <= jobsIn(usual)) return;
-    await lab.sleep(stepUs);
-    lab.recoveringUs += stepUs;
+    await harness.sleep(stepUs);
+    harness.recoveringUs += stepUs;
   }
 }
 

@@ -69,9 +69,9 @@ export function equalsPreviousHold(messages: readonly Message[], holdAt: number,
  * while it is suspended.
  */
 export function isAwaited(messages: readonly Message[], at: number): boolean {
-  const { answeredAt } = messages[at]!;
+  const { repliedAt } = messages[at]!;
   const next = messages[at + 1];
-  return next === undefined || (answeredAt !== undefined && answeredAt < next.sentAt);
+  return next === undefined || (repliedAt !== undefined && repliedAt < next.sentAt);
 }
 
 /**

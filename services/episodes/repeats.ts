@@ -8,13 +8,17 @@ import type { Context } from "./episode.ts";
 import { evidenceOf, placesOf } from "./evidence.ts";
 
 export async function repeat(context: Context): Promise<void> {
-  const { bench } = context;
-  const { step, route } = bench;
+  const { executor } = context;
+  const { step, route } = executor;
   if (!["PUT", "DELETE"].includes(methodOf(step)) && !isKeyed(step) && !isRedelivered(step)) return;
   // The second request is sent as if the first response had been lost, so without the cookies that it set.
-  const execution = await bench.execute(bench.twice.script);
+  const execution = await executor.execute(executor.twice.script);
   context.onSchedule("safe-to-retry");
-  const mismatch = await bench.mismatchOf(execution, [bench.once], comparisonAfter("a repeated request", context));
+  const mismatch = await executor.mismatchOf(
+    execution,
+    [executor.once],
+    comparisonAfter("a repeated request", context),
+  );
   if (mismatch === null) return;
   context.onFinding({
     check: "safe-to-retry",

@@ -26,18 +26,18 @@ export async function overwrittenWinner(
   serial: readonly Execution[],
   alone: Reference,
 ): Promise<Anomaly | null> {
-  const { bench } = context;
+  const { executor } = context;
   // `sent` always lists request A before B. In serial order `i`, the request at index `i` ran first.
   const refusesSecond = ({ sent }: Execution, i: number): boolean => {
     const status = sent[1 - i]!.response!.status ?? 500;
     return hasSucceeded(sent[i]!) && !hasSucceeded(sent[1 - i]!) && status < 500 && !NO_CONFLICT.includes(status);
   };
   if (serial.length < 2 || !serial.every(refusesSecond)) return null;
-  for (const reference of [alone, bench.once]) {
-    const mismatch = await bench.mismatchOf(execution, [reference], comparisonAfter("a race", context));
+  for (const reference of [alone, executor.once]) {
+    const mismatch = await executor.mismatchOf(execution, [reference], comparisonAfter("a race", context));
     if (mismatch === null) continue;
     return {
-      cause: `two winners of ${bench.route} in ${placesOf(mismatch)}`,
+      cause: `two winners of ${executor.route} in ${placesOf(mismatch)}`,
       remedy: remedyOf("staleCheck", messagesOf(execution)),
       ...evidenceOf(execution, mismatch),
     };
@@ -50,9 +50,9 @@ export async function overwrittenWinner(
  * but in the race one of them gets another. Returns null otherwise.
  */
 export function overwrittenValue(context: Context, execution: Execution, serial: Execution): Anomaly | null {
-  const { noise, route } = context.bench;
+  const { noise, route } = context.executor;
   const { isIgnored } = comparisonAfter("a race", context);
-  const placesToldTo = (count: number, each: Execution): string[] =>
+  const placesReturnedTo = (count: number, each: Execution): string[] =>
     each.change.changed.flatMap(({ collection, added }) =>
       Object.entries(added.length === 1 && !collection.isExpiring ? added[0]! : {})
         .filter(([field]) => !isIgnored(collection, null) && !isIgnored(collection, field))
@@ -63,7 +63,9 @@ export function overwrittenValue(context: Context, execution: Execution, serial:
   const [a, b] = textsOf(execution);
   // Responses of different lengths are not compared, since one may just say that the work is in progress.
   if (a!.length !== b!.length) return null;
-  const place = placesToldTo(1, execution).find((at) => noise.values.has(at) && placesToldTo(2, serial).includes(at));
+  const place = placesReturnedTo(1, execution).find(
+    (at) => noise.values.has(at) && placesReturnedTo(2, serial).includes(at),
+  );
   if (place === undefined) return null;
   return {
     cause: `a response of ${route} with a value that ${place} does not hold`,

@@ -9,7 +9,7 @@ import type { GapKind } from "../gaps.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Baseline } from "./baseline.ts";
-import { Bench } from "./bench.ts";
+import { Executor } from "./executor.ts";
 import type { Execution } from "./execution.ts";
 import { leftOutBy } from "./comparison.ts";
 import { crash } from "./crashes.ts";
@@ -17,7 +17,7 @@ import { type CheckName, type Context, costOf, halfDoneCause, hasCostlyBoots } f
 import { acceptedIn, adding, type Found, noteRecurrences, recurrenceOf } from "./found.ts";
 import { evidenceOf, responseText, withSetup } from "./evidence.ts";
 import { isStoring } from "./footprints.ts";
-import type { Lab } from "./lab.ts";
+import type { Harness } from "./harness.ts";
 import { leak, reportTransaction } from "./leaks.ts";
 import { loseReplies } from "./lost-replies.ts";
 import { outage } from "./outages.ts";
@@ -42,8 +42,8 @@ export type Rules = {
   readonly searchesStates?: boolean;
 };
 
-/** The setup for testing one step: its bench, its execution without a concurrent request, and its findings so far. */
-type Station = { readonly bench: Bench; readonly solo: Execution; readonly found: Found };
+/** A step under test: its executor, its execution without a concurrent request, and its findings so far. */
+type StepState = { readonly executor: Executor; readonly solo: Execution; readonly found: Found };
 
 const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) => Promise<void> } = {
   job: (context, { step }) => raceJob(context, step),
@@ -52,7 +52,7 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
     raceOnReplicas(context, {
       index: value.with!,
       hasOtherValues: value.hasOtherValues === true,
-      asOther: value.hasOtherAccount && asOtherAccount(context.bench.flow, value.step),
+      asOther: value.hasOtherAccount && asOtherAccount(context.executor.flow, value.step),
     }),
   repeat: async (context) => {
     await repeat(context);
@@ -65,8 +65,8 @@ const EPISODES: { readonly [f: string]: (context: Context, value: EpisodeValue) 
   // session.
   other: async (context, { step }) => {
     if (context.solo.change.changed.length === 0 && !context.isExhaustive && !context.searchesStates) return;
-    for (const index of [step, ...partnersOf(context.bench.flow, step)])
-      if (!(context.bench.lab.pace.rules.endsEarly && context.isDone()))
+    for (const index of [step, ...partnersOf(context.executor.flow, step)])
+      if (!(context.executor.harness.pace.rules.endsEarly && context.isDone()))
         await race(context, { index, hasOtherValues: false });
   },
 };
@@ -75,7 +75,7 @@ export class Runner {
   /** The number of schedules tested so far, for each check. */
   readonly schedules: Map<CheckName, number> = new Map();
   /** The error that stopped the run, or null if there is none. */
-  trouble: string | null = null;
+  fatalError: string | null = null;
   /** Why the run's write could not be tested, or null if it could. */
   untested: string | null = null;
   readonly tally: Tally = new Tally();
@@ -86,11 +86,11 @@ export class Runner {
    * The keys of the findings that need no further confirmation, because they were already confirmed, refuted or
    * accepted.
    */
-  readonly #judged: Set<string> = new Set();
+  readonly #decided: Set<string> = new Set();
   /** The pairs of routes for which an `as-if-serial` violation has been found. */
   readonly #racing: Set<string> = new Set();
   readonly #baseline: Baseline;
-  #station: Station | null = null;
+  #stepState: StepState | null = null;
 
   constructor(rules: Rules, baseline: Baseline = new Baseline()) {
     this.#baseline = baseline;
@@ -101,9 +101,9 @@ export class Runner {
     return this.tally.reportOf(this.#findings, this.#missed);
   }
 
-  async perform(lab: Lab, operation: PlannedOperation): Promise<Outcome> {
+  async perform(harness: Harness, operation: PlannedOperation): Promise<Outcome> {
     const { f, value } = operation;
-    if (this.trouble !== null) return { type: "fail", error: "an earlier episode could not be tested" };
+    if (this.fatalError !== null) return { type: "fail", error: "an earlier episode could not be tested" };
     const given = (value ?? {}) as EpisodeValue;
     const flow = this.#rules.flows.find(({ name }) => name === given.flow);
     const steps = f === "race" ? [given.step, given.with] : [given.step];
@@ -114,65 +114,72 @@ export class Runner {
         steps.some((i) => flow.steps[i!] === undefined)
       )
         throw new StoreError(`The flows have no episode ${f} ${JSON.stringify(value)}.`);
-      await this.#perform(lab, operation, flow, given);
+      await this.#perform(harness, operation, flow, given);
       return this.untested === null ? { type: "ok" } : { type: "fail", error: this.untested };
     } catch (error) {
       const isKnown = error instanceof StoreError || error instanceof UsageError;
-      this.trouble = isKnown ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
+      this.fatalError = isKnown ? error.message : `This is a bug in Seedbed. ${(error as Error).stack}`;
       const step = flow?.steps[given.step];
       if (step !== undefined) this.tally.onUntested(step, "unfinished", "its episodes did not finish");
-      return { type: "fail", error: this.trouble.split("\n")[0]! };
+      return { type: "fail", error: this.fatalError.split("\n")[0]! };
     }
   }
 
-  async #perform(lab: Lab, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
+  async #perform(harness: Harness, operation: PlannedOperation, flow: Flow, value: EpisodeValue): Promise<void> {
     const { f, key: subject = "" } = operation;
     const onGap = (kind: GapKind, reason: string): void => this.tally.onGap({ subject, kind, reason });
-    const { change, isHarmful, status, works, requested } = (await this.#baseline.profilesOf(lab, flow))[value.step]!;
-    if (f === "search" && (!works || isHarmful || (change.changed.length === 0 && !isTested(flow.steps[value.step]!))))
+    const { change, crashesOrLeaks, status, works, requested } = (await this.#baseline.profilesOf(harness, flow))[
+      value.step
+    ]!;
+    if (
+      f === "search" &&
+      (!works || crashesOrLeaks || (change.changed.length === 0 && !isTested(flow.steps[value.step]!)))
+    )
       return;
     if (f === "other")
       this.tally.record(flow.steps[value.step]!, works ? null : `it gets ${status ?? "no response"} without any fault`);
     const writes = change.changed.length > 0 || (this.#rules.searchesStates && requested.some(isStoring));
-    if (f === "other" && !writes && !isHarmful && !this.#rules.isExhaustive) return;
+    if (f === "other" && !writes && !crashesOrLeaks && !this.#rules.isExhaustive) return;
     if (f === "during" && !works) return onGap("jobs", "races with a job that has to run before it");
     if (value.omitted !== undefined) onGap("budget", `${value.omitted} more of its steps`);
     if (value.like !== undefined && !works) return onGap("routes", "a later step, which fails without any fault");
-    if (repeatsTestedStep(value, this.#baseline.profiles.get(flow)!) || lab.isOverdue()) return;
-    if (this.#station?.bench.step !== flow.steps[value.step])
-      this.#station = await this.#open(lab, flow, value.step, false);
-    const station = this.#station!;
-    const { bench, solo } = station;
+    if (repeatsTestedStep(value, this.#baseline.profiles.get(flow)!) || harness.isOverdue()) return;
+    if (this.#stepState?.executor.step !== flow.steps[value.step])
+      this.#stepState = await this.#open(harness, flow, value.step, false);
+    const stepState = this.#stepState!;
+    const { executor, solo } = stepState;
     if (f === "search")
-      return searchStates(this.#contextOf(station, null), {
+      return searchStates(this.#contextOf(stepState, null), {
         initial: this.#baseline.start!.initial,
         flows: this.#rules.flows,
         isRacing: (a, b) => this.#racing.has(routesOf(a, b)),
-        race: (conflict) => this.#raceFrom(lab, conflict, operation),
+        race: (conflict) => this.#raceFrom(harness, conflict, operation),
       });
-    const isTestable = solo.crashes.length === 0 && (f === "other" || isExpected(bench.step, solo.sent[0]!.response!));
+    const isTestable =
+      solo.crashes.length === 0 && (f === "other" || isExpected(executor.step, solo.sent[0]!.response!));
     if (!isTestable && solo.crashes.length === 0) {
-      this.untested = `${bench.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
-      if (![bench.route, ...namesOf(bench.step)].some((name) => this.#rules.skipped.includes(name)))
-        this.#missed.push(...namesOf(bench.step));
-      this.tally.record(bench.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
+      this.untested = `${executor.route} of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`;
+      if (![executor.route, ...namesOf(executor.step)].some((name) => this.#rules.skipped.includes(name)))
+        this.#missed.push(...namesOf(executor.step));
+      this.tally.record(executor.step, `it gets ${responseText(solo.sent[0]!)} without any fault`);
       return onGap(
         "routes",
         `a step of the flow ${JSON.stringify(flow.name)} gets ${responseText(solo.sent[0]!)} without any fault`,
       );
     }
     if (f !== "other") {
-      if (!isJob(bench.step)) for (const name of namesOf(bench.step)) this.tally.routes.add(name);
-      this.tally.record(bench.step, whyIneffective(station, this.#rules.ignore));
+      if (!isJob(executor.step)) for (const name of namesOf(executor.step)) this.tally.routes.add(name);
+      this.tally.record(executor.step, whyIneffective(stepState, this.#rules.ignore));
     }
-    if (hasWritten(station, this.#rules.ignore)) for (const name of namesOf(bench.step)) this.tally.writing.add(name);
-    await this.#check(station, value, operation, async (context) => {
+    if (hasWritten(stepState, this.#rules.ignore))
+      for (const name of namesOf(executor.step)) this.tally.writing.add(name);
+    await this.#check(stepState, value, operation, async (context) => {
       if (isTestable) await EPISODES[f]!(context, value);
     });
   }
 
   async #raceFrom(
-    lab: Lab,
+    harness: Harness,
     { flow, profiles, index, isAtLimit }: Conflict,
     operation: PlannedOperation,
   ): Promise<void> {
@@ -182,8 +189,9 @@ export class Runner {
     // a pass.
     const onUntested = (_kind: GapKind, reason: string): void =>
       this.tally.onGap({ subject: operation.key ?? "", kind: "limit", reason: `in another state, ${reason}` });
-    await this.#check(await this.#open(lab, flow, index, false), value, operation, async (context) => {
-      if (!context.bench.isAsUsual(context.solo)) return onUntested("suspensions", "which could not be reached again");
+    await this.#check(await this.#open(harness, flow, index, false), value, operation, async (context) => {
+      if (!context.executor.isAsUsual(context.solo))
+        return onUntested("suspensions", "which could not be reached again");
       await race({ ...context, onUntested, searched: { isAtLimit } }, { index: value.with, hasOtherValues: false });
     });
     this.#baseline.profiles.delete(flow);
@@ -191,71 +199,75 @@ export class Runner {
 
   /** Runs the episode, and then confirms its new findings by running it again after a restart of the programs. */
   async #check(
-    station: Station,
+    stepState: StepState,
     value: EpisodeValue,
     operation: PlannedOperation,
     episode: (context: Context) => Promise<void>,
   ): Promise<void> {
-    const { bench, found } = station;
-    const { lab, flow } = bench;
-    await episode(this.#contextOf(station, null));
+    const { executor, found } = stepState;
+    const { harness, flow } = executor;
+    await episode(this.#contextOf(stepState, null));
     if (value.with !== undefined && [...found.values()].some(({ check }) => check === "as-if-serial"))
-      this.#racing.add(routesOf(bench.step, flow.steps[value.with]!));
-    for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.tally.leftOut.add(what);
-    const isCut = this.#hasEnough(station);
+      this.#racing.add(routesOf(executor.step, flow.steps[value.with]!));
+    for (const what of leftOutBy(executor.noise, this.#rules.ignore)) this.tally.leftOut.add(what);
+    const isCut = this.#hasEnough(stepState);
     const count = this.#findings.length;
-    const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
+    const wanted = [...found.keys()].filter((key) => !this.#decided.has(key));
     const accepted = acceptedIn(found, this.#rules.accept);
     if (this.#rules.searchesStates) noteRecurrences(this.#findings, found);
     found.clear();
-    if (wanted.includes(`all-or-nothing: ${bench.route}`))
-      this.#judged.add(`no-new-errors: ${halfDoneCause(bench.route)}`);
-    for (const key of wanted) this.#judged.add(key);
+    if (wanted.includes(`all-or-nothing: ${executor.route}`))
+      this.#decided.add(`no-new-errors: ${halfDoneCause(executor.route)}`);
+    for (const key of wanted) this.#decided.add(key);
     for (const key of accepted) this.tally.notes.add(`accepted: ${key}`);
     const open = wanted.filter((key) => !accepted.includes(key));
     if (open.length === 0) return;
-    lab.tap.wantsSites = true;
-    const fresh = await this.#open(lab, flow, value.step, true);
+    harness.tap.wantsSites = true;
+    const fresh = await this.#open(harness, flow, value.step, true);
     await episode(this.#contextOf(fresh, open));
-    lab.tap.wantsSites = false;
+    harness.tap.wantsSites = false;
     // Restart if necessary, so that state which the confirmation left in memory does not affect later episodes.
-    if (hasCostlyBoots(fresh.bench)) bench.reboot();
-    else if (!fresh.bench.isAsUsual(await fresh.bench.execute(fresh.bench.once.script))) bench.reboot();
+    if (hasCostlyBoots(fresh.executor)) executor.reboot();
+    else if (!fresh.executor.isAsUsual(await fresh.executor.execute(fresh.executor.once.script))) executor.reboot();
     const acceptedAgain = acceptedIn(fresh.found, this.#rules.accept);
     for (const key of open) {
-      const again = recurrenceOf(key, fresh.found, (other) => this.#judged.has(other) || acceptedAgain.includes(other));
+      const again = recurrenceOf(
+        key,
+        fresh.found,
+        (other) => this.#decided.has(other) || acceptedAgain.includes(other),
+      );
       if (again !== undefined) {
-        this.#judged.add(again);
-        this.#findings.push({ ...withSetup(fresh.found.get(again)!, fresh.bench), operation });
-        for (const name of [bench.step, flow.steps[value.with ?? value.step]!].flatMap(namesOf))
+        this.#decided.add(again);
+        this.#findings.push({ ...withSetup(fresh.found.get(again)!, fresh.executor), operation });
+        for (const name of [executor.step, flow.steps[value.with ?? value.step]!].flatMap(namesOf))
           this.tally.failing.add(name);
-      } else if (bench.timeSensitive.has(key))
+      } else if (executor.timeSensitive.has(key))
         this.tally.onUntested(
-          bench.step,
+          executor.step,
           "suspensions",
           `a race that depends on the clock could not be confirmed (${key})`,
         );
       else this.tally.notes.add(`did not recur in a fresh boot: ${key}`);
     }
-    if (isCut && this.#findings.length === count) return this.#check(station, value, operation, episode);
-    if (isCut) this.tally.onGap({ subject: bench.route, kind: "budget", reason: "the schedules after a finding" });
+    if (isCut && this.#findings.length === count) return this.#check(stepState, value, operation, episode);
+    if (isCut) this.tally.onGap({ subject: executor.route, kind: "budget", reason: "the schedules after a finding" });
   }
 
-  #hasEnough(station: Station): boolean {
-    const accepted = acceptedIn(station.found, this.#rules.accept);
-    const isNew = (key: string): boolean => !this.#judged.has(key) && !accepted.includes(key);
-    return !this.#rules.isExhaustive && costOf(station) !== null && [...station.found.keys()].some(isNew);
+  #hasEnough(stepState: StepState): boolean {
+    const accepted = acceptedIn(stepState.found, this.#rules.accept);
+    const isNew = (key: string): boolean => !this.#decided.has(key) && !accepted.includes(key);
+    return !this.#rules.isExhaustive && costOf(stepState) !== null && [...stepState.found.keys()].some(isNew);
   }
 
-  async #open(lab: Lab, flow: Flow, index: number, isConfirming: boolean): Promise<Station> {
+  async #open(harness: Harness, flow: Flow, index: number, isConfirming: boolean): Promise<StepState> {
     const found: Found = new Map();
     const onFinding = adding(found);
     const onExecution = (execution: Execution): void => {
-      this.tally.onExecution(bench, execution);
-      reportTransaction({ bench, onFinding }, execution);
+      this.tally.onExecution(executor, execution);
+      reportTransaction({ executor, onFinding }, execution);
     };
-    const bench = new Bench({
-      lab,
+    const executor = new Executor({
+      harness,
       flow,
       index,
       profiles: this.#baseline.profiles.get(flow)!,
@@ -263,35 +275,36 @@ export class Runner {
       isConfirming,
       onExecution,
     });
-    const solo = await bench.open();
-    if (hasCostlyBoots(bench))
-      this.tally.notes.add(`${bench.route} depends on memory or files, so each execution needs a slow restart`);
+    const solo = await executor.open();
+    if (hasCostlyBoots(executor))
+      this.tally.notes.add(`${executor.route} depends on memory or files, so each execution needs a slow restart`);
     if (solo.crashes.length > 0)
       onFinding({
         check: "no-new-errors",
-        cause: `${bench.route} ends the program`,
-        title: `${bench.route} ends the program without any fault`,
+        cause: `${executor.route} ends the program`,
+        title: `${executor.route} ends the program without any fault`,
         remedy: "handle the error in the request, and answer with a status.",
         ...evidenceOf(solo),
       });
-    return { bench, solo, found };
+    return { executor, solo, found };
   }
 
   /**
    * Creates the context of an episode. For a confirmation, `wanted` lists the findings to reproduce, and schedules are
    * not counted again. Otherwise it is null.
    */
-  #contextOf({ bench, solo, found }: Station, wanted: readonly string[] | null): Context {
+  #contextOf({ executor, solo, found }: StepState, wanted: readonly string[] | null): Context {
     const { ignore, compare, searchesStates = false } = this.#rules;
     return {
-      bench,
+      executor,
       solo,
       isExhaustive: this.#rules.isExhaustive === true,
       searchesStates,
       ignore,
       compare,
       isDone: () =>
-        wanted?.every((key) => found.has(key)) ?? (this.#hasEnough({ bench, solo, found }) || bench.lab.isOverdue()),
+        wanted?.every((key) => found.has(key)) ??
+        (this.#hasEnough({ executor, solo, found }) || executor.harness.isOverdue()),
       onSchedule: (...checks) => {
         if (wanted !== null) return;
         this.tally.schedules++;
@@ -300,7 +313,7 @@ export class Runner {
       onFinding: adding(found),
       onNote: (note) => void this.tally.notes.add(note),
       onGap: (gap) => this.tally.onGap(gap),
-      onUntested: (kind, reason) => this.tally.onUntested(bench.step, kind, reason),
+      onUntested: (kind, reason) => this.tally.onUntested(executor.step, kind, reason),
       onLeftOut: (what) => void this.tally.leftOut.add(what),
     };
   }

@@ -13,7 +13,7 @@ import type { Layout, Node } from "../layout.ts";
 import { SimulatedDeployment, type SimulatedParts } from "../simulated/deployment.ts";
 import type { Supervisor } from "../simulated/supervisor.ts";
 import type { CheckName } from "./episode.ts";
-import { Lab, type LabParts } from "./lab.ts";
+import { Harness, type HarnessParts } from "./harness.ts";
 import { planEpisodes } from "./plan.ts";
 import { type Rules, Runner } from "./runner.ts";
 import { Tap } from "./tap.ts";
@@ -99,7 +99,7 @@ function runsOf(
     client: (host, context) => {
       const { supervisor, tap, runner, control, jobs } = stateOf(context);
       identifyFlows(host, parts.flows);
-      const onGap: LabParts["onGap"] = (gap) => runner.tally.onGap(gap);
+      const onGap: HarnessParts["onGap"] = (gap) => runner.tally.onGap(gap);
       const onLeftOut = (what: string): void => void runner.tally.leftOut.add(what);
       const deployment = new SimulatedDeployment({
         host,
@@ -113,13 +113,13 @@ function runsOf(
         settleUs,
         timeoutUs,
       });
-      const lab = new Lab({ host, deployment, tap, settleUs, compare, onLeftOut, onGap });
+      const harness = new Harness({ host, deployment, tap, settleUs, compare, onLeftOut, onGap });
       const takeLog = (): string[] => control!.world.prints.splice(0).map(({ host, text }) => `${host}: ${text}`);
-      if (runs[0]?.[0]?.f === WALK) return walker(lab, parts, takeLog);
+      if (runs[0]?.[0]?.f === WALK) return walker(harness, parts, takeLog);
       return {
         invoke: (operation) => {
           deployment.jobSteps.active = jobRuns.find(({ flow }) => flow.name === Object(operation.value).flow)?.job;
-          return runner.perform(lab, operation);
+          return runner.perform(harness, operation);
         },
       };
     },
@@ -149,12 +149,12 @@ function runsOf(
   return { count: runs.length, scenarioOf };
 }
 
-export function verdictOf(check: CheckName, { report, schedules, trouble }: Runner): Verdict {
+export function verdictOf(check: CheckName, { report, schedules, fatalError }: Runner): Verdict {
   const operations = schedules.get(check) ?? 0;
   const findings = report.findings.filter((each) => each.check === check);
   if (findings[0] === undefined)
-    return trouble !== null && check === CHECKS[0]
-      ? unknownVerdict(check, operations, trouble)
+    return fatalError !== null && check === CHECKS[0]
+      ? unknownVerdict(check, operations, fatalError)
       : validVerdict(check, operations);
   const lines = findings.flatMap((each, i) => [
     ...(i === 0 ? [each.title] : ["", each.title]),

@@ -10,17 +10,18 @@ const INCREMENT = /^(?:INCR \S+|INCRBY \S+ 1|HINCRBY \S+ \S+ 1)$/;
  * True if the execution has the effect that the request has when one of its counters was first incremented once more.
  */
 export async function isOfSkippedId(context: Context, execution: Execution): Promise<boolean> {
-  const { bench } = context;
+  const { executor } = context;
   const comparison = comparisonAfter("a fault", context);
-  const effectOf = async (reference: Reference): Promise<ReturnType<typeof bench.effectOf>> =>
-    bench.effectOf((await bench.reference(reference)).change, comparison.isIgnored);
-  for (const { to, text } of bench.profile.requested.filter((each) => INCREMENT.test(each.text))) {
-    const script: Reference["script"] = (session) => bench.lab.repeat(to, text).then(() => bench.once.script(session));
+  const effectOf = async (reference: Reference): Promise<ReturnType<typeof executor.effectOf>> =>
+    executor.effectOf((await executor.reference(reference)).change, comparison.isIgnored);
+  for (const { to, text } of executor.profile.requested.filter((each) => INCREMENT.test(each.text))) {
+    const script: Reference["script"] = (session) =>
+      executor.harness.repeat(to, text).then(() => executor.once.script(session));
     const skipping = { key: `${text}, and A`, label: "", script };
     // A plain counter changes only its own row. A counter that supplies ids also changes the rows that get the id.
-    const { extra = [] } = differenceOf(await effectOf(skipping), await effectOf(bench.once)) ?? {};
+    const { extra = [] } = differenceOf(await effectOf(skipping), await effectOf(executor.once)) ?? {};
     const isId = extra.filter(({ isAdded }) => isAdded).length > 1;
-    if (isId && (await bench.mismatchOf(execution, [skipping], comparison)) === null) return true;
+    if (isId && (await executor.mismatchOf(execution, [skipping], comparison)) === null) return true;
   }
   return false;
 }

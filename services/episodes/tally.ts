@@ -29,11 +29,11 @@ export class Tally {
       else this.ineffective.set(name, reason);
   }
 
-  onExecution({ lab, step, route }: Context["bench"], execution: Execution): void {
+  onExecution({ harness, step, route }: Context["executor"], execution: Execution): void {
     this.episodes++;
     const { missed } = execution;
-    const objection = lab.pace.objectionTo(messagesOf(execution));
-    if (objection) this.onUntested(step, "data", objection);
+    const untestableReason = harness.pace.whyUntestable(messagesOf(execution));
+    if (untestableReason) this.onUntested(step, "data", untestableReason);
     if (missed === undefined) return;
     const reason = `a suspension was not reached: ${shownStatement(missed.text)}`;
     // A missed write or commit leaves the route untested. A missed read is only a gap: it depends on a cache, and the
@@ -79,18 +79,18 @@ export class Tally {
   }
 }
 
-export function hasWritten({ bench, solo }: Pick<Context, "bench" | "solo">, ignore: readonly string[]): boolean {
+export function hasWritten({ executor, solo }: Pick<Context, "executor" | "solo">, ignore: readonly string[]): boolean {
   return solo.change.changed.some(
-    ({ collection: { name } }) => !ignore.includes(name) && !bench.noise.collections.has(name),
+    ({ collection: { name } }) => !ignore.includes(name) && !executor.noise.collections.has(name),
   );
 }
 
 export function whyIneffective(
-  { bench, solo }: Pick<Context, "bench" | "solo">,
+  { executor, solo }: Pick<Context, "executor" | "solo">,
   ignore: readonly string[],
 ): string | null {
   if (solo.crashes.length > 0) return "it ends the program";
-  if (!isWriteStep(bench.step) || hasWritten({ bench, solo }, ignore)) return null;
+  if (!isWriteStep(executor.step) || hasWritten({ executor, solo }, ignore)) return null;
   const changed = solo.change.changed.map(({ collection }) => collection.name);
   return changed.length === 0
     ? "it changed no data that Seedbed can see"

@@ -38,9 +38,9 @@ export type Message = {
   error?: Response["error"];
   /** True if a transaction was open just before or just after this message. */
   isInTransaction?: boolean;
-  /** The value of the tap's `activity` counter when the message was sent. `answeredAt` is its value at the reply. */
+  /** The value of the tap's `activity` counter when the message was sent. `repliedAt` is its value at the reply. */
   readonly sentAt: number;
-  answeredAt?: number;
+  repliedAt?: number;
   /** Present for a statement of an embedded database. `commits` is true if changed data was committed when it ended. */
   embedded?: { readonly isSynchronous?: true; readonly commits?: boolean };
 };
@@ -107,7 +107,7 @@ export class Tap {
    * The requests that have received a reply and sent nothing since. The next message most likely comes from one of
    * them.
    */
-  #answered: Who[] = [];
+  #replied: Who[] = [];
   #addresses = 0;
 
   begin(): void {
@@ -118,7 +118,7 @@ export class Tap {
     [this.holdAt, this.instead, this.killed, this.failing, this.isAtOnce] = [null, null, null, null, false];
     this.running = ["A"];
     this.#count = 0;
-    this.#answered = [];
+    this.#replied = [];
   }
 
   /** Ends an execution, and returns its log. Messages that were only partly written are omitted. */
@@ -194,7 +194,7 @@ export class Tap {
     if (this.log.includes(this.held.message)) this.log.push("the reply reaches A");
     else this.log.push(this.held.message);
     this.held = null;
-    this.#answered = [];
+    this.#replied = [];
   }
 
   /** Discards the connections, transactions and suspended message of a program. Call it when the program has ended. */
@@ -247,7 +247,7 @@ export class Tap {
         const pass = (): void =>
           void calls
             .submit(call)
-            .finally(() => this.answer(message))
+            .finally(() => this.onReply(message))
             .then(resolve, reject);
         if (this.held?.message !== message) pass();
       });
@@ -262,7 +262,7 @@ export class Tap {
    */
   send(host: Host, draft: Draft, pass: (() => void) | null): Message {
     const { to = host.name, connection = null } = draft;
-    const who = draft.who ?? (this.running.length === 1 ? this.running[0]! : (this.#answered.shift() ?? "B"));
+    const who = draft.who ?? (this.running.length === 1 ? this.running[0]! : (this.#replied.shift() ?? "B"));
     const site = draft.site ?? (this.#isFollowing ? guestCallSite()?.() : undefined);
     const tag =
       this.#isFollowing && draft.embedded === undefined ? (eventHooks().tag?.() as Who | undefined) : undefined;
@@ -306,10 +306,10 @@ export class Tap {
     if (this.log.length < MESSAGES_MAX) this.log.push(message);
   }
 
-  answer(message: Message): void {
+  onReply(message: Message): void {
     const { who } = message;
-    message.answeredAt = this.activity++;
-    if (!this.#answered.includes(who)) this.#answered.push(who);
+    message.repliedAt = this.activity++;
+    if (!this.#replied.includes(who)) this.#replied.push(who);
   }
 }
 

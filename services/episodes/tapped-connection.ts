@@ -203,6 +203,6 @@ export class TappedConnection {
     else sessions.set(session, after);
     if (message === null) return;
     Object.assign(message, { reply: text, error, isInTransaction: (before ?? after) !== null });
-    this.#tap.answer(message);
+    this.#tap.onReply(message);
   }
 }

@@ -89,7 +89,7 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
     return (outcome) => {
       [message.reply, message.error] = [outcome, errorIn(outcome)];
       message.isInTransaction ||= connection.isInTransaction;
-      tap.answer(message);
+      tap.onReply(message);
       if (connection.isInTransaction && !wasOpen) this.#begun.set(connection, message);
       if (connection.isInTransaction || !connection.isOpen) return;
       this.#begun.delete(connection);

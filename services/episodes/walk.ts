@@ -8,8 +8,8 @@ import type { Row } from "../../checkers/states/state.ts";
 import type { Client } from "../../run/scenario.ts";
 import { StoreError } from "../../servers/store.ts";
 import { isSetup, isWriteStep, namesOf, pathOf, REFERENCE, type Step } from "../flows/flow.ts";
-import type { Answered, HttpRequest } from "../flows/http.ts";
-import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
+import type { ReceivedResponse, HttpRequest } from "../flows/http.ts";
+import { type Harness, type Sent, type Snapshots, stateOf } from "./harness.ts";
 import { type Profile, profilesOf } from "./profile.ts";
 import type { Rules } from "./runner.ts";
 
@@ -22,7 +22,7 @@ export type StepReport = {
   /** Why the step does not test its routes, or null if it does. */
   readonly gap: string | null;
   readonly request: HttpRequest | { readonly sql: string; readonly params: readonly unknown[] } | null;
-  readonly response: Answered | null;
+  readonly response: ReceivedResponse | null;
   /** Why the step failed, or null if it worked. */
   readonly error: string | null;
   /** The rows that the step changed, for each collection. An updated row appears as both removed and added. */
@@ -36,23 +36,23 @@ export type StepReport = {
  * Returns the client that runs flows. An operation's key names the flow, and its result is a JSON list of `StepReport`.
  * `takeLog` returns the output lines since its last call.
  */
-export function walker(lab: Lab, { flows, ignore }: Rules, takeLog: () => string[]): Client {
+export function walker(harness: Harness, { flows, ignore }: Rules, takeLog: () => string[]): Client {
   let initial: Snapshots | undefined;
   let idle: Change;
   const walk = async (name: unknown): Promise<StepReport[]> => {
     if (initial === undefined) {
-      await lab.open();
-      const early = await lab.read();
-      await lab.observe();
-      initial = await lab.readInitial();
+      await harness.open();
+      const early = await harness.read();
+      await harness.observe();
+      initial = await harness.readInitial();
       idle = changeOf(stateOf(early), stateOf(initial));
-    } else await lab.restore(initial, true, "to replay");
+    } else await harness.restore(initial, true, "to replay");
     const ignored = [...ignore, ...idle.changed.map(({ collection }) => collection.name)];
     const reports: StepReport[] = [];
     takeLog();
-    await profilesOf(lab, flows.find((flow) => flow.name === name)!, initial, (step, sent, profile) => {
+    await profilesOf(harness, flows.find((flow) => flow.name === name)!, initial, (step, sent, profile) => {
       const errors = profile.messages.flatMap(({ to, reply }) => (reply?.startsWith("ERROR") ? `${to}: ${reply}` : []));
-      const log = [...lab.crashes.splice(0), ...errors, ...takeLog()].map(stripVTControlCharacters);
+      const log = [...harness.crashes.splice(0), ...errors, ...takeLog()].map(stripVTControlCharacters);
       reports.push({ ...reportOf(step, sent, profile, ignored), log });
     });
     return reports;
@@ -96,9 +96,9 @@ function reportOf(step: Step, sent: Sent, profile: Profile, ignored: readonly st
   };
 }
 
-function errorOf(step: Step, sent: Sent, { works, isHarmful }: Profile): string | null {
+function errorOf(step: Step, sent: Sent, { works, crashesOrLeaks }: Profile): string | null {
   const response = sent.response!;
-  if (isHarmful) return "it ends the program, or leaves a transaction open";
+  if (crashesOrLeaks) return "it ends the program, or leaves a transaction open";
   if (response.status === null) return response.error;
   if (works) return null;
   if (isSetup(step)) return response.text;

@@ -26,7 +26,7 @@ export type HttpRequest = {
  */
 export type Outgoing = { mail(): MailValues | null; calls(): PlainJson[]; untilMail(): Promise<void> };
 
-export type Answered = {
+export type ReceivedResponse = {
   readonly status: number;
   /** The response headers, with names in lower case. */
   readonly headers: readonly (readonly [name: string, value: string])[];
@@ -46,7 +46,7 @@ export type Answered = {
  * effect. `isClosed` is set if the server closed the connection.
  */
 export type HttpResponse =
-  | Answered
+  | ReceivedResponse
   | { readonly status: null; readonly error: string; readonly isSent: boolean; readonly isClosed?: true };
 
 export type Pending = { readonly response: Promise<HttpResponse>; readonly abort: () => void };
@@ -123,7 +123,7 @@ export function sendHttp(host: Host, to: Address, request: HttpRequest, timeoutU
  * Returns the response, marked with `hasOnlyErrors` if it is a failure despite its status: a GraphQL error or a wrong
  * redirect.
  */
-export function checked({ path, body, redirect }: HttpRequest, response: Answered): Answered {
+export function checked({ path, body, redirect }: HttpRequest, response: ReceivedResponse): ReceivedResponse {
   if (hasOnlyErrors(path, body, response.text)) return { ...response, hasOnlyErrors: true };
   if (redirect === undefined || response.status >= 400) return response;
   const found = redirectOf(response, path)?.split("?")[0];
@@ -140,7 +140,7 @@ export function checked({ path, body, redirect }: HttpRequest, response: Answere
 /**
  * Returns the path and query to which a response redirects, by Location or by a header for scripts such as HX-Redirect.
  */
-export function redirectOf({ headers }: Pick<Answered, "headers">, path: string): string | undefined {
+export function redirectOf({ headers }: Pick<ReceivedResponse, "headers">, path: string): string | undefined {
   const target = headers.find(([name]) => /^(?!content-|x-accel-)(?:.*-)?(?:location|redirect)$/.test(name))?.[1];
   if (target === undefined || !URL.canParse(target, `http://localhost${path}`)) return undefined;
   const { pathname, search } = new URL(target, `http://localhost${path}`);
@@ -151,7 +151,7 @@ export function redirectOf({ headers }: Pick<Answered, "headers">, path: string)
  * Parses an HTTP response. Returns undefined while it is incomplete, and an error message if it is malformed.
  * `hasEnded` means that no more bytes will follow.
  */
-export function parseResponse(bytes: Buffer, method: string, hasEnded: boolean): Answered | string | undefined {
+export function parseResponse(bytes: Buffer, method: string, hasEnded: boolean): ReceivedResponse | string | undefined {
   const head = headOf(bytes);
   if (head === undefined) return undefined;
   const { first, headers, end } = head;

@@ -12,7 +12,7 @@ import { captured } from "./capture.ts";
 import { decoded, methodOf, pathOf, REFERENCE, type Step } from "./flow.ts";
 import { BOUNDARY, entriesOf, multipartOf, textOf } from "./form.ts";
 import { submittedAmong, valuesIn } from "./html.ts";
-import { type Answered, type HttpRequest, type HttpResponse, type Outgoing, redirectOf } from "./http.ts";
+import { type ReceivedResponse, type HttpRequest, type HttpResponse, type Outgoing, redirectOf } from "./http.ts";
 
 type Texts = { readonly [name: string]: string };
 type Parts = Partial<Outgoing> & {
@@ -178,7 +178,7 @@ function lookUp(
 }
 
 /** Returns the cookies that a response sets. A cookie that it removes has the empty string as its value. */
-export function cookiesOf({ headers }: Answered): Texts {
+export function cookiesOf({ headers }: ReceivedResponse): Texts {
   const lines = headers.filter(([name]) => name === "set-cookie").map(([, line]) => line);
   // Compare expiry dates with the server's own time, since its clock may be simulated.
   const nowMs = Date.parse(headers.find(([name]) => name === "date")?.[1] ?? "") || Date.parse("2001-01-01");

@@ -3,7 +3,7 @@
  */
 import type { PlannedOperation } from "../../run/scenario.ts";
 import type { Job } from "../definition.ts";
-import type { Sent } from "../episodes/lab.ts";
+import type { Sent } from "../episodes/harness.ts";
 import type { SimulatedParts } from "../simulated/deployment.ts";
 import { partnersOf } from "../episodes/plan.ts";
 import { type Flow, isWriteStep, namesOf, routeOfStep, type Step } from "../flows/flow.ts";

@@ -11,7 +11,7 @@ import { hostWith } from "../simulated/connections.ts";
 import { type Application, isServer, type SetupStep } from "../definition.ts";
 import { fromNewAddress } from "../episodes/tap.ts";
 import { isErrorLine } from "../first-error.ts";
-import { Layout, type Node, portOf, STAND_IN } from "../layout.ts";
+import { Layout, type Node, portOf, PLACEHOLDER_PREFIX } from "../layout.ts";
 import { Supervisor } from "../simulated/supervisor.ts";
 import { templateOf } from "../simulated/template.ts";
 import { Census } from "./census.ts";
@@ -102,7 +102,7 @@ export class Probe {
     const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
     const dns = new Proxy(this.layout.dns, {
       get: (known, name: string) =>
-        known[name.toLowerCase()] ?? (isMissing(name) ? undefined : `${STAND_IN}${name.toLowerCase()}`),
+        known[name.toLowerCase()] ?? (isMissing(name) ? undefined : `${PLACEHOLDER_PREFIX}${name.toLowerCase()}`),
     });
     this.control.addHost({ name: SNIFFER.host, program: (host) => sniff(host, SNIFFER.port) });
     for (const node of this.layout.nodes) {
@@ -246,7 +246,7 @@ export class Probe {
       host === from ? this.ports.get(group)?.has(port) === true : target !== undefined && portOf(target, port) === port;
     // A replica may look for its peers before they listen.
     const isProgram = host !== from && target !== undefined && !isServer(target.definition);
-    const address = `${host === from ? "localhost" : host.replace(STAND_IN, "")}:${port}`;
+    const address = `${host === from ? "localhost" : host.replace(PLACEHOLDER_PREFIX, "")}:${port}`;
     if (isServed || isProgram || this.#missing.has(address)) return null;
     this.#strayUs = Math.min(this.#strayUs, this.control.nowUs);
     if (!this.strays.has(address)) this.strays.set(address, { from: group, port, sent: new Uint8Array() });

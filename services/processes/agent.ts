@@ -10,7 +10,7 @@ import * as net from "node:net";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-export type Verbs = {
+export type AgentCommands = {
   start(name: string, argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv): void;
   signal(name: string, signal: NodeJS.Signals): void;
   /**
@@ -49,7 +49,7 @@ const KILL_MS_MAX = 60_000;
 const [mode, logFolder, owner] = process.argv.slice(2) as [string, string, string?];
 const programs = new Map<string, Program>();
 
-const verbs: Verbs = {
+const commands: AgentCommands = {
   start: (name, [command, ...args], cwd, env) => {
     // Send output to a file rather than a pipe, since a program cannot open /dev/stdout if that is a socket.
     const file = path.join(logFolder, `output-${process.pid}`);
@@ -58,7 +58,8 @@ const verbs: Verbs = {
     const uid = owner === undefined ? undefined : Number(owner);
     const child = spawn(command!, args, { cwd, env, uid, gid: uid, stdio: ["ignore", log, log], detached: true });
     programs.set(name, { child, log, read: 0 });
-    const onEnd = (end: number | string): void => void verbs.kill(name).then(() => tell({ type: "exit", name, end }));
+    const onEnd = (end: number | string): void =>
+      void commands.kill(name).then(() => sendToParent({ type: "exit", name, end }));
     child.on("exit", (code, signal) => onEnd(code ?? signal!)).on("error", ({ message }) => onEnd(message));
   },
   signal: (name, signal) => void programs.get(name)?.child.kill(signal),
@@ -85,7 +86,7 @@ const verbs: Verbs = {
   listen: async (label, at) => {
     const listening = async (where: net.ListenOptions): Promise<number> => {
       const server = net.createServer({ pauseOnConnect: true, noDelay: true }, (socket) =>
-        tell({ type: "connection", label, name: programs.size > 1 ? peerOf(socket) : undefined }, socket),
+        sendToParent({ type: "connection", label, name: programs.size > 1 ? peerOf(socket) : undefined }, socket),
       );
       await once(server.listen(where), "listening");
       return (server.address() as net.AddressInfo).port;
@@ -113,7 +114,7 @@ const verbs: Verbs = {
   selfCalls: (name) => {
     const inodes = socketsOf(name);
     const all = sockets();
-    return verbs.ports(name).filter((port) => all.some(({ peer, inode }) => peer === port && inodes.has(inode)));
+    return commands.ports(name).filter((port) => all.some(({ peer, inode }) => peer === port && inodes.has(inode)));
   },
   fileLockWaits: () => (mode === "isolated" ? fs.readFileSync("/proc/locks", "utf8").split("->").length - 1 : 0),
   isBusy: () =>
@@ -122,7 +123,7 @@ const verbs: Verbs = {
     ),
 };
 
-function tell(message: AgentMessage, socket?: net.Socket): void {
+function sendToParent(message: AgentMessage, socket?: net.Socket): void {
   process.send!(message, socket, {}, () => {});
 }
 
@@ -201,7 +202,7 @@ function sendOutput(): void {
     // Send the start of the output, which has the first error. Of any later burst, send only the end.
     const from = program.read === 0 ? 0 : size - bytes.length;
     fs.readSync(program.log, bytes, 0, bytes.length, from);
-    tell({ type: "output", name, text: bytes.toString() });
+    sendToParent({ type: "output", name, text: bytes.toString() });
     program.read = from + bytes.length;
     if (program.read <= OUTPUT.fileBytesMax) continue;
     fs.ftruncateSync(program.log);
@@ -212,13 +213,13 @@ function sendOutput(): void {
 // Change the process name, since a project's script may kill all processes named "node".
 process.title = "seedbed-agent";
 setInterval(sendOutput, OUTPUT.everyMs);
-process.on("message", async ({ id, verb, args }: { id: number; verb: keyof Verbs; args: unknown[] }) => {
+process.on("message", async ({ id, verb, args }: { id: number; verb: keyof AgentCommands; args: unknown[] }) => {
   try {
-    const value = await (verbs[verb] as (...given: unknown[]) => unknown)(...args);
-    if (value instanceof net.Socket) tell({ type: "reply", id }, value);
-    else tell({ type: "reply", id, value });
+    const value = await (commands[verb] as (...given: unknown[]) => unknown)(...args);
+    if (value instanceof net.Socket) sendToParent({ type: "reply", id }, value);
+    else sendToParent({ type: "reply", id, value });
   } catch (error) {
-    tell({ type: "reply", id, error: (error as NodeJS.ErrnoException).code ?? String(error) });
+    sendToParent({ type: "reply", id, error: (error as NodeJS.ErrnoException).code ?? String(error) });
   }
 });
 const leave = async (): Promise<void> => {
@@ -226,7 +227,7 @@ const leave = async (): Promise<void> => {
   // remain.
   const server = mode === "isolated" ? undefined : programs.get("serve")?.child;
   if (server?.kill("SIGINT")) await Promise.race([once(server, "exit"), sleep(SHUTDOWN_MS_MAX)]);
-  await Promise.all([...programs.keys()].map(verbs.kill));
+  await Promise.all([...programs.keys()].map(commands.kill));
   process.exit();
 };
 process.on("disconnect", leave).on("SIGTERM", leave);

@@ -37,7 +37,7 @@ export function outcomeOf(
   const result: RunOutcome["result"] = {
     scenario: definition.name,
     seed,
-    verdict: failing.length > 0 ? "failed" : runner.trouble === null ? "held" : "unknown",
+    verdict: failing.length > 0 ? "failed" : runner.fatalError === null ? "held" : "unknown",
     ...{ digest: null, events: 0, virtualUs: 0, faults: {}, planned: 0, unstruck: [], thrown: [] },
     ...{ marks: {}, sometimes: {}, counts: {} },
     properties,

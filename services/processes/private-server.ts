@@ -72,7 +72,7 @@ export class PrivateServer {
         this.#options.onFailure(new TimeLimitError(`${this.#title} did not reply`, WAIT_MS_MAX)),
       );
     const once = (sql: string): Promise<unknown> =>
-      this.#statements.get(sql) ?? this.#statements.set(sql, this.#ask(sql)).get(sql)!;
+      this.#statements.get(sql) ?? this.#statements.set(sql, this.#query(sql)).get(sql)!;
     return linkOver(socket, this.address, make, (wires) =>
       this.standalone.logIn({ ...wires, once, databaseFor: (named) => this.#databaseFor(named, isOwn) }),
     );
@@ -84,7 +84,7 @@ export class PrivateServer {
     const { clock, timers } = this.#options.host;
     if (sql === undefined) return [];
     await timers.sleep(Math.max(0, this.#waitsAskedUs + sql.waitsApartUs - clock.monotonicUs()));
-    const rows = await this.#ask(sql.waits());
+    const rows = await this.#query(sql.waits());
     this.#waitsAskedUs = clock.monotonicUs();
     return rows.map((row) => row.map(Number));
   }
@@ -93,7 +93,7 @@ export class PrivateServer {
   async save(): Promise<string | undefined> {
     if (this.#started === undefined) return undefined;
     await this.#started;
-    await (await this.#sandbox)!.ask("signal", "serve", this.standalone.stopSignal);
+    await (await this.#sandbox)!.call("signal", "serve", this.standalone.stopSignal);
     await within(WAIT_MS_MAX, `${this.#title} did not shut down`, this.#ended!);
     const image = scratchFolder();
     fs.renameSync(path.join(this.#folder, "data"), path.join(image, "data"));
@@ -136,14 +136,14 @@ export class PrivateServer {
     }
   }
 
-  #ask(sql: string): Promise<Rows> {
+  #query(sql: string): Promise<Rows> {
     return this.standalone.sql!.ask(this.#options.host, this.address, sql);
   }
 
   async #databaseFor(named: string, isOwn: boolean): Promise<string> {
     const { systemDatabases, databases, creation } = this.standalone.sql!;
     const existing = async (): Promise<string[]> =>
-      (await this.#ask(databases)).map(([name]) => name!).filter((name) => !systemDatabases.includes(name));
+      (await this.#query(databases)).map(([name]) => name!).filter((name) => !systemDatabases.includes(name));
     if (isOwn && named === "") return [...this.#databases.values()][0] ?? (await existing())[0] ?? "";
     if (isOwn || named === "" || systemDatabases.includes(named)) return named;
     const choose = async (isFirst: boolean): Promise<string> => {
@@ -152,7 +152,7 @@ export class PrivateServer {
       // Use the prepared database: the migrations filled it through DATABASE_URL, but the program's code has another
       // name for it.
       if (isFirst && this.#options.image !== undefined && all.includes(APP)) return APP;
-      for (const sql of creation(named)) await this.#ask(sql);
+      for (const sql of creation(named)) await this.#query(sql);
       return named;
     };
     if (!this.#databases.has(named)) this.#databases.set(named, choose(this.#databases.size === 0));

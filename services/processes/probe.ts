@@ -75,8 +75,8 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
       for (const program of deployment.processes.all.filter((each, i) => i === 0 || !each.servesHttp)) {
         // Ports to which the program itself connects are not reported, since a runtime may link its own processes that
         // way.
-        const reached = [port, ...(await stack.sandbox.ask("selfCalls", program.name))];
-        for (const other of await stack.sandbox.ask("ports", program.name))
+        const reached = [port, ...(await stack.sandbox.call("selfCalls", program.name))];
+        for (const other of await stack.sandbox.call("ports", program.name))
           if (!reached.includes(other))
             found.unreached[PORT + other] = "requests go only to the first command's HTTP port";
       }
@@ -133,7 +133,7 @@ function callerOf(deployment: RealDeployment, step: Step = { request: "GET /" })
     stack.lines.length = 0;
     tap.begin();
     const slow = stack.host.timers.after(SLOW_US, async () => {
-      for (const port of await stack.sandbox.ask("selfCalls", deployment.programs[0]!)) stack.selfCalls.add(port);
+      for (const port of await stack.sandbox.call("selfCalls", deployment.programs[0]!)) stack.selfCalls.add(port);
     });
     const response = await deployment.send(step, request, 0).response;
     slow.cancel();

@@ -93,7 +93,7 @@ export class Programs {
   async kill(names: readonly string[]): Promise<void> {
     const programs = this.all.filter(({ name }) => names.includes(name));
     for (const program of programs) Object.assign(program, { state: "down", changes: program.changes + 1 });
-    const areGone = await Promise.all(programs.map(({ name }) => this.#stack.sandbox.ask("kill", name)));
+    const areGone = await Promise.all(programs.map(({ name }) => this.#stack.sandbox.call("kill", name)));
     if (areGone.includes(false))
       throw new TimeLimitError(`A process of ${programs[areGone.indexOf(false)]!.name} did not end after SIGKILL`);
     await this.#stack.proxy.drop(names);
@@ -138,12 +138,12 @@ export class Programs {
     const mayMove = !this.#hasStarted && launch.port === undefined && launch.env?.["PORT"] === undefined;
     for (let idle = 0; isCurrent(); await host.timers.sleep(POLL_US)) {
       if (await answers(program.port, Math.max(POLL_US, endUs - host.clock.monotonicUs()))) return;
-      idle = mayMove && !(await sandbox.ask("isBusy")) ? idle + 1 : 0;
-      for (const port of idle > 0 && idle % OTHER_PORT_POLLS === 0 ? await sandbox.ask("ports", program.name) : [])
+      idle = mayMove && !(await sandbox.call("isBusy")) ? idle + 1 : 0;
+      for (const port of idle > 0 && idle % OTHER_PORT_POLLS === 0 ? await sandbox.call("ports", program.name) : [])
         if (program.port === program.offered && (await answers(port, 100 * POLL_US))) program.port = port;
       if (host.clock.monotonicUs() < endUs || this.#hasStarted) continue;
-      for (const port of await sandbox.ask("selfCalls", program.name)) this.#stack.selfCalls.add(port);
-      const ports = [...new Set(await sandbox.ask("ports", program.name))].join(", ");
+      for (const port of await sandbox.call("selfCalls", program.name)) this.#stack.selfCalls.add(port);
+      const ports = [...new Set(await sandbox.call("ports", program.name))].join(", ");
       throw commandError(
         this.#stack,
         program,
@@ -156,7 +156,7 @@ export class Programs {
   async #untilIdle(isCurrent: () => boolean): Promise<void> {
     for (let polls = 0, idle = 0; isCurrent() && idle < IDLE_POLLS.min && polls < IDLE_POLLS.max; polls++) {
       await this.#stack.host.timers.sleep(POLL_US);
-      idle = (await this.#stack.sandbox.ask("isBusy")) ? 0 : idle + 1;
+      idle = (await this.#stack.sandbox.call("isBusy")) ? 0 : idle + 1;
     }
   }
 }

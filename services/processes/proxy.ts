@@ -9,7 +9,7 @@ import type { Link } from "./link.ts";
 import type { PrivateServer } from "./private-server.ts";
 import type { RealTap } from "./real-tap.ts";
 
-type Joint = { readonly client: Socket; readonly link: Link; readonly from: string };
+type ProxiedConnection = { readonly client: Socket; readonly link: Link; readonly from: string };
 
 /**
  * Maximum wait for a server to close dropped connections. A session that waits for a lock does not notice that its
@@ -23,7 +23,7 @@ export class DatabaseProxy {
   /** The names of the servers with a simulated outage. New connections to them are closed at once. */
   readonly down: Set<string> = new Set();
   readonly links: WeakMap<TappedConnection, Link> = new WeakMap();
-  readonly #joints: Set<Joint> = new Set();
+  readonly #proxiedConnections: Set<ProxiedConnection> = new Set();
   readonly #host: Host;
   readonly #tap: RealTap | undefined;
 
@@ -54,9 +54,9 @@ export class DatabaseProxy {
       return { onData, onClose: () => client.destroySoon() };
     };
     await server.connect((link) => {
-      const joint = { client, link, from };
-      this.#joints.add(joint);
-      void link.closed.then(() => this.#joints.delete(joint));
+      const proxied = { client, link, from };
+      this.#proxiedConnections.add(proxied);
+      void link.closed.then(() => this.#proxiedConnections.delete(proxied));
       if (tap === undefined) return relay(link);
       const tapped = new TappedConnection(tap, { ...this.#host, name: from }, link);
       this.links.set(tapped, link);
@@ -69,13 +69,16 @@ export class DatabaseProxy {
    * transactions are rolled back.
    */
   async drop(names: readonly string[]): Promise<void> {
-    const joints = [...this.#joints].filter(
+    const proxiedConnections = [...this.#proxiedConnections].filter(
       ({ from, link }) => names.includes(from) || names.includes(link.remote.host),
     );
-    for (const { client, link } of joints) {
+    for (const { client, link } of proxiedConnections) {
       client.destroy();
       link.end();
     }
-    await Promise.race([Promise.all(joints.map(({ link }) => link.closed)), this.#host.timers.sleep(ROLLBACK_US_MAX)]);
+    await Promise.race([
+      Promise.all(proxiedConnections.map(({ link }) => link.closed)),
+      this.#host.timers.sleep(ROLLBACK_US_MAX),
+    ]);
   }
 }

@@ -69,13 +69,13 @@ export class RealPace implements Pace {
   constructor(stack: Stack, tap: RealTap, { recovery = "30s", settle = "1s" }: Pick<Processes, "recovery" | "settle">) {
     this.#stack = stack;
     this.#tap = tap;
-    const patienceUs = microseconds(recovery);
+    const confirmationRecoveryUs = microseconds(recovery);
     this.settleUs = microseconds(settle);
     this.limits = {
       recoveryUs: this.settleUs,
-      patienceUs,
-      jobsUs: 3 * patienceUs,
-      restartUs: microseconds(stack.launch.startup ?? STARTUP) + patienceUs,
+      confirmationRecoveryUs,
+      jobsUs: 3 * confirmationRecoveryUs,
+      restartUs: microseconds(stack.launch.startup ?? STARTUP) + confirmationRecoveryUs,
       openUs: OPEN_US_MAX + this.settleUs,
       pollDivisor: 16,
       // The time budget limits the number of suspensions instead.
@@ -130,7 +130,7 @@ export class RealPace implements Pace {
       beforeUs = nowUs;
     }
     this.#tap.isIdle = false;
-    this.#idleWaits = await this.#stack.sandbox.ask("fileLockWaits");
+    this.#idleWaits = await this.#stack.sandbox.call("fileLockWaits");
   }
 
   async untilPolled(hasSettled: boolean): Promise<void> {
@@ -145,8 +145,8 @@ export class RealPace implements Pace {
     const startUs = this.nowUs;
     for (; this.nowUs - startUs < quietUs + BUSY_US_MAX.statements; await this.#poll(startUs)) {
       if (isDone()) return;
-      if (silenceUs() < quietUs || this.#unanswered().length > 0) continue;
-      const isBusy = await this.#stack.sandbox.ask("isBusy");
+      if (silenceUs() < quietUs || this.#awaitingReply().length > 0) continue;
+      const isBusy = await this.#stack.sandbox.call("isBusy");
       if (silenceUs() >= quietUs + (isBusy ? BUSY_US_MAX.processor : 0)) break;
     }
     this.#lagUs = 0;
@@ -161,7 +161,7 @@ export class RealPace implements Pace {
     for (let askUs = QUIET_US, idle = 0; this.nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
       if (isDone() || tap.held === null || tap.held.blocksB) return true;
       if (silenceUs() === 0) askUs = QUIET_US;
-      const pending = this.#unanswered().filter(({ who }) => who === "B");
+      const pending = this.#awaitingReply().filter(({ who }) => who === "B");
       if (pending.some(({ connection }) => connection === tap.held!.message.connection) || this.#polls(usual))
         return true;
       if (silenceUs() > askUs) {
@@ -170,13 +170,14 @@ export class RealPace implements Pace {
       }
       // Require several idle polls in a row: a program is also idle just after it has sent a message, which only the
       // next poll shows.
-      idle = pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.ask("isBusy")) ? idle + 1 : 0;
+      idle =
+        pending.length === 0 && silenceUs() > limitUs && !(await this.#stack.sandbox.call("isBusy")) ? idle + 1 : 0;
       if (idle === TIMEOUT.idlePolls) break;
     }
     return isDone();
   }
 
-  objectionTo(messages: readonly Message[]): string | null {
+  whyUntestable(messages: readonly Message[]): string | null {
     const table = messages.flatMap(({ statement }) => statement.writes).find((name) => this.large.has(name));
     return table === undefined
       ? null
@@ -198,9 +199,9 @@ export class RealPace implements Pace {
     };
   }
 
-  #unanswered(): Message[] {
+  #awaitingReply(): Message[] {
     const { messages, connections } = this.#tap;
-    return messages.filter(({ answeredAt, connection }) => answeredAt === undefined && connections.has(connection!));
+    return messages.filter(({ repliedAt, connection }) => repliedAt === undefined && connections.has(connection!));
   }
 
   /**
@@ -221,7 +222,7 @@ export class RealPace implements Pace {
    * checks twice, since a short wait may be for a holder other than the suspended request.
    */
   async #waitsForFile(): Promise<boolean> {
-    const waits = async (): Promise<boolean> => (await this.#stack.sandbox.ask("fileLockWaits")) > this.#idleWaits;
+    const waits = async (): Promise<boolean> => (await this.#stack.sandbox.call("fileLockWaits")) > this.#idleWaits;
     if (!(await waits())) return false;
     await this.sleep(FILE_LOCK_US);
     return waits();

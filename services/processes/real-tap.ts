@@ -25,12 +25,12 @@ export class RealTap extends Tap {
   /** True while no request is in progress or has only just ended. */
   isIdle = false;
   /** The shapes of the statements seen before the first request, each with the time at which it was last sent. */
-  readonly #unasked: Map<string, number> = new Map();
+  readonly #beforeRequests: Map<string, number> = new Map();
   /**
    * Unusual writes that the request sent instead of the write at which it was to be suspended. They are kept so that a
    * retry does not hide them.
    */
-  readonly detours: Message[] = [];
+  readonly substituteWrites: Message[] = [];
   /** The step of the latest request, to which new writes are attributed. */
   sender: Step | undefined;
   /**
@@ -60,7 +60,7 @@ export class RealTap extends Tap {
   override begin(): void {
     const isUnusual = (each: Message): boolean =>
       each.statement.writes.length > 0 && !this.#addressable.has(this.shapeOf(each));
-    if (this.missed?.statement.writes.length) this.detours.push(...this.messages.filter(isUnusual));
+    if (this.missed?.statement.writes.length) this.substituteWrites.push(...this.messages.filter(isUnusual));
     super.begin();
     this.missed = undefined;
   }
@@ -73,7 +73,7 @@ export class RealTap extends Tap {
       return this.#pollers.has(`${from} ${to}`) && transaction === null && !mayWrite(statement);
     const shape = shapeOf({ from, to, text });
     const nowMs = performance.now();
-    const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
+    const apartMs = nowMs - (this.#beforeRequests.get(shape) ?? nowMs);
     // Learn polling only from programs that have not had a request. In any other, this statement may be a request's
     // late work.
     if (this.isIdle && !this.listening.has(from) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
@@ -81,7 +81,7 @@ export class RealTap extends Tap {
       this.periodMs = Math.max(this.periodMs, apartMs);
     }
     // Update the time only after `POLL_MS_MIN`, so that the intervals of a fast poller add up to that threshold.
-    if (apartMs > POLL_MS_MIN || (apartMs === 0 && !this.hasHadRequest)) this.#unasked.set(shape, nowMs);
+    if (apartMs > POLL_MS_MIN || (apartMs === 0 && !this.hasHadRequest)) this.#beforeRequests.set(shape, nowMs);
     if (this.background.has(shape) && transaction !== null) this.#pollers.add(`${from} ${to}`);
     return this.background.has(shape);
   }

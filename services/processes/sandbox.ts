@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { excerptOf } from "../first-error.ts";
-import type { AgentEvent, AgentMessage, Verbs } from "./agent.ts";
+import type { AgentEvent, AgentMessage, AgentCommands } from "./agent.ts";
 import { bound, bubblewrapArguments, type Mount } from "./isolation.ts";
 import { scratchFolder } from "./scratch.ts";
 import { WAIT_MS_MAX, within } from "./time-limit.ts";
@@ -85,7 +85,10 @@ export class Sandbox {
   }
 
   /** Calls a command of the agent inside the sandbox. Rejects with TimeLimitError if there is no reply. */
-  ask<V extends keyof Verbs>(verb: V, ...args: Parameters<Verbs[V]>): Promise<Awaited<ReturnType<Verbs[V]>>> {
+  call<V extends keyof AgentCommands>(
+    verb: V,
+    ...args: Parameters<AgentCommands[V]>
+  ): Promise<Awaited<ReturnType<AgentCommands[V]>>> {
     const reply = new Promise<never>((resolve, reject) => {
       if (this.#failure !== undefined) return reject(this.#failure);
       this.#replies.set(++this.#count, (value, error) => (error ? reject(error) : resolve(value as never)));
@@ -97,10 +100,10 @@ export class Sandbox {
   /**
    * Starts a program. Resolves to its exit code or signal when it ends by itself, and stays pending if `kill` ends it.
    */
-  run(...args: Parameters<Verbs["start"]>): Promise<number | string> {
+  run(...args: Parameters<AgentCommands["start"]>): Promise<number | string> {
     this.#outputs.delete(args[0]);
     const end = new Promise<number | string>((resolve) => this.#ends.set(args[0], resolve));
-    return this.ask("start", ...args).then(() => end);
+    return this.call("start", ...args).then(() => end);
   }
 
   outputOf(name: string): string {

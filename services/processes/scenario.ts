@@ -19,7 +19,7 @@ import { verdictOf } from "../verdict.ts";
 import { kindsOf, type Processes, requireProcesses } from "./definition.ts";
 import { prepare } from "./prepare.ts";
 import { requireInstalled } from "./private-server.ts";
-import { planOf, Rig, type Subject } from "./rig.ts";
+import { planOf, Instance, type Subject } from "./instance.ts";
 import type { Prepared } from "./stack.ts";
 
 const LIMIT =
@@ -95,8 +95,8 @@ export function flowsIn(files: readonly string[]): Flow[] {
  * its files, the runs are queued instead.
  */
 function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<RunInput>): RealTimeSession {
-  const all = new Set<Rig>();
-  const idle = [] as Rig[];
+  const all = new Set<Instance>();
+  const idle = [] as Instance[];
   const stop = new AbortController();
   let preparing: Promise<Prepared> | undefined;
   let queue: Promise<unknown> = Promise.resolve();
@@ -111,11 +111,11 @@ function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<Ru
       const prepared = await preparing;
       const outcome = queue.then(async () => {
         stop.signal.throwIfAborted();
-        const rig = idle.pop() ?? new Rig(subject, prepared, options.onProgress);
-        all.add(rig);
-        const result = await rig.execute(input, options.runMsMax);
-        if (rig.isBroken) await rig.deployment.stack.close();
-        else idle.push(rig);
+        const instance = idle.pop() ?? new Instance(subject, prepared, options.onProgress);
+        all.add(instance);
+        const result = await instance.execute(input, options.runMsMax);
+        if (instance.isBroken) await instance.deployment.stack.close();
+        else idle.push(instance);
         for (const each of all) if (!idle.includes(each) && !each.isBroken) options.onProgress?.(each.progress);
         return result;
       });

@@ -76,7 +76,7 @@ export class Stack {
     this.#life = new Life(({ error }) => reject(error));
     this.#timers = realTimers(this.#life, false);
     const connect: Net["connect"] = async (to, make) =>
-      this.servers.get(to.host)?.connect(make, true) ?? linkOver(await this.sandbox.ask("connect", to.port), to, make);
+      this.servers.get(to.host)?.connect(make, true) ?? linkOver(await this.sandbox.call("connect", to.port), to, make);
     const host = { name: "seedbed", clock: realClock(), timers: this.#timers.timers, net: { connect } } as Host;
     this.host = host;
     this.proxy = new DatabaseProxy(host, tap);
@@ -106,7 +106,7 @@ export class Stack {
     // Process the servers in reverse, so that the first server's variables, such as DATABASE_URL, take precedence.
     for (const [kind, { standalone, address }] of [...this.servers].reverse()) {
       const listen = (name: string, at: number | string): Promise<number> =>
-        this.sandbox.ask("listen", `${kind} ${name}`, at).catch((error) => {
+        this.sandbox.call("listen", `${kind} ${name}`, at).catch((error) => {
           throw error instanceof UsageError ? error : new UsageError(`${kind} cannot listen at ${at}: ${error.code}.`);
         });
       const ports = places.flatMap((each) => (each.kind === kind ? [each.port] : []));

@@ -19,7 +19,7 @@ export class Connections {
   /** The connections that are waiting for a response, or to be established. */
   readonly #waiting: Set<object> = new Set();
   readonly #open: Set<object> = new Set();
-  #heardUs = Number.NEGATIVE_INFINITY;
+  #receivedUs = Number.NEGATIVE_INFINITY;
   #lostUs = Number.NEGATIVE_INFINITY;
 
   constructor(host: Host, layout: Layout) {
@@ -45,13 +45,13 @@ export class Connections {
   }
 
   /** True if the program has received any data on a connection to another node. */
-  get hasHeard(): boolean {
-    return this.#heardUs > Number.NEGATIVE_INFINITY;
+  get hasReceived(): boolean {
+    return this.#receivedUs > Number.NEGATIVE_INFINITY;
   }
 
   /** True if a connection is open or being opened, and no server has sent anything for `durationUs`. */
   isSilentFor(durationUs: number): boolean {
-    return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#heardUs >= durationUs;
+    return this.#open.size > 0 && this.#host.clock.monotonicUs() - this.#receivedUs >= durationUs;
   }
 
   /** True if the program has lost a connection, and has none left. */
@@ -86,7 +86,7 @@ export class Connections {
      * notice.
      */
     let tail = "";
-    let heardUs = 0;
+    let receivedUs = 0;
     const ending = (act: () => void) => (): void => {
       isEnding = true;
       this.#open.delete(token);
@@ -105,7 +105,7 @@ export class Connections {
         isEnding = true;
         // A client ends its connection when it misses the server's heartbeats, so an end after a silence counts as a
         // loss.
-        if (farewell !== undefined && this.#host.clock.monotonicUs() - heardUs > REACTION_US) this.#lose(token);
+        if (farewell !== undefined && this.#host.clock.monotonicUs() - receivedUs > REACTION_US) this.#lose(token);
         connection.end();
       },
       close: ending(connection.close),
@@ -114,8 +114,8 @@ export class Connections {
     return {
       ...handlers,
       onData: (bytes) => {
-        this.#heardUs = this.#host.clock.monotonicUs();
-        heardUs = this.#heardUs;
+        this.#receivedUs = this.#host.clock.monotonicUs();
+        receivedUs = this.#receivedUs;
         this.#waiting.delete(token);
         if (farewell !== undefined) {
           tail += Buffer.from(bytes).toString("latin1");

@@ -34,7 +34,7 @@ export class SimulatedPace implements Pace {
     this.#jobSteps = jobSteps;
     this.limits = {
       recoveryUs,
-      patienceUs: recoveryUs,
+      confirmationRecoveryUs: recoveryUs,
       jobsUs: recoveryUs,
       restartUs: 120_000_000,
       openUs: parts.timeoutUs + parts.settleUs,
@@ -80,7 +80,7 @@ export class SimulatedPace implements Pace {
     return this.sleep(this.#parts.settleUs);
   }
 
-  objectionTo(): null {
+  whyUntestable(): null {
     return null;
   }
 }

@@ -32,8 +32,8 @@ export function watchStartup(
 ): () => boolean {
   const bootUs = control.nowUs;
   return () => {
-    const { peers, hasHeard } = connections;
-    const isStarting = awaitsPort() || !hasHeard || control.nowUs - bootUs <= durationUs;
+    const { peers, hasReceived } = connections;
+    const isStarting = awaitsPort() || !hasReceived || control.nowUs - bootUs <= durationUs;
     if (!isStarting || peers.size === 0) return false;
     return injectedFaults(control).some(
       ({ kind, hosts, endUs }) =>

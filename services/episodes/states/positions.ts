@@ -29,8 +29,8 @@ export async function acts(
   { steps, isMistake = false }: Position,
   ...moves: readonly Move[]
 ): Promise<boolean> {
-  const { works, status, change, isHarmful } = await tree.last(...steps, ...moves);
-  return works !== isMistake && (status ?? 500) < 500 && !isHarmful && change.changed.length > 0;
+  const { works, status, change, crashesOrLeaks } = await tree.last(...steps, ...moves);
+  return works !== isMistake && (status ?? 500) < 500 && !crashesOrLeaks && change.changed.length > 0;
 }
 
 /**

@@ -108,7 +108,7 @@ export function othersOf(lineage: Lineage, flow: readonly Move[]): Rival[] {
   const shares = ({ origin }: Move): boolean =>
     profiles[origin]!.messages.some((one) => profiles[a.origin]!.messages.some((other) => conflicts(one, other)));
   return flow
-    .filter((each) => each.origin !== a.origin && isWriteStep(each) && !profiles[each.origin]!.isHarmful)
+    .filter((each) => each.origin !== a.origin && isWriteStep(each) && !profiles[each.origin]!.crashesOrLeaks)
     .filter((each) => shares(each) && !lineage.accounts.flat().some((entry) => areAlike(entry, each)))
     .flatMap((other) => {
       const named = flow.filter(({ name }) => referencesOf(other).includes(name));

@@ -8,7 +8,7 @@
 import { type Flow, isWriteStep, namesOf, referencesOf, routeOfStep } from "../../flows/flow.ts";
 import type { Context } from "../episode.ts";
 import { mayRead } from "../footprints.ts";
-import type { Snapshots } from "../lab.ts";
+import type { Snapshots } from "../harness.ts";
 import type { Profile } from "../profile.ts";
 import { accumulates, behaviourOf, checksOf, isDivisible, outcomeOf, overwrittenBy } from "./behaviour.ts";
 import { areAlike, Lineage, newCookiesOf } from "./lineage.ts";
@@ -60,14 +60,14 @@ const REPEATS = { few: 11, many: 101 };
 const TURNS_MAX = 3;
 
 export async function searchStates(context: Context, parts: Parts): Promise<void> {
-  const { bench, isExhaustive, onGap } = context;
-  const route = namesOf(bench.step).join(", ");
-  if (bench.alwaysBoots)
+  const { executor, isExhaustive, onGap } = context;
+  const route = namesOf(executor.step).join(", ");
+  if (executor.alwaysBoots)
     return onGap({ subject: route, kind: "limit", reason: "other states, since it depends on the program's memory" });
   const routes = new Set(parts.flows.flatMap(({ steps }) => steps.filter(isWriteStep).flatMap(namesOf)));
   const share = Math.min(REQUESTS.max, Math.max(REQUESTS.min, Math.floor(REQUESTS.total / routes.size)));
   const requestsMax = isExhaustive ? REQUESTS.exhaustive : share;
-  const tree = new Tree(bench.lab, parts.initial, bench.profiles);
+  const tree = new Tree(executor.harness, parts.initial, executor.profiles);
   const search = new Search(context, parts, tree);
   for (const stage of [() => search.raceConflicts(), () => search.racePaths()])
     try {
@@ -75,14 +75,14 @@ export async function searchStates(context: Context, parts: Parts): Promise<void
       await stage();
     } catch (error) {
       if (!(error instanceof BudgetError)) throw error;
-      if (bench.lab.isOverdue()) break;
+      if (executor.harness.isOverdue()) break;
       onGap({
         subject: route,
         kind: "limit",
         reason: `the states beyond a search of ${requestsMax} requests${isExhaustive ? "" : " (use --exhaustive)"}`,
       });
     }
-  bench.lab.hasStoredLimit = false;
+  executor.harness.hasStoredLimit = false;
 }
 
 class Search {
@@ -106,7 +106,7 @@ class Search {
   #hasFoundLimit = false;
 
   constructor(context: Context, parts: Parts, tree: Tree) {
-    const { flow, step, profiles } = context.bench;
+    const { flow, step, profiles } = context.executor;
     this.#context = context;
     this.#parts = parts;
     this.#tree = tree;
@@ -114,7 +114,7 @@ class Search {
     const index = flow.steps.indexOf(step);
     const names = flow.steps.flatMap(referencesOf);
     const matters = (move: Move, profile = profiles[move.origin]!): boolean =>
-      !profile.isHarmful &&
+      !profile.crashesOrLeaks &&
       (isWriteStep(move) ||
         names.includes(move.name) ||
         profile.change.changed.length + newCookiesOf(profile).length > 0);
@@ -126,7 +126,7 @@ class Search {
    * end it.
    */
   async raceConflicts(): Promise<void> {
-    const { profile, route } = this.#context.bench;
+    const { profile, route } = this.#context.executor;
     const start = await this.#shortened(this.#start);
     const lineage = this.#lineageOf(start);
     for (const a of [start.a, ...mistakesOf(lineage)])
@@ -188,7 +188,7 @@ class Search {
   }
 
   #lineageOf({ steps, a }: Position): Lineage {
-    return new Lineage(steps, a, this.#flow, this.#context.bench.profiles);
+    return new Lineage(steps, a, this.#flow, this.#context.executor.profiles);
   }
 
   /**
@@ -198,7 +198,7 @@ class Search {
   async #shortened(position: Position): Promise<Position> {
     const { relevant, accounts } = this.#lineageOf(position);
     const steps = position.steps.filter((each) => relevant.includes(each) || accounts.flat().includes(each));
-    const isSame = outcomeOf(await this.#tree.last(...steps, position.a)) === outcomeOf(this.#context.bench.profile);
+    const isSame = outcomeOf(await this.#tree.last(...steps, position.a)) === outcomeOf(this.#context.executor.profile);
     return isSame ? { ...position, steps } : position;
   }
 
@@ -299,13 +299,13 @@ class Search {
 
   async #raceFrom({ steps, a, isAtLimit = false }: Position, b: Move): Promise<void> {
     if (this.#parts.isRacing(a, b)) return;
-    const { bench } = this.#context;
+    const { executor } = this.#context;
     const own = [...(await this.#tree.walk([...steps, a])), await this.#tree.last(...steps, b)];
     if (!isDivisible(own[steps.length]!)) return;
     const moves = [...steps, a, b].map((move, i) => ({ ...move, status: own[i]!.status ?? 500 }));
     if (formOf(a) === formOf(b)) moves[steps.length + 1] = moves[steps.length]!;
-    const flow = { name: bench.flow.name, steps: [...moves, ...bench.flow.steps] };
-    await this.#parts.race({ flow, profiles: [...own, ...bench.profiles], index: steps.length, isAtLimit });
+    const flow = { name: executor.flow.name, steps: [...moves, ...executor.flow.steps] };
+    await this.#parts.race({ flow, profiles: [...own, ...executor.profiles], index: steps.length, isAtLimit });
   }
 
   #isNew(facts: readonly unknown[]): boolean {

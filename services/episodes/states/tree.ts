@@ -4,9 +4,9 @@
  */
 import { changeOf } from "../../../checkers/states/change.ts";
 import { Session } from "../../flows/session.ts";
-import { POINT_US_MAX } from "../bench.ts";
+import { POINT_US_MAX } from "../executor.ts";
 import { hasSucceeded } from "../execution.ts";
-import { type Lab, type Snapshots, stateOf } from "../lab.ts";
+import { type Harness, type Snapshots, stateOf } from "../harness.ts";
 import { NUMBER, type Point, type Profile, TOO_MANY_REQUESTS } from "../profile.ts";
 import { codePathOf } from "./behaviour.ts";
 import { formOf, type Move } from "./moves.ts";
@@ -22,17 +22,17 @@ const BOOT_COST = 20;
 export class Tree {
   /** For each route and code path, the first sequence of steps in which that path succeeded and changed data. */
   readonly paths: Map<string, { readonly path: string; readonly steps: readonly Move[]; readonly a: Move }> = new Map();
-  readonly #lab: Lab;
+  readonly #harness: Harness;
   readonly #origins: readonly Profile[];
   readonly #root: Node;
   #costMax = 0;
   #since: Pick<Point, "boots" | "madeUs">;
 
-  constructor(lab: Lab, initial: Snapshots, origins: readonly Profile[]) {
-    this.#lab = lab;
+  constructor(harness: Harness, initial: Snapshots, origins: readonly Profile[]) {
+    this.#harness = harness;
     this.#origins = origins;
     this.#root = { snapshots: initial, next: new Map() };
-    this.#since = { boots: lab.boots, madeUs: lab.nowUs };
+    this.#since = { boots: harness.boots, madeUs: harness.nowUs };
   }
 
   /**
@@ -48,11 +48,11 @@ export class Tree {
    * once the budget is spent.
    */
   async walk(moves: readonly Move[]): Promise<Profile[]> {
-    const lab = this.#lab;
-    if (this.#cost > this.#costMax || lab.isOverdue()) throw new BudgetError();
-    if (lab.boots !== this.#since.boots || lab.nowUs - this.#since.madeUs > POINT_US_MAX) {
+    const harness = this.#harness;
+    if (this.#cost > this.#costMax || harness.isOverdue()) throw new BudgetError();
+    if (harness.boots !== this.#since.boots || harness.nowUs - this.#since.madeUs > POINT_US_MAX) {
       this.#root.next.clear();
-      this.#since = { boots: lab.boots, madeUs: lab.nowUs };
+      this.#since = { boots: harness.boots, madeUs: harness.nowUs };
     }
     const profiles: Profile[] = [];
     let node = this.#root;
@@ -85,29 +85,29 @@ export class Tree {
   }
 
   get #cost(): number {
-    return this.#lab.requests + BOOT_COST * this.#lab.boots;
+    return this.#harness.requests + BOOT_COST * this.#harness.boots;
   }
 
   async #send(move: Move, point: Point, mustBoot = false): Promise<Node & { readonly profile: Profile }> {
-    const lab = this.#lab;
-    await lab.restore(point.snapshots, mustBoot || (await lab.needsBoot(point.snapshots)));
-    const { boots, tap } = lab;
+    const harness = this.#harness;
+    await harness.restore(point.snapshots, mustBoot || (await harness.needsBoot(point.snapshots)));
+    const { boots, tap } = harness;
     const { isLate } = this.#origins[move.origin]!;
     tap.begin();
-    const sent = lab.send(move, point.session);
-    const { status } = await lab.responseOf(sent);
-    await lab.untilQuiet();
-    if (isLate) await lab.sleep(lab.settleUs);
+    const sent = harness.send(move, point.session);
+    const { status } = await harness.responseOf(sent);
+    await harness.untilQuiet();
+    if (isLate) await harness.sleep(harness.settleUs);
     const { messages } = tap;
-    if (!(await lab.untilClosed())) await lab.kill(lab.programs);
-    await lab.untilUp();
-    if (status === TOO_MANY_REQUESTS && !lab.hasStoredLimit) {
+    if (!(await harness.untilClosed())) await harness.kill(harness.programs);
+    await harness.untilUp();
+    if (status === TOO_MANY_REQUESTS && !harness.hasStoredLimit) {
       if (!mustBoot) return this.#send(move, point, true);
-      lab.hasStoredLimit = true;
+      harness.hasStoredLimit = true;
     }
-    const snapshots = sent.request === null ? point.snapshots : await lab.read();
+    const snapshots = sent.request === null ? point.snapshots : await harness.read();
     const change = changeOf(stateOf(point.snapshots), stateOf(snapshots));
-    const facts = { works: hasSucceeded(sent), isLate, isHarmful: lab.boots > boots };
+    const facts = { works: hasSucceeded(sent), isLate, crashesOrLeaks: harness.boots > boots };
     return { snapshots, next: new Map(), profile: { point, sent, status, change, messages, requested: [], ...facts } };
   }
 }

@@ -19,12 +19,12 @@ import {
   type Script,
   statusesOf,
 } from "./execution.ts";
-import { type Lab, type Sent, type Snapshots, stateOf } from "./lab.ts";
+import { type Harness, type Sent, type Snapshots, stateOf } from "./harness.ts";
 import { cachesFilledBy, isLoggedOut, type Point, type Profile, replayed, TOO_MANY_REQUESTS } from "./profile.ts";
 import type { Message } from "./tap.ts";
 
-export type BenchParts = {
-  readonly lab: Lab;
+export type ExecutorParts = {
+  readonly harness: Harness;
   readonly flow: Flow;
   readonly index: number;
   readonly profiles: readonly Profile[];
@@ -32,7 +32,7 @@ export type BenchParts = {
   readonly initial: Snapshots;
   readonly idle: Change;
   /**
-   * True if this bench confirms a finding. It then restarts the programs first, and waits longer for background work.
+   * True if this executor confirms a finding. It then restarts the programs first, and waits longer for late work.
    */
   readonly isConfirming: boolean;
   readonly onExecution: (execution: Execution) => void;
@@ -49,8 +49,8 @@ const APART_US = 1_100_000;
 /** How often to retry an execution in which the request did not send the message at which it was to be suspended. */
 const RETRIES = 2;
 
-export class Bench {
-  readonly lab: Lab;
+export class Executor {
+  readonly harness: Harness;
   readonly flow: Flow;
   readonly step: Step;
   readonly route: string;
@@ -68,7 +68,7 @@ export class Bench {
    * The keys of findings about timestamps or expiring data. The longer waits of a confirmation can hide such a finding.
    */
   readonly timeSensitive: Set<string> = new Set();
-  readonly #parts: BenchParts;
+  readonly #parts: ExecutorParts;
   readonly #references: Map<string, Execution> = new Map();
   /** For each reference execution, by key: how often it was repeated to learn which of its values are noise. */
   readonly #learned: Map<string, number> = new Map();
@@ -81,13 +81,13 @@ export class Bench {
   #isLate: boolean;
   #pointUsMax = POINT_US_MAX;
 
-  constructor(parts: BenchParts) {
-    const { lab, flow, index, profiles, idle, isConfirming } = parts;
+  constructor(parts: ExecutorParts) {
+    const { harness, flow, index, profiles, idle, isConfirming } = parts;
     this.#parts = parts;
-    [this.lab, this.flow, this.step] = [lab, flow, flow.steps[index]!];
+    [this.harness, this.flow, this.step] = [harness, flow, flow.steps[index]!];
     this.route = routeOfStep(this.step);
     [this.profiles, this.profile] = [profiles, profiles[index]!];
-    this.#isLate = (isConfirming && lab.pace.rules.confirmsSlowly) || this.profile.isLate;
+    this.#isLate = (isConfirming && harness.pace.rules.confirmsSlowly) || this.profile.isLate;
     this.#point = this.profile.point;
     this.isConfirming = isConfirming;
     this.#mustBoot = isConfirming;
@@ -96,7 +96,7 @@ export class Bench {
 
   /** How long to wait for recovery after a fault. The confirmation of a finding may wait longer. */
   get recoveryUs(): number {
-    return this.isConfirming ? this.lab.pace.limits.patienceUs : this.lab.recoveryUs;
+    return this.isConfirming ? this.harness.pace.limits.confirmationRecoveryUs : this.harness.recoveryUs;
   }
 
   get alwaysBoots(): boolean {
@@ -120,21 +120,25 @@ export class Bench {
    */
   async open(): Promise<Execution> {
     let solo = await this.execute(this.once.script);
-    this.#excuseCaches(solo);
+    this.#treatCachesAsNoise(solo);
     if (!this.isAsUsual(solo)) {
       this.#point = null;
       solo = await this.execute(this.once.script);
     }
-    await this.lab.sleep(APART_US);
+    await this.harness.sleep(APART_US);
     let again = await this.execute(this.once.script);
-    this.#excuseCaches(again);
+    this.#treatCachesAsNoise(again);
     if (!this.isAsUsual(solo) || !this.isAsUsual(again)) {
       this.#alwaysBoots = true;
       [solo, again] = [await this.execute(this.once.script), await this.execute(this.once.script)];
     }
     this.noise.learn(solo.change, again.change);
     // Repeat until the number of messages is stable, because the first executions may fill the programs' caches.
-    for (let i = 0; i < this.lab.pace.limits.warmUpsMax && messagesOf(solo).length !== messagesOf(again).length; i++)
+    for (
+      let i = 0;
+      i < this.harness.pace.limits.warmUpsMax && messagesOf(solo).length !== messagesOf(again).length;
+      i++
+    )
       [solo, again] = [again, await this.execute(this.once.script)];
     this.#usual = messagesOf(again);
     this.#references.set(this.once.key, again);
@@ -155,12 +159,12 @@ export class Bench {
   }
 
   async execute(script: Script): Promise<Execution> {
-    const startUs = this.lab.nowUs;
+    const startUs = this.harness.nowUs;
     let execution = await this.#executeOnce(script);
     for (let i = 0; i < RETRIES && execution.missed; i++) execution = await this.#executeOnce(script);
     // A 429 may come from a rate limiter that counts in memory, so restart the programs and try again.
     const isLimited = execution.sent.some(({ response }) => response?.status === TOO_MANY_REQUESTS);
-    if (isLimited && !this.#alwaysBoots && !this.lab.hasStoredLimit) {
+    if (isLimited && !this.#alwaysBoots && !this.harness.hasStoredLimit) {
       this.reboot();
       execution = await this.#executeOnce(script);
     }
@@ -197,7 +201,8 @@ export class Bench {
     references: readonly Reference[],
     { isIgnored, isMinor, onMinor }: Comparison,
   ): Promise<Mismatch | null> {
-    const isExcused: typeof isMinor = (collection, field) => isIgnored(collection, field) || isMinor(collection, field);
+    const isIgnoredOrMinor: typeof isMinor = (collection, field) =>
+      isIgnored(collection, field) || isMinor(collection, field);
     const compare = async (isLeftOut: typeof isMinor): Promise<Mismatch | null> => {
       const compared: Compared[] = [];
       let found: Effect = [];
@@ -214,8 +219,8 @@ export class Bench {
     // twice.
     const isUneven = execution.change.changed.some(({ collection }) => this.noise.collections.has(collection.name));
     if ((await compare(isIgnored)) === null && !isUneven) return null;
-    const isSerious = (await compare(isExcused)) !== null;
-    const timesMax = isSerious ? this.lab.pace.limits.noiseRoundsMax : 1;
+    const isSerious = (await compare(isIgnoredOrMinor)) !== null;
+    const timesMax = isSerious ? this.harness.pace.limits.noiseRoundsMax : 1;
     // Selects the references to repeat. After a serious mismatch, that includes any from another replay of the flow,
     // whose generated values differ.
     const isDue = ({ key }: Reference): boolean =>
@@ -225,26 +230,26 @@ export class Bench {
       const first = await this.reference(each);
       // Each replay of the flow generates different keys. Force a new replay, so that those keys are learned as noise.
       if (first.point === this.#point && first.point !== execution.point) this.#point = null;
-      await this.lab.pace.untilAfter(first.change.span!.endMs, APART_US);
+      await this.harness.pace.untilAfter(first.change.span!.endMs, APART_US);
       const second = await this.execute(each.script);
       if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
       this.#references.set(each.key, second);
     }
     const whole = await compare(isIgnored);
-    const serious = await compare(isExcused);
+    const serious = await compare(isIgnoredOrMinor);
     if (whole !== null && serious === null) onMinor(whole);
     return whole && serious;
   }
 
   /** Sends the steps serially. Each is sent after the previous step's response and background work have finished. */
   async inTurn(session: Session, steps: readonly Step[], bodyNumbers: readonly number[] = []): Promise<Sent[]> {
-    const { lab } = this;
+    const { harness } = this;
     const all: Sent[] = [];
     for (const [i, step] of steps.entries()) {
       if (i > 0) await this.settle();
-      lab.tap.running = [i === 0 ? "A" : "B"];
-      all.push(lab.send(step, session, { bodyNumber: bodyNumbers[i] ?? session.number }));
-      await lab.responseOf(all[i]!);
+      harness.tap.running = [i === 0 ? "A" : "B"];
+      all.push(harness.send(step, session, { bodyNumber: bodyNumbers[i] ?? session.number }));
+      await harness.responseOf(all[i]!);
     }
     return all;
   }
@@ -254,74 +259,87 @@ export class Bench {
    * is null if the request sent no such message.
    */
   async sendHeld(session: Session, holdAt: number): Promise<Sent> {
-    this.lab.tap.aim(holdAt, this.#usual);
-    const sent = this.lab.send(this.step, session);
+    this.harness.tap.aim(holdAt, this.#usual);
+    const sent = this.harness.send(this.step, session);
     await this.untilHeld(sent);
     return sent;
   }
 
   async untilHeld(sent: Sent): Promise<void> {
-    const { lab } = this;
-    const isHeld = (): boolean => lab.tap.held !== null;
-    await lab.until(() => isHeld() || sent.response !== undefined, Number.POSITIVE_INFINITY);
-    if (!isHeld()) await lab.untilQuiet(isHeld);
+    const { harness } = this;
+    const isHeld = (): boolean => harness.tap.held !== null;
+    await harness.until(() => isHeld() || sent.response !== undefined, Number.POSITIVE_INFINITY);
+    if (!isHeld()) await harness.untilQuiet(isHeld);
     // Wait longer for late work: a real worker may be slow to send the write at which to suspend.
-    if (this.profile.isLate || lab.tap.missed?.statement.writes.length) await lab.until(isHeld, lab.settleUs);
+    if (this.profile.isLate || harness.tap.missed?.statement.writes.length)
+      await harness.until(isHeld, harness.settleUs);
     // Let work that does not depend on the suspended message proceed, such as sending the response.
-    if (isHeld()) await lab.sleep(5_000);
+    if (isHeld()) await harness.sleep(5_000);
   }
 
   async settle(): Promise<void> {
-    await this.lab.untilQuiet();
-    if (this.#isLate) await this.lab.sleep(this.lab.settleUs);
-    if (this.isConfirming) await this.lab.pace.untilPolled(this.#isLate);
-    await this.lab.untilUp();
+    await this.harness.untilQuiet();
+    if (this.#isLate) await this.harness.sleep(this.harness.settleUs);
+    if (this.isConfirming) await this.harness.pace.untilPolled(this.#isLate);
+    await this.harness.untilUp();
   }
 
   /**
    * Treats caches that only the first execution fills as noise. They are not worth a slow restart for every execution.
    */
-  #excuseCaches({ change }: Execution): void {
-    if (!this.lab.pace.rules.avoidsBoots) return;
+  #treatCachesAsNoise({ change }: Execution): void {
+    if (!this.harness.pace.rules.avoidsBoots) return;
     for (const name of cachesFilledBy(this.profile, change)) this.noise.collections.add(name);
   }
 
   async #executeOnce(script: Script): Promise<Execution> {
-    const { lab } = this;
+    const { harness } = this;
     const point = await this.#begin();
-    const crashed = lab.crashes.length;
-    const startMs = lab.nowMs;
-    lab.tap.begin();
+    const crashed = harness.crashes.length;
+    const startMs = harness.nowMs;
+    harness.tap.begin();
     const sent = await script(point.session);
-    lab.tap.holdAt = null;
-    lab.jobSteps?.during();
-    lab.tap.release();
-    for (const each of sent) await lab.responseOf(each);
+    harness.tap.holdAt = null;
+    harness.jobSteps?.during();
+    harness.tap.release();
+    for (const each of sent) await harness.responseOf(each);
     await this.settle();
-    const log = lab.tap.end();
-    const undecoded = new Map(lab.tap.undecoded);
-    if (await lab.jobSteps?.catchUp(sent)) await this.settle();
-    const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
-    if (leak !== undefined) await lab.kill(lab.programs);
-    if (!(await lab.untilUp())) this.reboot();
-    const change = changeOf(stateOf(point.snapshots), stateOf(await lab.read()), lab.spanOf(point, startMs));
+    const log = harness.tap.end();
+    const undecoded = new Map(harness.tap.undecoded);
+    if (await harness.jobSteps?.catchUp(sent)) await this.settle();
+    const leak = (await harness.untilClosed())
+      ? undefined
+      : harness.tap.transactions.find((each) => log.includes(each));
+    if (leak !== undefined) await harness.kill(harness.programs);
+    if (!(await harness.untilUp())) this.reboot();
+    const change = changeOf(stateOf(point.snapshots), stateOf(await harness.read()), harness.spanOf(point, startMs));
     this.noise.observe(change);
-    return { point, sent, change, log, undecoded, crashes: lab.crashes.slice(crashed), leak, missed: lab.tap.missed };
+    return {
+      point,
+      sent,
+      change,
+      log,
+      undecoded,
+      crashes: harness.crashes.slice(crashed),
+      leak,
+      missed: harness.tap.missed,
+    };
   }
 
   async #begin(): Promise<Point> {
-    const { lab, flow, index, initial, profiles } = this.#parts;
+    const { harness, flow, index, initial, profiles } = this.#parts;
     const point = this.#point;
-    const isUsable = point !== null && point.boots === lab.boots && lab.nowUs - point.madeUs < this.#pointUsMax;
-    const boots = this.#alwaysBoots || this.#mustBoot || (await lab.needsBoot(isUsable ? point.snapshots : initial));
+    const isUsable = point !== null && point.boots === harness.boots && harness.nowUs - point.madeUs < this.#pointUsMax;
+    const boots =
+      this.#alwaysBoots || this.#mustBoot || (await harness.needsBoot(isUsable ? point.snapshots : initial));
     this.#mustBoot = false;
     if (isUsable && !boots) {
-      await lab.restore(point.snapshots, false);
+      await harness.restore(point.snapshots, false);
       return point;
     }
-    await lab.restore(initial, boots, "to replay");
-    this.#point = await replayed(lab, flow.steps.slice(0, index), profiles, !boots);
-    await lab.counters.moveTo("highest");
+    await harness.restore(initial, boots, "to replay");
+    this.#point = await replayed(harness, flow.steps.slice(0, index), profiles, !boots);
+    await harness.counters.moveTo("highest");
     if (this.#point === null) this.reboot();
     return this.#point ?? this.#begin();
   }

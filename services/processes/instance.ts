@@ -1,4 +1,4 @@
-/** A rig is one running copy of an application with its servers. It executes runs of episodes one after another. */
+/** One running copy of an application with its servers, which executes runs of episodes one after another. */
 import { EPISODES_TIME_FACTOR, episodeNumber, episodeSeed } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
@@ -6,7 +6,7 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Baseline } from "../episodes/baseline.ts";
 import { shownStatement } from "../episodes/evidence.ts";
-import { Lab } from "../episodes/lab.ts";
+import { Harness } from "../episodes/harness.ts";
 import { type EpisodeValue, planEpisodes } from "../episodes/plan.ts";
 import { type Rules, Runner } from "../episodes/runner.ts";
 import { WALK } from "../episodes/scenario.ts";
@@ -21,11 +21,11 @@ import { TimeLimitError, within } from "./time-limit.ts";
 
 export type Subject = { readonly definition: Processes & Launch; readonly rules: Rules };
 
-export class Rig {
+export class Instance {
   readonly deployment: RealDeployment;
   progress = "";
   readonly #subject: Subject;
-  readonly #lab: Lab;
+  readonly #harness: Harness;
   readonly #baseline: Baseline = new Baseline();
   readonly #onProgress: (text: string) => void;
   #runner!: Runner;
@@ -39,7 +39,7 @@ export class Rig {
       this.progress = text;
       onProgress(text);
     };
-    this.#lab = new Lab({
+    this.#harness = new Harness({
       host: deployment.stack.host,
       deployment,
       tap: deployment.tap,
@@ -51,10 +51,10 @@ export class Rig {
   }
 
   /**
-   * True if the last run stopped with an error. The application's state is then unknown, so the rig must not be reused.
+   * True if the last run stopped with an error. The instance's state is then unknown, so it must not be reused.
    */
   get isBroken(): boolean {
-    return this.#runner.trouble !== null;
+    return this.#runner.fatalError !== null;
   }
 
   /**
@@ -70,7 +70,7 @@ export class Rig {
     const what = "killed: time. With this --run-timeout, the run did not end";
     await (runMsMax === undefined ? work : within(EPISODES_TIME_FACTOR * runMsMax, what, work)).catch((error) => {
       if (!(error instanceof TimeLimitError)) throw error;
-      this.#runner.trouble = error.message;
+      this.#runner.fatalError = error.message;
       for (const step of operations.flatMap((each) => (outcomes.has(each) ? [] : (this.#stepOf(each) ?? []))))
         this.#runner.tally.onUntested(step, "unfinished", "its episodes did not finish");
     });
@@ -91,7 +91,7 @@ export class Rig {
     if (!this.#hasStarted) await this.deployment.processes.start(this.#onProgress);
     this.#hasStarted = true;
     if (operations[0]?.f === WALK) {
-      const client = walker(this.#lab, rules, () => this.deployment.stack.lines.splice(0));
+      const client = walker(this.#harness, rules, () => this.deployment.stack.lines.splice(0));
       for (const operation of operations) outcomes.set(operation, await client.invoke(operation));
     } else {
       await this.#profile(operations);
@@ -107,22 +107,22 @@ export class Rig {
     const flow = this.#subject.rules.flows.find(({ name }) => name === Object(first?.value).flow);
     if (flow === undefined || this.#baseline.profiles.has(flow)) return;
     this.#onProgress(`watching the ${flow.steps.length} steps of a flow without faults`);
-    await this.#baseline.profilesOf(this.#lab, flow).catch((error) => {
+    await this.#baseline.profilesOf(this.#harness, flow).catch((error) => {
       if (!(error instanceof StoreError)) throw error;
-      this.#runner.trouble = error.message;
+      this.#runner.fatalError = error.message;
     });
   }
 
   async #perform(group: Group, isUnlimited: boolean, outcomes: Map<PlannedOperation, Outcome>): Promise<void> {
-    const lab = this.#lab;
+    const harness = this.#harness;
     const runner = this.#runner;
     const { budget = "15s" } = this.#subject.definition;
-    const spentUs = (): number => lab.nowUs - lab.recoveringUs;
+    const spentUs = (): number => harness.nowUs - harness.recoveringUs;
     const endUs = spentUs() + microseconds(budget) * group.budgets;
     for (const operation of group.operations) {
       const step = this.#stepOf(operation);
       const route = step === undefined ? (operation.key ?? "") : namesOf(step).join(", ");
-      lab.isOverdue = () => {
+      harness.isOverdue = () => {
         if (isUnlimited || spentUs() < endUs) return false;
         // A route with a finding counts as tested even so, since the confirmation may have used up the time.
         if (group.isEssential && runner.report.findings.length === 0)
@@ -138,8 +138,8 @@ export class Rig {
         return true;
       };
       this.#onProgress(`${route}: ${group.title}`);
-      outcomes.set(operation, await runner.perform(lab, operation));
-      for (const { text } of this.deployment.tap.detours.splice(0))
+      outcomes.set(operation, await runner.perform(harness, operation));
+      for (const { text } of this.deployment.tap.substituteWrites.splice(0))
         runner.tally.onUntested(
           step!,
           "suspensions",

@@ -31,7 +31,7 @@ export type Sent = {
   abort(): void;
 };
 
-export type LabParts = {
+export type HarnessParts = {
   readonly host: Host;
   readonly deployment: Deployment;
   readonly tap: Tap;
@@ -49,9 +49,9 @@ export type LabParts = {
  */
 const READS = { apartUs: 100_000, triesMax: 10, killsMax: 10 };
 
-export class Lab {
+export class Harness {
   readonly tap: Tap;
-  readonly onGap: LabParts["onGap"];
+  readonly onGap: HarnessParts["onGap"];
   readonly settleUs: number;
   /** How long to wait after a restart, so that stalled jobs are retried and locks expire. */
   readonly recoveryUs: number;
@@ -72,14 +72,14 @@ export class Lab {
    */
   isOverdue: () => boolean = () => false;
   readonly counters: Counters = new Counters();
-  readonly #parts: LabParts;
+  readonly #parts: HarnessParts;
   /** True if a program has failed to start since the last kill. */
   #staysDown = false;
   #stores: readonly Store[] = [];
   #catalog: readonly CatalogEntry[] = [];
   #last: { readonly snapshots: Snapshots; readonly version: number } | null = null;
 
-  constructor(parts: LabParts) {
+  constructor(parts: HarnessParts) {
     const { deployment, tap } = parts;
     this.#parts = parts;
     this.tap = tap;
