@@ -1,14 +1,23 @@
-/** On one node, a snapshot holds no transaction whose COMMIT was sent after the snapshot's first statement had returned. */
+/**
+ * A monitor for SQL on a single node. It checks that a transaction never reads a write whose COMMIT was sent after the
+ * statement that took the reader's snapshot had returned.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 
-/** A step of a client's current transaction. A history has only its start and end. `items` are unique in the run. */
+/**
+ * A step within a client's current transaction, which the history does not show because it records only the start and
+ * the end. `items` are the list elements that were read or appended. Each element is unique in the run.
+ */
 export type ClientStep =
   | { readonly kind: "snapshot" }
   | { readonly kind: "read" | "committing"; readonly items: readonly number[] };
 
 export function snapshotMonitor(): Monitor<{ readonly "sql.client": ClientStep }> {
   const violations: Violation[] = [];
-  /** When each client's snapshot was known to exist, and when each item's COMMIT was not yet sent. */
+  /**
+   * `snapshots` maps each client to a time by which its snapshot had been taken. `commits` maps each appended item to
+   * the time just before its transaction sent COMMIT.
+   */
   const snapshots = new Map<string, number>();
   const commits = new Map<number, number>();
   return {

@@ -1,4 +1,7 @@
-/** Transactions that append to lists and read them, by the primary key or through an index, for the checker `list-append`. */
+/**
+ * The list-append workload for SQL: transactions append to lists and read them, by primary key or through an index. The
+ * checker `list-append` verifies their isolation level.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { ClientStep } from "../../checkers/sql/snapshot-monitor.ts";
 import { satisfies } from "../../run/named-checks.ts";
@@ -14,7 +17,10 @@ type Micro = readonly [f: "r" | "append", key: number, value: PlainJson];
 
 const UNIQUE_VIOLATION = "23505";
 const RACED = "sql: an insert loses a race, and becomes an update";
-/** The workload moves on to new lists this often, so that inserts race during the whole run. */
+/**
+ * The range of keys in use advances by one after this many operations, so that inserts of new lists race during the
+ * whole run.
+ */
 const GENERATION_OPERATIONS = 30;
 
 const INSERT = "INSERT INTO lists VALUES ($1, $1, $2::int::text, $2::int)";
@@ -41,7 +47,8 @@ const SCHEMA: Schema = {
 
 async function append(transaction: Transaction, key: number, item: number): Promise<void> {
   const { random } = transaction;
-  // The checker rejects an item that nobody has appended.
+  // Sometimes append -1 and roll back to a savepoint. If the rollback leaks the item, the checker rejects the read that
+  // sees it.
   if (random.chance(150_000)) await transaction.undone(() => transaction.change(UPSERT, key, -1));
   if (random.chance(500_000)) {
     const update = `UPDATE lists SET ${APPEND} WHERE ${random.pick(["id", "alias"])} = $1`;
@@ -75,7 +82,10 @@ async function perform(transaction: Transaction, planned: readonly Micro[]): Pro
   return { type: "ok", value: done };
 }
 
-/** Without session guarantees: a client may move to a front end whose clock is behind. */
+/**
+ * The consistency model to check for each isolation level. The models have no session guarantees, because a client may
+ * reconnect to a front end whose clock is behind.
+ */
 const MODELS: { readonly [isolation: string]: string } = {
   serializable: "serializable",
   "repeatable-read": "snapshot-isolation",
@@ -89,7 +99,7 @@ const ISOLATED: Check = {
   },
 };
 
-/** All lists of a run fit into one read, which scans the table. */
+/** An operation that reads the lists 0 to 19, which are all that a run uses, with one table scan. */
 const READ_ALL = { f: "txn", value: Array.from({ length: 20 }, (_, key) => ["r", key, null]) };
 
 async function readAll(transaction: Transaction): Promise<Outcome> {

@@ -7,9 +7,15 @@ import type { Transaction } from "./transaction.ts";
 export type Table = {
   readonly name: string;
   readonly columns: string;
-  /** Indexes that come and go, as in CREATE INDEX after the table's name. */
+  /**
+   * Definitions of the indexes that schema changes create and drop. Each is the text that follows the table's name in
+   * CREATE INDEX.
+   */
   readonly indexes: readonly string[];
-  /** Conditions that an index can serve. Together they cover every entry of every index. */
+  /**
+   * WHERE conditions that an index can serve. An audit compares their results with a full scan. Together they cover
+   * every entry of every index.
+   */
   readonly lookups: readonly string[];
 };
 
@@ -17,33 +23,45 @@ export type Contents = { readonly [table: string]: readonly Row[] };
 
 export type Schema = {
   readonly tables: readonly Table[];
-  /** Statements that follow the creation of the tables. */
+  /** Statements to run right after the tables are created, in the same transaction. */
   readonly setUp: readonly string[];
-  /** A write that changes no value, and needs the locks that other transactions take. */
+  /**
+   * The statement that tests liveness after healing: a write that changes no value, but needs the locks that the
+   * workload's transactions take.
+   */
   readonly probe: string;
-  /** Sentences about the invariants that do not hold. */
+  /** Checks the workload's invariants on the rows of all tables. Returns one message for each violation. */
   readonly problems: (contents: Contents) => readonly string[];
-  /** The numbers that operations have left; see the check `ledger`. */
+  /**
+   * Returns the entry numbers that operations have written to the tables. The check `ledger` compares them with the
+   * history.
+   */
   readonly entries: (contents: Contents) => readonly number[];
 };
 
-/** The column `added_N` has the default N, and no statement sets it. */
+/**
+ * Name prefix of the columns that schema changes add. The column `added_N` has the default N and no statement sets it,
+ * so it must be N in every row.
+ */
 export const ADDED = "added_";
 
 export function numbersOf(rows: readonly Row[], column: string): number[] {
   return rows.flatMap((row) => (row[column] === null ? [] : [Number(row[column])]));
 }
 
-/** A sentence for each value that several rows have. */
+/** Returns a message for each duplicate in `values`. `what` is the subject of the message. */
 export function repeats(what: string, values: readonly unknown[]): string[] {
   return values.flatMap((value, i) => (values.indexOf(value) < i ? [`${what} ${value} occurs twice.`] : []));
 }
 
-/** Unless `isComplete`, it uses one lookup of each table. */
+/**
+ * Runs one audit transaction. If `isComplete`, it tries every lookup and also calls `seedbed_check_indexes()`.
+ * Otherwise it tries one random lookup per table.
+ */
 export function audit(session: Session, schema: Schema, isComplete: boolean): Promise<Outcome> {
   return session.run({ level: "repeatable-read" }, async (transaction) => {
     const { host, random } = transaction;
-    // The snapshot precedes the table locks, so an index may be newer than it.
+    // Take the snapshot before any table is locked, so that an index may be created after the snapshot.
     await transaction.rows("SELECT 1");
     await transaction.pause();
     const contents: { [table: string]: readonly Row[] } = {};

@@ -1,4 +1,7 @@
-/** Transfers between accounts, written in the ways that services write them. Each leaves a row with two foreign keys. */
+/**
+ * The bank workload for SQL: transfers between accounts, written in several styles that applications use. Each transfer
+ * also inserts a row with two foreign keys into the table `transfers`.
+ */
 import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { type Contents, numbersOf, type Schema } from "./audit.ts";
@@ -9,7 +12,7 @@ import type { Transaction } from "./transaction.ts";
 import type { Workload } from "./workload.ts";
 
 type Transfer = { readonly entry: number; readonly from: number; readonly to: number; readonly amount: number };
-/** Returns false if the balance does not cover the transfer. */
+/** One way to write a transfer in SQL. Returns false if the source account's balance does not cover the amount. */
 type Style = (transaction: Transaction, transfer: Transfer) => Promise<boolean>;
 
 const OPENING_BALANCE = 4;
@@ -19,7 +22,10 @@ const READ = { f: "read", value: null };
 
 const ADD = "UPDATE accounts SET balance = balance + $2 WHERE id = $1";
 
-/** Credits first, so that a refused debit has something to undo. */
+/**
+ * Transfers with relative updates, and relies on the CHECK constraint to reject an overdraft. The credit comes first,
+ * so that a rejected debit has a write to roll back.
+ */
 const relative: Style = async (transaction, { from, to, amount }) => {
   const moved = await transaction.attempt([CHECK_VIOLATION], async () => {
     await transaction.change(ADD, to, amount);
@@ -44,7 +50,10 @@ const oneStatement: Style = async (transaction, { from, to, amount }) => {
   return true;
 };
 
-/** Only read committed needs the lock. The stronger levels must protect a plain read and write. */
+/**
+ * Transfers by reading both balances and writing back the new values. Only read committed always locks the rows that it
+ * reads: the stronger isolation levels must prevent a lost update without a lock.
+ */
 const absolute: Style = async (transaction, { from, to, amount }) => {
   const locks = [" FOR UPDATE", " FOR NO KEY UPDATE", " FOR SHARE"];
   const lock = transaction.random.pick(transaction.level === "read-committed" ? locks : ["", "", "", ...locks]);
@@ -63,7 +72,7 @@ function transfer(session: Session, planned: Transfer): Promise<Outcome> {
   return session.run({ expects: [CHECK_VIOLATION] }, async (transaction) => {
     const { entry, from, to, amount } = planned;
     const style = transaction.random.pick([relative, guarded, oneStatement, absolute, absolute]);
-    // The commit of a refused transfer must change nothing.
+    // A transfer that the balance does not cover still commits, with the amount 0. That commit must change no balance.
     const isCovered = await style(transaction, planned);
     await transaction.change("INSERT INTO transfers VALUES ($1, $2, $3, $4)", entry, from, to, isCovered ? amount : 0);
     return { type: "ok" };
@@ -74,7 +83,10 @@ function balancesOf(rows: readonly Row[]): { readonly [id: string]: number } {
   return Object.fromEntries(rows.map((row) => [row["id"], Number(row["balance"])]));
 }
 
-/** One statement sees one snapshot at every level. */
+/**
+ * Reads all balances from one snapshot. A single statement sees one snapshot at every isolation level. Explicit
+ * transactions above read committed split the read into two statements.
+ */
 function read(session: Session, isImplicit: boolean): Promise<Outcome> {
   return session.run({ isImplicit }, async (transaction) => {
     const isSplit = !isImplicit && transaction.level !== "read-committed";

@@ -1,16 +1,20 @@
 /**
- * Statements that insert, lock, update or delete a whole load of rows, mixed with statements on one of its rows, so that
- * the batched and the single-row paths meet on the same data. The keys of different loads interleave.
+ * The bulk workload for SQL: statements that insert, lock, update or delete a whole group of rows (a "load"), mixed
+ * with updates of one of its rows. The batched and the single-row code paths thus run on the same data. The keys of
+ * different loads interleave.
  */
 import { type Contents, numbersOf, type Schema } from "./audit.ts";
 import type { Workload } from "./workload.ts";
 
-/** By slot. Both suffice for an INSERT to work in batches, and the first for the engine to prefetch by default. */
+/**
+ * Number of rows that a fill inserts into each of the two slots. Both counts are large enough for INSERT to write in
+ * batches, and the first is large enough for the storage engine to prefetch by default.
+ */
 const ROWS = [32, 16];
 const UNIQUE_VIOLATION = "23505";
 const WHOLE_LOAD = 0;
 
-/** `item` is the id of a row in the slot, or WHOLE_LOAD. */
+/** The value of a bulk operation. `item` is the id of one row in the slot, or WHOLE_LOAD for all rows of the slot. */
 type Input = { readonly entry: number; readonly slot: number; readonly item: number };
 
 const fill = (slot: number, load: number): string =>

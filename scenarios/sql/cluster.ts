@@ -1,4 +1,7 @@
-/** Several front ends on the range store, with its operator, its faults, and the monitor of transactions. */
+/**
+ * Scenarios that run several SQL front ends on the range store, with the store's operator, its faults, and the
+ * transaction monitor.
+ */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -57,7 +60,10 @@ const SETTINGS = {
 type Context = RangesContext<typeof SETTINGS>;
 
 const DATA_PREFIXES = Array.from({ length: 8 }, (_, i) => dataPrefix(FIRST_ID + i));
-/** Before the definitions, before each of the first tables and indexes, and within them. */
+/**
+ * Keys at which ranges may be split: before the catalogue's definitions, and both before and inside the data of each of
+ * the first eight tables and indexes.
+ */
 const SPLIT_KEYS = [RELATIONS, ...DATA_PREFIXES.flatMap((prefix) => [prefix, prefix + keyPart(TYPES.int4, 2)])].map(
   (key) => wholeKey(PREFIXES.transactions, key),
 );
@@ -67,7 +73,7 @@ function serve(host: Host, router: Router, context: Context): void {
   startFrontEnd(host, transactionClient(host, router, { encoding: "latin1", heartbeatUs, timeoutUs, requestBytesMax }));
 }
 
-/** Without a workload, each run draws one. */
+/** Builds a scenario of SQL on a cluster. If `workload` is omitted, each run draws its workload. */
 function clusterScenario(name: string, workload?: Workload): Scenario {
   const workloadOf = (context: Context): Workload => workload ?? drawnWorkload(context);
   const own: SettingsSpec = workload === undefined ? { workload: WORKLOAD_SETTING, driver: PLAIN_DRIVER } : {};

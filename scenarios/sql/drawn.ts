@@ -1,4 +1,4 @@
-/** For scenarios that draw their workload. */
+/** The setting and the checks for SQL scenarios in which each run draws its workload. */
 import type { Check } from "../../run/scenario.ts";
 import { APPEND_LISTS } from "./append.ts";
 import { BANK } from "./bank.ts";
@@ -19,7 +19,7 @@ export function drawnWorkload({ settings }: { readonly settings: object }): Work
   return WORKLOADS[(settings as { readonly workload: keyof typeof WORKLOADS }).workload];
 }
 
-/** The worst verdict of the drawn workload's checks. */
+/** Runs all checks of the workload that the run drew, and returns the worst verdict. */
 export const DRAWN_CHECKS: Check = {
   name: "workload",
   check: (run) => {

@@ -1,4 +1,4 @@
-/** Front ends on simulated hosts, their monitor, and the clients' drivers. */
+/** Starts SQL front ends on simulated hosts, monitors them for internal errors, and chooses the clients' driver. */
 import type { Monitor, Violation } from "../../checkers/monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
@@ -15,14 +15,17 @@ import type { SqlContext } from "./settings.ts";
 
 const parse = await loadParser();
 
-/** Small blocks make front ends compete for a sequence. */
+/** Front ends reserve only two sequence values at a time, so that they often compete for a sequence's counter. */
 const LIMITS = { sequenceBlock: 2 };
 
 export function startFrontEnd(host: Host, db: TransactionClient): void {
   serveSql(host, sqlEngine(host, db, { parse, limits: LIMITS }), { port: PORT });
 }
 
-/** An internal error fails the run even if it reaches no client. */
+/**
+ * Installs the monitors in `others`, and a monitor that fails the run on any internal error of a front end, even if no
+ * client receives the error.
+ */
 export function watchFrontEnds(
   control: Control,
   options: WatchOptions,

@@ -1,4 +1,6 @@
-/** The package `pg` as the workloads' client: a guest on the client's host. */
+/**
+ * A driver for the SQL workloads that uses the npm package `pg`, which runs as a guest program on the client's host.
+ */
 import { guestClient } from "../../servers/index.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Driver, EMPTY, LOST, type Reply } from "./driver.ts";

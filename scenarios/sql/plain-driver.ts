@@ -1,4 +1,7 @@
-/** As much of a Postgres client as the workloads need. It costs less than a guest, and needs no package. */
+/**
+ * A minimal Postgres client for the SQL workloads. It is cheaper to simulate than `pg` as a guest, and needs no
+ * package.
+ */
 import type { Host, Connection as Socket } from "../../sim/host.ts";
 import { arrayOfBytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
 import { type Connection, EMPTY, LOST, type Parameter, PORT, type Reply, type Row } from "./driver.ts";
@@ -19,7 +22,7 @@ export class PlainConnection implements Connection {
   readonly #host: Host;
   readonly #server: string;
   readonly #started: Promise<Reply>;
-  /** The names of the prepared statements, by their text. */
+  /** Maps the SQL text of each prepared statement to the statement's name. */
   readonly #names = new Map<string, string>();
   #socket: Socket | null = null;
   #isClosed = false;
@@ -108,7 +111,7 @@ export class PlainConnection implements Connection {
 
 function columnsOf(body: string): string[] {
   const columns: string[] = [];
-  // 18 bytes describe the type after each name.
+  // In a RowDescription message, each column name is followed by a NUL and 18 bytes of metadata, which are skipped.
   for (let at = 2; at < body.length; at = body.indexOf("\0", at) + 19)
     columns.push(body.slice(at, body.indexOf("\0", at)));
   return columns;

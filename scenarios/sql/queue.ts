@@ -1,4 +1,7 @@
-/** A job queue on SKIP LOCKED. A worker records the jobs that it takes in the same transaction, so each is done once. */
+/**
+ * The queue workload for SQL: a job queue built on SKIP LOCKED. A worker takes jobs and records their results in one
+ * transaction, so each job must be done only once.
+ */
 import type { Outcome } from "../../run/scenario.ts";
 import { type Contents, numbersOf, repeats, type Schema } from "./audit.ts";
 import type { Row } from "./driver.ts";
@@ -6,7 +9,7 @@ import type { Transaction } from "./transaction.ts";
 import type { Workload } from "./workload.ts";
 
 type Job = { readonly entry: number; readonly priority: number };
-/** Returns the payloads of the jobs that it has taken. */
+/** One way to take jobs from the queue in SQL. Returns a row with the payload of each job taken. */
 type Style = (transaction: Transaction, worker: number) => Promise<readonly Row[]>;
 
 const LOCK_NOT_AVAILABLE = "55P03";
@@ -51,7 +54,8 @@ const selectThenMark: Style = async (transaction, worker) => {
     `SELECT id, payload ${READY} LIMIT $1 FOR UPDATE${waiting}`,
     random.between(1, 2),
   );
-  // Under a transaction snapshot, nothing else explains a different job.
+  // Above read committed both queries read the same snapshot, so a different first job means that SKIP LOCKED skipped a
+  // row.
   if (transaction.level !== "read-committed" && first?.["id"] !== jobs[0]?.["id"]) host.reachable(SKIPPED);
   await transaction.pause();
   for (const { id } of jobs) await transaction.change("UPDATE jobs SET worker = $2 WHERE id = $1", id!, worker);
@@ -71,7 +75,8 @@ const deleteBySubquery: Style = (transaction) =>
 
 async function take(transaction: Transaction, worker: number): Promise<Outcome> {
   const style = transaction.random.pick([selectThenMark, selectThenMark, updateFromWith, deleteBySubquery]);
-  // A job that a worker gives back must be free for the others.
+  // Sometimes take jobs and roll back to a savepoint. The rollback must make those jobs available to other workers
+  // again.
   if (transaction.random.chance(150_000)) await transaction.undone(() => style(transaction, worker));
   const jobs = await style(transaction, worker);
   await transaction.pause();

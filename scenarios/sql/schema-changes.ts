@@ -11,13 +11,20 @@ const pathOf = (change: string): string => `sql: ${change} commits during the wo
 
 export const CHANGE_PATHS: readonly string[] = CHANGES.map(pathOf);
 
-/** A relation, a type or a column exists already, or an index or a type does not. */
+/**
+ * The SQLSTATEs that racing schema changes may cause: a relation, a type or a column already exists, or an index or a
+ * type does not exist.
+ */
 const RACES = ["42P07", "23505", "42701", "42704", "42710"];
 
-/** All clients race to do this, in one transaction each. Returns whether the tables exist. */
+/**
+ * Creates the workload's tables in one transaction. All clients race to do so. Returns true if the tables now exist,
+ * whichever client created them.
+ */
 export async function createSchema(session: Session, { tables, setUp }: Schema): Promise<boolean> {
   const statements = [...tables.map(({ name, columns }) => `CREATE TABLE ${name} (${columns})`), ...setUp];
-  // As in Postgres, a statement that has waited for the winner reports a duplicate key in the catalogue.
+  // The loser of the race gets 42P07 (duplicate table) or, if it had to wait for the winner, 23505 (duplicate key in
+  // the catalogue), as in Postgres.
   const expects = ["42P07", "23505"];
   const outcome = await session.run({ isImplicit: true, expects }, async (transaction) => {
     await transaction.change(statements.join("; "));
@@ -26,7 +33,7 @@ export async function createSchema(session: Session, { tables, setUp }: Schema):
   return outcome.type === "ok" || expects.includes(outcome.error);
 }
 
-/** The statements of one transaction. */
+/** Draws a random schema change. Returns its statements, which run in one transaction. */
 export function drawSchemaChange(random: Random, { tables }: Schema, hasRenames: boolean): string[] {
   const { name: table, indexes } = random.pick(tables.filter((each) => each.indexes.length > 0));
   if (hasRenames && random.chance(400_000)) return drawRename(random, table);
@@ -38,7 +45,10 @@ export function drawSchemaChange(random: Random, { tables }: Schema, hasRenames:
   return random.pick([[create], [create], [`DROP INDEX ${name}`], [`DROP INDEX IF EXISTS ${name}`, create], [add]]);
 }
 
-/** Names change back within the transaction, so no other client may notice. */
+/**
+ * Draws a schema change that renames a table, or creates or alters an enum type. Each rename is reversed in the same
+ * transaction, so other clients must never see the temporary name.
+ */
 function drawRename(random: Random, table: string): string[] {
   const type = `${table}_grade`;
   const column = `${ADDED}0`;
@@ -55,7 +65,8 @@ function drawRename(random: Random, table: string): string[] {
     andBack((from, to) => `ALTER TYPE ${type} RENAME VALUE '${from}' TO '${to}'`, "0"),
     [`ALTER TYPE ${type} ADD VALUE '${random.between(1, 20)}' BEFORE '0'`],
   ]);
-  // A run has few of these, so the type seldom exists unless the same transaction creates it.
+  // A run has few schema changes of this kind, so the enum type seldom exists yet. The last choice therefore creates
+  // and alters it in one transaction.
   return random.pick([
     andBack((from, to) => `ALTER TABLE ${from} RENAME TO ${to}`, table),
     alter,
@@ -69,7 +80,8 @@ export async function changeSchema(session: Session, host: Host, value: PlainJso
   const isImplicit = statements.length === 1 && host.random.chance(500_000);
   const outcome = await session.run({ isImplicit, expects: RACES }, async (transaction) => {
     if (!isImplicit && host.random.chance(500_000)) {
-      // Under a transaction snapshot, the change must also cover the rows that are written after this.
+      // Take the snapshot early. Above read committed, the schema change must still cover rows that other clients write
+      // after the snapshot.
       await transaction.rows("SELECT 1");
       await transaction.pause();
     }

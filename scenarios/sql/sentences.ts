@@ -1,4 +1,4 @@
-/** The observations of SQL front ends in explanations. */
+/** Formats the observations of SQL front ends as sentences for the explanation of a failure. */
 import type { Access } from "../../checkers/lost-updates/record.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { InternalRecord, RefusedRecord, StatementRecord } from "../../systems/sql/records.ts";
@@ -8,7 +8,7 @@ const SQL_MAX = 108;
 const ROWS_MAX = 60;
 
 export function sqlSentences(): Sentences {
-  /** The rows that each client's running statement has used. */
+  /** Maps each client to the rows that its current statement has accessed so far. */
   const rows = new Map<string | null, string[]>();
   return {
     ...txnSentences(),
@@ -26,7 +26,8 @@ export function sqlSentences(): Sentences {
         n <= parameters.length ? (parameters[n - 1] ?? "NULL") : name,
       );
       const outcome = brief(values, ROWS_MAX) || (tag ?? `error ${code}`);
-      // The workloads write unique numbers, by which violations name rows. Single digits name none.
+      // The workloads write unique numbers, and violation messages cite them, so these numbers link a statement to a
+      // violation. Single digits are too common to identify a row.
       const numbers = `${filled} ${values}`.match(/\b\d\d+\b/g) ?? [];
       return {
         text: `runs ${brief(filled)} -> ${outcome} (transaction ${transaction}, for ${from})`,
@@ -42,7 +43,10 @@ export function sqlSentences(): Sentences {
   };
 }
 
-/** Cuts the middle: a statement has its condition at the end. */
+/**
+ * Collapses whitespace and shortens the text to about `lengthMax` characters. It cuts out the middle, because a
+ * statement's WHERE condition is at the end.
+ */
 function brief(whole: string, lengthMax = SQL_MAX): string {
   const text = whole.replace(/\s+/g, " ").trim();
   return text.length > lengthMax ? `${text.slice(0, lengthMax / 3)}…${text.slice((-lengthMax * 2) / 3)}` : text;

@@ -1,4 +1,6 @@
-/** The SQL layer as it is deployed: one process with its own store, or front ends that join a cluster. */
+/**
+ * Scenarios of the SQL layer as it is deployed: one process with an embedded store, or front ends that join a cluster.
+ */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { snapshotMonitor } from "../../checkers/sql/snapshot-monitor.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
@@ -37,7 +39,10 @@ type Variant = {
   readonly servers: readonly string[];
   readonly node: (name: string, engine: EngineOptions | undefined, hasSmallParts?: boolean) => Program;
   readonly kinds: readonly FaultKind[];
-  /** Its runs are too short for the rare paths. */
+  /**
+   * True if the scenario's runs are too short to reach rare situations. Such a scenario does not require them, and
+   * requires fewer operations.
+   */
   readonly isBrief?: boolean;
 };
 
@@ -46,7 +51,10 @@ const KINDS: readonly FaultKind[] = [
   ...CONNECTION_KINDS,
   ...(["disk-torn", "disk-eio", "disk-full", "disk-short-read", "disk-stall", "disk-slow"] as const),
 ];
-/** One node needs no bound on the offset of its clock. */
+/**
+ * The fault kinds for a single node. They include clock faults, because a single node does not rely on a bounded clock
+ * offset.
+ */
 const SINGLE_KINDS: readonly FaultKind[] = [...KINDS, "clock-step", "clock-backward", "clock-freeze"];
 
 const OFFSET_US_MAX = 50_000;
@@ -101,13 +109,13 @@ const withOwnStore: Variant["node"] = (_, engine, hasSmallParts) => async (host)
   startFrontEnd(host, (await startEmbeddedStore(host, { encoding: "latin1", ...limits }, engine)).db);
 };
 
-/** It is in the default campaign, so it is short. */
+/** SQL on one node, with very short runs because this scenario is part of the default campaign. */
 export const sql: Scenario = serversScenario({
   name: "sql",
   ...SINGLE,
   settings: {
     driver: PLAIN_DRIVER,
-    // `list-append` cannot judge a run in which no append commits.
+    // The append workload is left out: a short run may commit no append, and `list-append` then reaches no verdict.
     workload: { ...SETTINGS.workload, of: ["bank", "unique", "queue"] },
     clients: { ...SQL_SETTINGS.clients, max: 3 },
     chaosUs: { ...SQL_SETTINGS.chaosUs, min: 100_000, max: 200_000 },
@@ -137,7 +145,10 @@ export const sqlServed: Scenario = serversScenario({
 
 const BYTES: Codec<Uint8Array> = { typeOf: () => "bytes", encode: (bytes) => bytes, decode: (bytes) => bytes };
 
-/** Most runs pass messages by reference, but a guest sends and receives bytes. */
+/**
+ * Wraps `host` so that its message sockets encode every message to bytes. Most runs pass messages by reference, but a
+ * guest program sends and receives only bytes.
+ */
 function encoding(host: Host): Host {
   const open: Net["open"] = ({ port, codec, onMessage }) => {
     const socket = host.net.open({

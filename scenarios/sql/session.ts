@@ -1,4 +1,7 @@
-/** A client's connection to some front end. It runs transactions, interrupts some, and turns errors into outcomes. */
+/**
+ * A client's connection to a randomly chosen SQL front end. It runs transactions, deliberately interrupts some of them,
+ * and turns errors into operation outcomes.
+ */
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { EPOCH_US } from "../../sim/control.ts";
@@ -9,20 +12,27 @@ import { QueryError, RECOVERED, Transaction } from "./transaction.ts";
 
 export type Deployment = {
   readonly driver: Driver;
-  /** The hosts with a front end. */
+  /** Names of the hosts that run a SQL front end. */
   readonly servers: readonly string[];
-  /** The store is in the front end's process, so no lock is lost while a connection lives. */
+  /**
+   * True if the store runs in the front end's process. A transaction then cannot lose a lock while its connection is
+   * open.
+   */
   readonly isSingleNode: boolean;
-  /** The servers are shut down and restarted, also in a run without other faults. */
+  /**
+   * True if the servers are shut down and restarted for an upgrade, which happens even in a run without other faults.
+   */
   readonly isUpgraded?: boolean;
 };
 
 export type Terms = {
-  /** Default: that of the run. */
+  /** The transaction's isolation level. Defaults to the level that the run's setting `isolation` selects. */
   readonly level?: Level;
-  /** SQLSTATEs that the statements may cause, besides those of conflicts and faults. */
+  /**
+   * SQLSTATEs that this transaction's statements are expected to cause, in addition to those from conflicts and faults.
+   */
   readonly expects?: readonly string[];
-  /** The body is one statement, which runs without BEGIN and COMMIT. */
+  /** True if the transaction's body is a single query, which is sent without BEGIN and COMMIT. */
   readonly isImplicit?: boolean;
 };
 
@@ -31,7 +41,10 @@ type Body = (transaction: Transaction) => Promise<Outcome>;
 const INTERRUPTIONS = ["statement_timeout", "lock_timeout", "cancel", "close", "stall", "rollback"] as const;
 type Interruption = (typeof INTERRUPTIONS)[number];
 
-/** What happens to one transaction. */
+/**
+ * The isolation level and the interruption drawn for one transaction. `mayCommit` becomes true once a request that can
+ * commit the transaction is about to be sent.
+ */
 type Course = { readonly level: Level; readonly interruption: Interruption | null; mayCommit: boolean };
 
 const IDLE_MS = 400;
@@ -52,14 +65,17 @@ const SHUTDOWN = "57P01";
 const isLost = (code: string): boolean => code.startsWith("08") || code === "25P03" || code === SHUTDOWN;
 
 export class Session {
-  /** Nothing but the workload disturbs the run. */
+  /** True if the run has a single node, no faults and no upgrade, so that only the workload itself can cause errors. */
   readonly isCalm: boolean;
   readonly #host: Host;
   readonly #settings: SqlContext["settings"];
   readonly #deployment: Deployment;
   readonly #defaultLevel: Level;
   #connection: Connection | null = null;
-  /** A cancel request may arrive at any later time. */
+  /**
+   * True once a cancel request was sent for this connection. The request may arrive late, and cancel any later
+   * statement.
+   */
   #hasCancelled = false;
 
   constructor(host: Host, { settings }: SqlContext, deployment: Deployment) {
@@ -70,7 +86,10 @@ export class Session {
     this.#defaultLevel = settings.isolation === "mixed" ? "read-committed" : settings.isolation;
   }
 
-  /** Commits if `body` returns `ok`. An error that nothing explains fails the run. */
+  /**
+   * Runs `body` as one transaction, and commits if it returns `ok`. An SQL error becomes a `fail` or `info` outcome. An
+   * error without a known cause fails the run.
+   */
   async run(terms: Terms, body: Body): Promise<Outcome> {
     const { random, timers } = this.#host;
     const course = this.#drawCourse(terms);
@@ -163,7 +182,8 @@ export class Session {
     const isExplained = terms.expects?.includes(code) === true || this.#explains(code, course);
     this.#host.always(isExplained, "errors-have-a-cause", () => `${error.message}, at ${sqlOf(course.level)}`);
     if (code in CODES) this.#host.reachable(CODES[code]!);
-    // COMMIT must roll back a failed transaction too. The error may have come before BEGIN took effect.
+    // End the failed transaction with ROLLBACK or COMMIT: COMMIT must roll it back too. If the error preceded BEGIN, no
+    // transaction is open.
     if (isLost(code)) this.close();
     else await this.#send(this.#host.random.pick(["ROLLBACK", "COMMIT"])).catch(() => this.close());
     const isUnknown = course.mayCommit && (code === "40003" || code === SHUTDOWN || code.startsWith("08"));

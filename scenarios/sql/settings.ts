@@ -35,7 +35,10 @@ export const SQL_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_SE
   pace: PACE_SETTING,
 };
 
-/** For a scenario that needs no optional package. */
+/**
+ * A replacement for the setting `driver` that allows only the built-in client, so that a scenario does not need the
+ * optional package `pg`.
+ */
 export const PLAIN_DRIVER = { kind: "choice", of: ["plain"], about: "plain: a built-in client" } as const;
 
 export type SqlContext = ScenarioContext<typeof SQL_SETTINGS>;

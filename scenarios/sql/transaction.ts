@@ -1,4 +1,4 @@
-/** One transaction of a workload: its statements, its savepoints, and the errors that it can explain. */
+/** One transaction of a SQL workload: runs its statements, manages savepoints, and recovers from expected errors. */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import type { Parameter, Reply, Row } from "./driver.ts";
 import type { Level } from "./settings.ts";
@@ -12,17 +12,20 @@ export class QueryError extends Error {
   }
 }
 
-/** Errors that fail one statement only: a deadlock, a lock that is not available, and a cancellation. */
+/**
+ * The SQLSTATEs after which a transaction can roll back to a savepoint and continue: deadlock, lock not available, and
+ * query cancelled.
+ */
 const RECOVERABLE = ["40P01", "55P03", "57014"];
 
 export const RECOVERED = "sql: a transaction goes on after an interrupted statement";
 
 export type TransactionOptions = {
   readonly level: Level;
-  /** Rejects with QueryError. */
+  /** Sends one query. Rejects with QueryError if the reply is an error. */
   readonly send: (text: string, values: readonly Parameter[]) => Promise<Reply>;
   readonly pauseUsMax: number;
-  /** Each statement has a savepoint, and is repeated once after a recoverable error. */
+  /** If true, each statement runs under a savepoint, and is retried once after a recoverable error. */
   readonly isRecovering: boolean;
 };
 
@@ -48,7 +51,10 @@ export class Transaction {
     return (await this.#run(text, values)).count;
   }
 
-  /** Runs `body` under a savepoint. After an error with one of the codes, it rolls back to there and returns null. */
+  /**
+   * Runs `body` under a savepoint. If it fails with one of the SQLSTATEs in `codes`, rolls back to the savepoint and
+   * returns null.
+   */
   async attempt<T>(codes: readonly string[], body: () => Promise<T>, name = "attempt"): Promise<T | null> {
     const { send } = this.#options;
     await send(`SAVEPOINT ${name}`, []);
@@ -60,7 +66,7 @@ export class Transaction {
     return result;
   }
 
-  /** Runs `body` and undoes it. */
+  /** Runs `body` under a savepoint, and then rolls its changes back. */
   async undone(body: () => Promise<unknown>): Promise<void> {
     const { send } = this.#options;
     await send("SAVEPOINT undone; SAVEPOINT inner_one", []);
@@ -68,7 +74,7 @@ export class Transaction {
     await send(`${this.random.pick(["", "RELEASE inner_one; "])}ROLLBACK TO undone`, []);
   }
 
-  /** The application's think time. */
+  /** Sleeps for a random time of at most `pauseUsMax`, to simulate an application's think time within a transaction. */
   async pause(): Promise<void> {
     const { pauseUsMax } = this.#options;
     if (pauseUsMax > 0) await this.host.timers.sleep(this.random.between(0, pauseUsMax));

@@ -1,6 +1,7 @@
 /**
- * Clients race for unique names, each of which is a linearizable register of its user's token. Other tables refer to the
- * users meanwhile, and an advisory lock is all that keeps the numbers of tickets distinct.
+ * The unique-key workload for SQL. Clients race for unique user names, and each name must behave as a linearizable
+ * register that holds its user's token. Meanwhile other tables refer to the users through foreign keys, and only an
+ * advisory lock keeps the numbers of tickets distinct.
  */
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { linearizableAs } from "../../run/checks.ts";
@@ -60,7 +61,7 @@ const SCHEMA: Schema = {
   entries: ({ tickets }) => numbersOf(tickets!, "id"),
 };
 
-/** Each of these is one statement. */
+/** The operations that consist of a single SQL statement, by operation name. */
 const SINGLE: { readonly [f: string]: Statement } = {
   get: async (transaction, name) => {
     const [row] = await transaction.rows("SELECT token FROM users WHERE name = $1", name);
@@ -89,13 +90,16 @@ const EXPECTED: { readonly [f: string]: string } = {
   ...Object.fromEntries(["delete", "renumber", "post", "pin"].map((f) => [f, FOREIGN_KEY_VIOLATION])),
 };
 
-/** Takes a free name by a plain insert. */
+/** Tries to claim a user name with a plain INSERT. The result is false if the name is already taken. */
 async function claim(transaction: Transaction, name: string, token: number): Promise<Outcome> {
   const count = await transaction.attempt([UNIQUE_VIOLATION], () => transaction.change(INSERT, name, token));
   return { type: "ok", result: count !== null };
 }
 
-/** The users are read without a lock, so they may be gone by the time of the insert. One never exists. */
+/**
+ * Writes a post or a pin that refers to random users. The users are read without a lock, so they may be deleted before
+ * the write. Sometimes a user that never exists is chosen.
+ */
 async function refer(transaction: Transaction, f: string): Promise<Outcome> {
   const found = await transaction.rows("SELECT id, name FROM users");
   const users = found.length > 0 && transaction.random.chance(800_000) ? found : [...found, NOBODY];
@@ -110,7 +114,10 @@ async function refer(transaction: Transaction, f: string): Promise<Outcome> {
   return OK;
 }
 
-/** A session's lock outlasts a lost connection until the server notices, so only calm runs take one. */
+/**
+ * Inserts a ticket with the next number, under an advisory lock. A session-level lock outlives a lost connection until
+ * the server notices the loss, so only runs without faults set `isSessionLock`.
+ */
 async function takeTicket(session: Session, entry: number, isSessionLock: boolean): Promise<Outcome> {
   const outcome = await session.run({ level: "read-committed" }, async (transaction) => {
     const name = isSessionLock ? "advisory_lock" : "advisory_xact_lock";

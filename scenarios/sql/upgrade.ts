@@ -1,4 +1,7 @@
-/** The server of sql-served begins on an older build of Seedbed, and is upgraded to this one. */
+/**
+ * The scenario sql-upgrade: like sql-served, but the server starts on an older build of Seedbed and is upgraded to this
+ * build.
+ */
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { guest } from "../../servers/index.ts";
 import { oldServer } from "../../runtime/guests/versions/old-build.ts";
@@ -22,7 +25,7 @@ export const sqlUpgrade: Scenario = scenario({
   },
   upgrade: { from: () => guest(oldServer(OLD_BUILD, "sql"), OPTIONS) },
   client: (host, given) => {
-    const context = given as SqlContext; // it has the settings of sql-served
+    const context = given as SqlContext; // Safe: the settings are those of sql-served.
     const deployment = {
       driver: driverOf(host, context),
       servers: context.nodes,

@@ -1,4 +1,7 @@
-/** What a workload defines, and what all have in common: schema changes and audits among their operations, and the ledger. */
+/**
+ * The interface of a SQL workload, and the parts that all workloads share: schema changes and audits mixed into their
+ * operations, and the check `ledger`.
+ */
 import { pairOperations, type PlainJson } from "../../checkers/history.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check, Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
@@ -14,19 +17,24 @@ export type Planned = Pick<PlannedOperation, "f" | "key" | "value">;
 
 export type Workload = {
   readonly schema: (context: SqlContext) => Schema;
-  /** Returns a function that draws an operation. `id` is positive, and unique in the run. */
+  /**
+   * Returns a function that draws one operation. The `id` passed to that function is positive, and unique in the run.
+   */
   readonly operations: (random: Random, context: SqlContext) => (id: number) => Planned;
   readonly perform: (operation: Planned, session: Session, performing: Performing) => Promise<Outcome>;
-  /** Reads of everything that the checks judge. They also fill the read-only periods. */
+  /**
+   * Returns read operations that cover all data that the checks verify. They run at the end of a run, and replace other
+   * operations during read-only periods.
+   */
   readonly reads: (context: SqlContext) => readonly Planned[];
   readonly checks: readonly Check[];
-  /** The paths that a campaign must reach. */
+  /** Names of the situations that a campaign should reach with this workload (`host.sometimes` conditions). */
   readonly paths: readonly string[];
 };
 
 export type Performing = { readonly host: Host; readonly context: SqlContext };
 
-/** More than the chaos phase can complete. */
+/** Number of operations planned per client. It is more than a client can complete during the chaos phase. */
 const TURNS = 100;
 const AUDIT: Planned = { f: "audit", value: "sample" };
 const COMMON = ["audit", "schema", "probe"];
@@ -54,7 +62,10 @@ export function livenessOperations(process: number): PlannedOperation[] {
   return [{ process, afterUs: 0, f: "probe", value: null }];
 }
 
-/** A schema change must be able to finish too. It comes last, so that the audit sees the indexes as the faults left them. */
+/**
+ * Returns the operations that end a run: the workload's reads, a complete audit, and a schema change, which must also
+ * be able to finish. The change is last, so that the audit sees the indexes as the faults left them.
+ */
 export function finalOperations(context: SqlContext, workload: Workload): PlannedOperation[] {
   const { name, indexes } = workload.schema(context).tables.find((table) => table.indexes.length > 0)!;
   const change = [`DROP INDEX IF EXISTS ${name}_last`, `CREATE INDEX ${name}_last ON ${name} ${indexes[0]}`];
@@ -86,7 +97,9 @@ export function sqlClient(host: Host, context: SqlContext, workload: Workload, d
   };
 }
 
-/** The workload's checks, which see only its own operations, and the ledger. */
+/**
+ * Returns the workload's checks, each limited to the workload's own operations, followed by the shared check `ledger`.
+ */
 export function checksOf({ checks }: Workload): Check[] {
   const own = checks.map(
     ({ name, check }): Check => ({
@@ -100,8 +113,9 @@ export function checksOf({ checks }: Workload): Check[] {
 const entryOf = (value: PlainJson): number | undefined => (value as { readonly entry?: number } | null)?.entry;
 
 /**
- * An operation whose value has an `entry` leaves that number in the tables for good. An audit must find it if it was
- * acknowledged before the audit began, and never if it failed.
+ * Checks for lost writes and for writes of failed operations. An operation whose value has an `entry` writes that
+ * number to the tables permanently. An audit must find the number if the operation was acknowledged before the audit
+ * began, and must never find it if the operation failed.
  */
 const LEDGER: Check = {
   name: "ledger",

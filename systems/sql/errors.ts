@@ -4,14 +4,17 @@
 export type ErrorFields = {
   readonly detail?: string;
   readonly hint?: string;
-  /** The line of a COPY. */
+  /** Context of the error. It names the table and the input line of a failed COPY. */
   readonly where?: string;
   readonly position?: number;
   readonly schema?: string;
   readonly table?: string;
   readonly column?: string;
   readonly constraint?: string;
-  /** The function of Postgres that raises the error. It is set where drivers use it to prepare a statement again. */
+  /**
+   * Name of the function that raises this error in Postgres. It is set only for errors where drivers check it to decide
+   * whether to prepare a statement again.
+   */
   readonly routine?: string;
 };
 
@@ -21,7 +24,7 @@ export function fieldsOfTable({ schema, name }: { readonly schema: string; reado
 
 export class SqlError extends Error {
   override readonly name: string = "SqlError";
-  /** The SQLSTATE. */
+  /** The five-character SQLSTATE error code. */
   readonly code: string;
   readonly fields: ErrorFields;
 
@@ -32,7 +35,10 @@ export class SqlError extends Error {
   }
 }
 
-/** A refusal of something that Postgres may accept. Postgres's own 0A000 errors are plain SqlErrors. */
+/**
+ * Thrown for a feature that Postgres may accept but this database does not support. Errors that Postgres itself reports
+ * as 0A000 are plain SqlErrors.
+ */
 export class UnsupportedError extends SqlError {
   readonly feature: string;
 
@@ -42,7 +48,7 @@ export class UnsupportedError extends SqlError {
   }
 }
 
-/** A limit that Postgres does not have, or has at a larger size. */
+/** Thrown when a statement exceeds a limit that Postgres does not have, or that is higher in Postgres. */
 export class LimitError extends SqlError {
   constructor(message: string, code: "54000" | "54001" = "54000") {
     super(code, message);

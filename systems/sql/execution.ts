@@ -1,4 +1,4 @@
-/** What a statement runs with, and how its rows flow. */
+/** The context in which a SQL statement executes, and the types through which its rows are streamed. */
 import type { RowAccess } from "../../checkers/lost-updates/record.ts";
 import type { Cancellation } from "../transactions/cancellation.ts";
 import type { LockingTransaction, Reader, Waiting } from "../transactions/locking.ts";
@@ -17,16 +17,17 @@ export type Row = readonly Value[];
 export type Found = {
   readonly key: string;
   readonly row: Row;
-  /** One value of `row`, if that is cheaper than all of them. */
+  /** Returns the value of one column. It is present if decoding one value is cheaper than decoding all of `row`. */
   valueAt?(position: number): Value;
 };
 
-/** No batch is empty. */
+/** An asynchronous stream of batches of items. No batch is empty. */
 export type Batches<Item> = AsyncIterable<readonly Item[]>;
 
 /**
- * One run of one statement. Plans use its identity to keep the results of subqueries. A session always gives it
- * `nextValue`, `copy` and `routine`. They are optional because `SqlEngine.open` makes this type public.
+ * The context of one execution of one statement. Plans use the object's identity as the key under which they cache the
+ * results of subqueries. A session always provides `nextValue`, `copy` and `routine`. They are optional because
+ * `SqlEngine.open` makes this type public.
  */
 export type Execution = {
   readonly transaction: LockingTransaction;
@@ -34,23 +35,32 @@ export type Execution = {
   readonly tables: OpenTables;
   readonly parameters: Row;
   readonly environment: Environment;
-  /** Finds the functions of the session, for binding a stored expression while the statement runs. */
+  /** Looks up the session's functions. It is needed to bind a stored expression while the statement runs. */
   readonly routine?: Catalog["routine"];
-  /** What it has read of the catalogue. */
+  /** The catalogue snapshot that this execution has read, cached on first use. */
   catalogue?: Promise<Snapshot>;
   readonly signal: Cancellation;
-  /** How to wait for a lock: the signal, lock_timeout and deadlock_timeout. */
+  /** The options for lock waits: the cancellation signal, lock_timeout and deadlock_timeout. */
   readonly waiting: Waiting;
-  /** Called for each batch. Throws if the statement is cancelled, and lets other work run from time to time. */
+  /**
+   * Called once per batch of rows. Throws if the statement is cancelled, and periodically yields so that other work can
+   * run.
+   */
   checkpoint(): Promise<void> | void;
-  /** Accounts for memory; a negative size gives it back. Throws LimitError past the statement's limit. */
+  /**
+   * Adds `bytes` to the statement's memory use. A negative number releases memory. Throws LimitError if the statement's
+   * limit is exceeded.
+   */
   charge(bytes: number): void;
   notice(code: string, message: string): void;
-  /** Draws from a sequence, and remembers the value for currval. */
+  /** Returns the next value of a sequence, and remembers it for `currval`. */
   nextValue?(sequence: Sequence): Promise<bigint>;
-  /** Throws if the session has no socket. The statement cannot be started again afterwards. */
+  /**
+   * Returns the channel for exchanging COPY data with the client. Throws if the session has no socket. After this call,
+   * the statement can no longer be restarted.
+   */
   copy?(): CopyChannel;
-  /** Only if a monitor listens (row-access.ts). */
+  /** Called for each access to a row. It is set only if a monitor listens for such accesses (see row-access.ts). */
   readonly onAccess?: ((access: RowAccess) => void) | undefined;
 };
 
@@ -60,34 +70,34 @@ export type ResultColumn = {
   readonly modifier: number;
   readonly tableOid?: number;
   readonly attribute?: number;
-  /** It is not part of `*`. */
+  /** True if `SELECT *` omits this column. */
   readonly isHidden?: boolean;
 };
 
 export type Cursor = {
-  /** Null at the end. */
+  /** Returns the next batch of rows, or null when there are no more. */
   next(): Promise<readonly Row[] | null>;
   close(): Promise<void>;
-  /** The command tag for the rows so far. */
+  /** Returns the Postgres command tag, such as "SELECT 3", counting the rows processed so far. */
   tag(): string;
 };
 
-/** A step of a plan, for EXPLAIN. */
+/** A node of the plan tree that EXPLAIN prints. */
 export type Outline = {
   readonly text: string;
-  /** Lists of expressions, by their titles. */
+  /** The expressions that EXPLAIN prints under this plan node, by title, such as "Filter". */
   readonly details?: { readonly [title: string]: readonly (Expression | SortKey)[] };
   readonly inputs?: readonly Outline[];
 };
 
-/** The client's side of a COPY. */
+/** The channel over which a COPY statement exchanges data with the client. */
 export type CopyChannel = {
-  /** Asks for data, and yields it up to its end. */
+  /** Requests COPY data from the client, and yields its chunks until the client ends the data. */
   read(columnCount: number): AsyncIterable<Uint8Array>;
   write(columnCount: number, lines: Batches<string>): Promise<void>;
 };
 
-/** A bound statement. `columns` is null if it returns no rows. */
+/** A statement that is bound and ready to run. `columns` is null if the statement has no result set. */
 export type Statement = {
   readonly columns: readonly ResultColumn[] | null;
   readonly outline: Outline;

@@ -1,27 +1,32 @@
-/** The limits of a front end. docs/systems/serve-sql.md says what happens beyond each. */
+/**
+ * The configurable limits of a SQL front end. docs/systems/serve-sql.md describes what happens when each is exceeded.
+ */
 import { checkInteger } from "../ranges/options.ts";
 
 export type SqlLimits = {
   readonly connectionsMax: number;
-  /** How long a new connection may take to authenticate. */
+  /** Maximum time that a new connection may take to authenticate, in microseconds. */
   readonly authenticationUs: number;
-  /** One protocol message, such as a Bind with all its values. */
+  /** Maximum size in bytes of one protocol message, such as a Bind with all its values. */
   readonly messageBytesMax: number;
-  /** The text of one Query or Parse message. */
+  /** Maximum size in bytes of the SQL text of one Query or Parse message. */
   readonly statementBytesMax: number;
-  /** Levels of the parse tree. An operator or a function call takes two. */
+  /** Maximum depth of a statement's parse tree. An operator or a function call adds two levels. */
   readonly depthMax: number;
-  /** Prepared statements of one session. */
+  /** Maximum number of prepared statements per session. */
   readonly statementsMax: number;
-  /** Open portals of one session. */
+  /** Maximum number of open portals per session. */
   readonly portalsMax: number;
-  /** The texts and values of a session's named statements and portals. Trees and plans are many times as large. */
+  /**
+   * Maximum total size in bytes of the texts and parameter values of a session's named statements and portals. Their
+   * parse trees and plans use many times as much memory.
+   */
   readonly preparedBytesMax: number;
-  /** Savepoints of one transaction. */
+  /** Maximum number of savepoints per transaction. */
   readonly savepointsMax: number;
-  /** What one statement may keep in memory to sort, group or join. */
+  /** Maximum number of bytes that one statement may keep in memory to sort, group or join. */
   readonly memoryBytesMax: number;
-  /** The fewest values of a sequence that are reserved at a time. */
+  /** Minimum number of sequence values that a front end reserves at a time. */
   readonly sequenceBlock: number;
 };
 
@@ -39,7 +44,7 @@ export const SQL_LIMITS: SqlLimits = {
   sequenceBlock: 32,
 };
 
-/** Throws RangeError for an unknown or invalid limit. */
+/** Returns the default limits, overridden by `given`. Throws RangeError for an unknown or invalid limit. */
 export function sqlLimitsOf(given: Partial<SqlLimits> = {}): SqlLimits {
   const limits = { ...SQL_LIMITS, ...given };
   for (const [name, value] of Object.entries(limits)) {

@@ -20,13 +20,19 @@ import { planUpdate } from "./write/update.ts";
 export type Plan = Omit<Statement, "outline"> & {
   readonly parameterTypes: readonly SqlType[];
   readonly isReadOnly: boolean;
-  /** What a read-only transaction refuses it as, such as "SELECT FOR UPDATE". */
+  /**
+   * The command that a read-only transaction names when it rejects this statement, such as "SELECT FOR UPDATE". Null if
+   * the statement is read-only.
+   */
   readonly writeCommand: string | null;
   /** Throws the errors that Postgres raises while it plans, before a row is read or a sequence advances. */
   check(execution: Execution): void;
 };
 
-/** The names that may be tables or enumerations, in order of appearance. Some may turn out to be WITH queries. */
+/**
+ * Returns the relation names and the possible enum type names in a statement, in order of appearance. Some of the
+ * relation names may refer to WITH queries.
+ */
 export function namesIn(statement: Node): { relations: RangeVar[]; enums: RelationName[] } {
   const nodes = nodesOf(statement);
   const enums = nodes.map(enumNameOf).filter((name) => name !== null);
@@ -57,7 +63,10 @@ function planMain(node: Node, scope: Scope): Statement {
   };
 }
 
-/** Data-modifying WITH queries run even if nothing reads them: after the main statement, the last one first. */
+/**
+ * Wraps the main statement's cursor so that data-modifying WITH queries run even if nothing reads them. They run after
+ * the main statement, in reverse order, and are followed by the deferred foreign-key checks.
+ */
 function finishing(main: Cursor, writes: readonly CommonTable[], execution: Execution, { binder }: Scope): Cursor {
   async function* rows() {
     binder.postponed.set(execution, []);
@@ -91,7 +100,10 @@ function planWhole(node: Node, scope: Scope): Statement {
     : { ...main, run: (execution) => finishing(main.run(execution), writes, execution, scope) };
 }
 
-/** `declared` has the types that the client gave for the first parameters, and null where it gave none. */
+/**
+ * Binds and plans a statement. `declared` holds the types that the client declared for the first parameters, with null
+ * for an undeclared type. It is itself null if parameters are not allowed.
+ */
 export function planStatement(node: Node, catalog: Catalog, declared: readonly (SqlType | null)[] | null): Plan {
   const scope = rootScope(catalog, declared);
   const main = planWhole(node, scope);

@@ -1,27 +1,35 @@
-/** Describes the rows that a statement returns and updates, for the check for lost updates. Only a simulation listens. */
+/**
+ * Reports the rows that a statement returns and updates, for the check for lost updates. Only a simulation subscribes
+ * to these reports.
+ */
 import type { Cells } from "../../checkers/lost-updates/record.ts";
 import type { Table } from "./catalog/table.ts";
 import type { Execution, Found, Row } from "./execution.ts";
 import { columnsOf, type Expression, type Frame } from "./expressions/expression.ts";
 import type { Scope } from "./expressions/scope.ts";
 
-/** The items of SET. A null value is DEFAULT. */
+/**
+ * The assignments of a SET clause, each with a column's position and its new value. A null `value` stands for DEFAULT.
+ */
 export type Assigned = readonly { readonly position: number; readonly value: Expression | null }[];
 
-/** Reports the stored values of the level `scope` that `outputs` use. */
+/**
+ * Reports a read of each table row in the frame, with the columns that `outputs` use. Only the tables of `scope` are
+ * considered.
+ */
 export function reportRead({ execution, records }: Frame, scope: Scope, outputs: readonly Expression[]): void {
   const used = outputs.flatMap(columnsOf);
   for (const relation of scope.relations) {
     const table = relation.table;
     const found = records[relation.position];
     const columns = used.flatMap((column) => (column.relation === relation ? [column.index] : []));
-    // An outer join may have found no row.
+    // The row is absent for the unmatched side of an outer join.
     if (table === null || columns.length === 0 || !found?.key) continue;
     execution.onAccess?.({ type: "read", ...placeOf(table, found), cells: cellsOf(table, found.row, columns) });
   }
 }
 
-/** The table is the first relation of `scope`. */
+/** Reports that a row was updated from `before` to `after`. The updated table must be the first relation of `scope`. */
 export function reportUpdate(execution: Execution, scope: Scope, assigned: Assigned, before: Found, after: Row): void {
   const target = scope.relations[0]!;
   const table = target.table!;

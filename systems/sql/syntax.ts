@@ -2,17 +2,20 @@
 import type { DefElem, Node } from "libpg-query";
 import { SqlError, UnsupportedError } from "./errors.ts";
 
-/** The name of a node's type, such as "SelectStmt". */
+/** Returns the name of a parse node's type, such as "SelectStmt". */
 export function kindOf(node: Node): string {
   return Object.keys(node)[0]!;
 }
 
-/** The parts of a qualified name. A `*` is returned as such. */
+/** Returns the parts of a qualified name as strings. A star is returned as "*". */
 export function namesOf(nodes: readonly Node[] = []): string[] {
   return nodes.map((node) => ("String" in node ? (node.String.sval ?? "") : "*"));
 }
 
-/** All objects of a tree, level by level. The tables of a locking clause are left out, since they only repeat names. */
+/**
+ * Returns all objects in a parse tree, in breadth-first order. It omits the tables listed in a locking clause, because
+ * they only repeat names from FROM.
+ */
 export function nodesOf(tree: object): object[] {
   const nodes = [tree];
   for (const node of nodes) {
@@ -22,7 +25,10 @@ export function nodesOf(tree: object): object[] {
   return nodes;
 }
 
-/** A list of options by their names. Refuses those that are not `known`. */
+/**
+ * Converts a list of option nodes to a map by name. Throws for a duplicate option, or one that is not in the
+ * space-separated list `known`.
+ */
 export function optionsOf(what: string, nodes: readonly Node[], known: string): Map<string, Node | undefined> {
   const all = nodes.map((node) => (node as { DefElem: DefElem }).DefElem);
   const other = all.find(({ defname }) => !known.split(" ").includes(defname!));
@@ -32,7 +38,7 @@ export function optionsOf(what: string, nodes: readonly Node[], known: string): 
   return options;
 }
 
-/** An option without a value is true. */
+/** Returns the value of a statement's option as text. An option without a value gives "true". */
 export function textOfOption(value: Node | undefined): string {
   if (value === undefined) return "true";
   if ("Integer" in value) return String(value.Integer.ival ?? 0);
@@ -47,8 +53,9 @@ export function isOptionOn(options: ReadonlyMap<string, Node | undefined>, name:
 }
 
 /**
- * Refuses a node that has a field outside `handled`, so that no clause is silently ignored. `features` gives the SQL
- * names of fields for the message. The parser leaves out fields that are false, zero or empty, but not enumerations.
+ * Throws UnsupportedError if a parse node has a field that is not in `handled`, so that no clause is silently ignored.
+ * `features` maps field names to their SQL names for the message. The parser omits fields that are false, zero or
+ * empty, but always includes enum fields.
  */
 export function refuseOtherFields(
   what: string,

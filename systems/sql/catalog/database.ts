@@ -1,4 +1,7 @@
-/** What the sessions of one front end share: decoded tables, blocks of sequence values, and row ids. */
+/**
+ * State shared by the sessions of one SQL front end: a cache of decoded definitions, reserved blocks of sequence
+ * values, and the generator of row ids.
+ */
 import type { Host } from "../../../sim/host.ts";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { AmbiguousCommitError, type TransactionClient, TransactionRetryError } from "../../transactions/index.ts";
@@ -11,20 +14,26 @@ import { type Table, tableOf } from "./table.ts";
 export type Relation = {
   readonly stored: Bytes;
   readonly definition: Definition;
-  /** Null unless it is an enumeration. */
+  /** The enum type that the definition describes, or null if the relation is not an enum. */
   readonly type: SqlType | null;
-  /** Null unless it is a table. */
+  /** The table that the definition describes, or null if the relation is not a table. */
   readonly table: Table | null;
-  /** The table for a snapshot that may be older than its indexes. */
+  /**
+   * A variant of `table` in which only the clustered index is readable. It is for transactions whose snapshot may be
+   * older than the other indexes.
+   */
   readonly staleTable: Table | null;
 };
 
-/** The numbers from `next` to below `end` belong to this front end. */
+/**
+ * A range of counter values reserved by this front end: from `next` up to, but excluding, `end`. `reserved` is the
+ * total size of the ranges reserved so far.
+ */
 type Block = { next: number; end: number; reserved: number; refill: Promise<void> | null };
 
 const CACHED_MAX = 4_096;
 const BLOCK_MAX = 4_096;
-/** Postgres's first OID for users' objects. */
+/** The first id of a user-defined object. It equals Postgres's first OID for such objects. */
 export const FIRST_ID = 16_384;
 const TWO_TO_32 = 0x1_0000_0000;
 
@@ -37,7 +46,10 @@ export class Database {
   readonly #frontEnd: Bytes;
   #lastRowUs = 0;
 
-  /** `db` has the encoding "latin1". `sequenceBlock` is the least number of values that are reserved at a time. */
+  /**
+   * `db` must use the encoding "latin1". `sequenceBlock` is the minimum number of sequence values that are reserved at
+   * a time.
+   */
   constructor(host: Host, db: TransactionClient, { sequenceBlock = 32 }: { readonly sequenceBlock?: number } = {}) {
     this.#host = host;
     this.#db = db;
@@ -45,7 +57,10 @@ export class Database {
     this.#frontEnd = bytesOfId(host.random.uint32());
   }
 
-  /** The same object for as long as the key has the same value. */
+  /**
+   * Decodes the definition `stored` under `key`, with a cache. Returns the same object until the stored value changes
+   * or the cache overflows.
+   */
   relationOf(key: Bytes, stored: Bytes): Relation {
     const cached = this.#relations.get(key);
     if (cached?.stored === stored) return cached;
@@ -59,13 +74,16 @@ export class Database {
     return relation;
   }
 
-  /** Twelve bytes: a time that ascends within the front end, and the front end's random number. */
+  /**
+   * Returns a new 12-byte row id: a timestamp that strictly increases within this front end, followed by the front
+   * end's random number.
+   */
   newRowId(): Bytes {
     const us = (this.#lastRowUs = Math.max(this.#lastRowUs + 1, this.#host.clock.wallUs()));
     return bytesOfId(Math.floor(us / TWO_TO_32)) + bytesOfId(us % TWO_TO_32) + this.#frontEnd;
   }
 
-  /** For a table, an index, a sequence or a type. */
+  /** Allocates a unique id (OID) for a table, an index, a sequence or a type. */
   async newId(): Promise<number> {
     return FIRST_ID + (await this.#count(0));
   }
@@ -78,7 +96,10 @@ export class Database {
     throw new SqlError("2200H", `nextval: reached ${which} value of sequence "${name}" (${bound})`);
   }
 
-  /** `reserved` is the stored counter. The state is exact if this front end has reserved the last block. */
+  /**
+   * Returns a sequence's `last_value` and `is_called`, given the value `reserved` of its stored counter. The result is
+   * exact if this front end reserved the latest block of values.
+   */
   stateOf(sequence: Sequence, reserved: number): { value: bigint; isCalled: boolean } {
     const { start, min, max, restart } = sequence;
     if (reserved === 0) return { value: BigInt(restart?.value ?? start), isCalled: restart?.isCalled ?? false };
@@ -87,7 +108,10 @@ export class Database {
     return { value: value > BigInt(max) ? BigInt(max) : value < BigInt(min) ? BigInt(min) : value, isCalled: true };
   }
 
-  /** A number from 0 that no other call for this counter returns, on any front end. */
+  /**
+   * Returns the next number of the counter `id`, which starts at 0. No two calls return the same number, even on
+   * different front ends.
+   */
   async #count(id: number): Promise<number> {
     let block = this.#blocks.get(id);
     if (block === undefined) {
@@ -98,7 +122,10 @@ export class Database {
     return block.next++;
   }
 
-  /** Blocks grow with use, so that a bulk load needs few commits. */
+  /**
+   * Reserves the next block of values of a counter, in a transaction of its own. Blocks grow with use, so that a bulk
+   * load needs few commits.
+   */
   async #refill(id: number, block: Block): Promise<void> {
     const size = Math.max(this.#sequenceBlock, Math.min(Math.floor(block.reserved / 8), BLOCK_MAX));
     try {
@@ -107,7 +134,8 @@ export class Database {
       block.next = block.end - size;
       block.reserved += size;
     } catch (error) {
-      // At worst the block is lost. The statement's own transaction is not in doubt.
+      // Report an ambiguous commit as retryable: at worst a block of values is lost, and the outcome of the statement's
+      // own transaction is not in doubt.
       throw error instanceof AmbiguousCommitError ? new TransactionRetryError("unavailable") : error;
     } finally {
       block.refill = null;

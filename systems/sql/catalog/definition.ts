@@ -1,6 +1,6 @@
 /**
- * What the store holds about a relation: a version byte, then JSON. Columns are referred to by name, and expressions
- * are parse trees without positions.
+ * The stored definitions of tables, indexes, sequences and enums. The format is a version byte followed by JSON.
+ * Columns are referred to by name, and expressions are parse trees without source positions.
  */
 import type { Node } from "libpg-query";
 import { type Bytes, bytesOfText, textOfBytes } from "../../kit/byte-string.ts";
@@ -8,51 +8,60 @@ import { SqlError } from "../errors.ts";
 
 type Commented = { readonly comment?: string | undefined };
 
-/** Its counter is a key of its own. */
+/** The definition of a SQL sequence. Its counter is stored under a separate key. */
 export type Sequence = Commented & {
   readonly id: number;
   readonly name: string;
-  /** Decimal integers, since JSON has no bigint. */
+  /** `start`, `increment`, `min` and `max` are decimal strings, because JSON has no bigint. */
   readonly start: string;
   readonly increment: string;
   readonly min: string;
   readonly max: string;
-  /** After ALTER SEQUENCE or setval, a new counter goes on from `value`, or from its successor if it `isCalled`. */
+  /**
+   * Set by ALTER SEQUENCE or setval. The sequence then uses the new counter `counter`, and continues at `value`, or one
+   * increment after it if `isCalled`.
+   */
   readonly restart?: { readonly counter: number; readonly value: string; readonly isCalled: boolean } | undefined;
-  /** Default: the type of the column that owns it. */
+  /** OID of the sequence's data type. Defaults to the type of the column that owns the sequence. */
   readonly typeOid?: number;
 };
 
 export type ColumnDefinition = Commented & {
   readonly name: string;
-  /** Its place in stored rows, from 1. The place of a dropped column is not used again. */
+  /** The column's position in stored rows, counted from 1. The position of a dropped column is never reused. */
   readonly attribute: number;
   readonly typeOid: number;
   readonly modifier: number;
   readonly isNotNull: boolean;
   readonly default: Node | null;
-  /** The sequence that it owns. */
+  /** The sequence that this column owns, or null. */
   readonly sequence: Sequence | null;
-  /** It owns a sequence, which is not its default. */
+  /** True if the column owns a sequence, but its default value does not come from that sequence. */
   readonly isSequenceUnused?: true | undefined;
   readonly identity: "always" | "by default" | null;
-  /** The stored form of its value in rows that were written before it was added. */
+  /** The encoded value that the column has in rows written before it was added. Null stands for SQL NULL. */
   readonly missing: Bytes | null;
 };
 
 export type IndexDefinition = Commented & {
   readonly id: number;
   readonly name: string;
-  /** Names of columns, or expressions. */
+  /** The index's keys, each a column name or an expression. */
   readonly keys: readonly (string | Node)[];
-  /** For each key, "" or what followed it, such as "DESC NULLS LAST". It is only shown: every index ascends. */
+  /**
+   * The sort options declared for each key, such as "DESC NULLS LAST", or "" for none. They are only for display: every
+   * index is stored in ascending order.
+   */
   readonly orders?: readonly string[] | undefined;
   readonly predicate: Node | null;
   readonly isUnique: boolean;
-  /** The constraint, of the same name, that it belongs to. */
+  /**
+   * The kind of constraint that this index enforces, or null for a plain index. The constraint has the same name as the
+   * index.
+   */
   readonly constraint: "primary key" | "unique" | null;
   readonly constraintComment?: string | undefined;
-  /** It has no entries: the table's rows are stored under its keys. */
+  /** True if the table's rows are stored under this index's keys, so that the index has no entries of its own. */
   readonly isClustered: boolean;
 };
 
@@ -62,14 +71,14 @@ export type RelationName = { readonly schema: string; readonly name: string };
 
 export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null";
 
-/** Both tables hold a copy. */
+/** A foreign key constraint. The definitions of the child table and of the parent table each hold a copy. */
 export type ForeignKey = Commented & {
   readonly name: string;
   readonly child: RelationName;
   readonly childColumns: readonly string[];
   readonly parent: RelationName;
   readonly parentColumns: readonly string[];
-  /** The name of the parent's unique index on these columns. */
+  /** The name of the parent table's unique index on `parentColumns`. */
   readonly index: string;
   readonly onDelete: ReferentialAction;
   readonly onUpdate: ReferentialAction;
@@ -77,27 +86,30 @@ export type ForeignKey = Commented & {
 
 export type TableDefinition = RelationName & {
   readonly kind: "table";
-  /** Also its OID. */
+  /** The table's id, which is also its Postgres OID. */
   readonly id: number;
-  /** The highest attribute number so far. */
+  /** The highest attribute number given to a column so far, including dropped columns. */
   readonly attributes: number;
   readonly columns: readonly ColumnDefinition[];
-  /** In the order of their creation, which is the order in which they are checked. */
+  /** The table's indexes in creation order, which is also the order in which uniqueness is checked. */
   readonly indexes: readonly IndexDefinition[];
   readonly checks: readonly Check[];
   readonly foreignKeys: readonly ForeignKey[];
   readonly referencedBy: readonly ForeignKey[];
-  /** Copies of the enumerations that its columns and expressions use, so that its lock covers them. */
+  /**
+   * Copies of the definitions of the enums that the table's columns and expressions use, so that the table lock also
+   * protects them.
+   */
   readonly enums?: readonly EnumDefinition[] | undefined;
   readonly comment?: string | undefined;
 };
 
 export type EnumDefinition = RelationName & {
   readonly kind: "enum";
-  /** Its OID, and that of its array type. */
+  /** `id` is the OID of the enum type, and `arrayId` is the OID of its array type. */
   readonly id: number;
   readonly arrayId: number;
-  /** In their order. Rows and indexes hold a label's `order`, which never changes. */
+  /** The enum's labels in sort order. Rows and indexes store a label's `order`, which never changes. */
   readonly labels: readonly { readonly label: string; readonly order: number }[];
   readonly comment?: string | undefined;
 };
@@ -105,14 +117,20 @@ export type EnumDefinition = RelationName & {
 /** A sequence that no column owns. */
 export type FreeSequence = { readonly kind: "sequence"; readonly table: null; readonly sequence: Sequence };
 
-/** They all share the names of a schema. The entry of an index or an owned sequence names its table. */
+/**
+ * A catalogue entry. All kinds share the namespace of a schema. The entry of an index, or of a sequence that a column
+ * owns, only names the table whose definition has the details.
+ */
 export type Definition =
   | TableDefinition
   | EnumDefinition
   | FreeSequence
   | { readonly kind: "index" | "sequence"; readonly table: string };
 
-/** Version 2 is written only where a reader of version 1 would go wrong. */
+/**
+ * The version bytes of stored definitions. Version 2 is written only for definitions that a reader of version 1 would
+ * misinterpret.
+ */
 const VERSIONS = ["\x01", "\x02"];
 
 export function encodeDefinition(definition: Definition): Bytes {
@@ -135,12 +153,15 @@ export function counterOf({ id, restart }: Sequence): number {
   return restart?.counter ?? id;
 }
 
-/** Whether the column's default is the next value of its own sequence, without being an identity. */
+/**
+ * True if the column is a serial column: its default is the next value of a sequence that it owns, and it is not an
+ * identity column.
+ */
 export function isSerial({ sequence, isSequenceUnused, identity }: ColumnDefinition): boolean {
   return sequence !== null && !isSequenceUnused && identity === null;
 }
 
-/** JSON without the positions of a parse tree, so that equal expressions have equal texts. */
+/** Serialises a parse tree as JSON without its source positions, so that equal expressions have equal texts. */
 export function textOfTree(tree: unknown): string {
   return JSON.stringify(tree, (field, value) => (/(location|list_start|list_end)$/.test(field) ? undefined : value));
 }

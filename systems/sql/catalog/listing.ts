@@ -1,4 +1,4 @@
-/** The tables, types, sequences and schemas in a statement's snapshot. It takes no locks. */
+/** Lists the tables, enum types, sequences and schemas in a statement's snapshot, without taking locks. */
 import { textOfBytes } from "../../kit/byte-string.ts";
 import type { Execution } from "../execution.ts";
 import { RELATIONS, SCHEMAS } from "../storage/keys.ts";

@@ -1,4 +1,7 @@
-/** The relations that a transaction has locked. A table lock is a lock on the key of the table's definition. */
+/**
+ * Tracks the relations that a transaction has locked. A table lock is a lock on the key that stores the table's
+ * definition.
+ */
 import type { Node, RangeVar } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { LockingTransaction, LockMode, Waiting } from "../../transactions/index.ts";
@@ -10,8 +13,8 @@ import { type Definition, encodeDefinition, type RelationName } from "./definiti
 import { enumIn, type Table } from "./table.ts";
 
 /**
- * They conflict like Postgres's ACCESS SHARE, ROW EXCLUSIVE, SHARE ROW EXCLUSIVE and ACCESS EXCLUSIVE. `freeze` keeps
- * out writers, but not readers.
+ * The key lock mode that implements each table lock. The four conflict like Postgres's ACCESS SHARE, ROW EXCLUSIVE,
+ * SHARE ROW EXCLUSIVE and ACCESS EXCLUSIVE. `freeze` blocks writers, but not readers.
  */
 export const TABLE_LOCKS = {
   read: "key-share",
@@ -41,7 +44,10 @@ export function missingRelation(relation: RangeVar): SqlError {
   return new SqlError("42P01", `relation "${name}" does not exist`, { position: relation.location ?? 0 });
 }
 
-/** The locks that a statement on these relations needs. The tables that it writes come first. */
+/**
+ * Returns the table locks that `statement` needs on the `relations` that it names. The tables that it writes come
+ * first.
+ */
 export function usesOf(statement: Node, relations: readonly RangeVar[]): TableUse[] {
   const written = targetsOf(statement);
   return [
@@ -50,7 +56,10 @@ export function usesOf(statement: Node, relations: readonly RangeVar[]): TableUs
   ];
 }
 
-/** Postgres allows writes only at the top level and in its WITH clause. */
+/**
+ * Returns the tables that `statement` writes. Postgres allows writes only at the top level of a statement and in its
+ * WITH clause.
+ */
 function targetsOf(statement: Node): RangeVar[] {
   if ("ExplainStmt" in statement) return targetsOf(statement.ExplainStmt.query!);
   if ("CopyStmt" in statement && !statement.CopyStmt.is_from)
@@ -69,9 +78,9 @@ export class OpenTables {
   readonly database: Database;
   readonly #transaction: LockingTransaction;
   readonly #held = new Map<Bytes, Held>();
-  /** Tables whose definition is newer than the transaction's snapshot. It outlasts `forget`. */
+  /** Keys of the tables whose definition is newer than the transaction's snapshot. `forget` does not clear this set. */
   #stale: Set<Bytes> | null = null;
-  /** The enumerations that the latest statement has read without a lock. */
+  /** The enum types that `readEnums` last read without a lock, by key. A null value means that no such enum exists. */
   #unlocked: Map<Bytes, SqlType | null> | null = null;
 
   constructor(database: Database, transaction: LockingTransaction) {
@@ -87,14 +96,17 @@ export class OpenTables {
     for (const { relation, mode } of uses) await this.lock(nameOf(relation), mode, waiting);
   }
 
-  /** Null, and no lock, if there is no such relation. It does not wait for one that is being created. */
+  /**
+   * Locks a relation and returns its definition. Returns null and holds no lock if the relation does not exist. It does
+   * not wait for a relation that another transaction is still creating.
+   */
   async lock(name: RelationName, mode: LockMode, waiting: Waiting): Promise<Definition | null> {
     const key = relationKey(name);
     if (!this.#holds(key, mode)) {
       const transaction = this.#transaction;
       let [locked] = await transaction.lock([key], mode, { signal: waiting.signal, wait: "skip" });
       if (!locked && (await this.peek(name, waiting.signal)) !== null) {
-        // Postgres has taken the transaction's snapshot before it waits for a table.
+        // Take the transaction's snapshot before waiting for the table lock, as Postgres does.
         if (transaction.isolation !== "read-committed") transaction.statement();
         [locked] = await transaction.lock([key], mode, waiting);
       }
@@ -107,7 +119,7 @@ export class OpenTables {
     return this.#held.get(key)!.relation.definition;
   }
 
-  /** The newest definition, without a lock. */
+  /** Reads the latest definition of a relation without locking it. Returns null if the relation does not exist. */
   async peek(name: RelationName, signal?: Waiting["signal"]): Promise<Definition | null> {
     const key = relationKey(name);
     const stored = await this.#transaction.latest(signal).get(key);
@@ -115,8 +127,8 @@ export class OpenTables {
   }
 
   /**
-   * Reads the newest versions of a query's enumerations, after its tables are open. It takes no lock: an enumeration
-   * cannot change while a table that uses it is open.
+   * Reads the latest definitions of the enum types that a query names. Call it after the query's tables are locked. It
+   * takes no lock, because an enum cannot change while a table that uses it is locked.
    */
   async readEnums(names: readonly RelationName[], signal?: Waiting["signal"]): Promise<void> {
     this.#unlocked = new Map();
@@ -128,7 +140,10 @@ export class OpenTables {
     }
   }
 
-  /** Null unless it is locked, used by an open table, or has been read for this statement. */
+  /**
+   * Returns the enum type `name` if it is locked, is used by a locked table, or was read by `readEnums`. Otherwise
+   * returns null.
+   */
   enumeration(name: RelationName): SqlType | null {
     const key = relationKey(name);
     let type = this.#held.get(key)?.relation.type ?? null;
@@ -136,7 +151,10 @@ export class OpenTables {
     return type ?? this.#unlocked?.get(key) ?? null;
   }
 
-  /** The entry of a sequence that is locked itself, or owned by an open table. */
+  /**
+   * Returns the catalogue entry of a sequence if the transaction has locked the sequence or the table that owns it.
+   * Otherwise returns null.
+   */
   entryOfSequence({ schema, name }: RelationName): Definition | null {
     for (const { relation } of this.#held.values()) {
       const { table } = relation;
@@ -147,7 +165,7 @@ export class OpenTables {
     return definition?.kind === "sequence" ? definition : null;
   }
 
-  /** Null unless it is an open table. */
+  /** Returns the table that `relation` names, or null if it is not a table that this transaction has locked. */
   find(relation: RangeVar): Table | null {
     return this.named(nameOf(relation));
   }
@@ -166,7 +184,10 @@ export class OpenTables {
     throw kind === "index" ? new SqlError("42809", `"${relation.relname}" is an index`) : missingRelation(relation);
   }
 
-  /** Writes or removes a definition. The caller has locked its key. */
+  /**
+   * Writes a relation's definition, or deletes it if `definition` is null. The caller must have locked the definition's
+   * key.
+   */
   define(name: RelationName, definition: Definition | null): void {
     const key = relationKey(name);
     if (definition === null) {
@@ -179,7 +200,10 @@ export class OpenTables {
     this.#hold(key, this.#held.get(key)?.mode ?? TABLE_LOCKS.exclusive, stored, true);
   }
 
-  /** After a rollback to a savepoint, which may have released locks and undone definitions. */
+  /**
+   * Clears the record of held locks. Called after a rollback to a savepoint, which may have released locks and undone
+   * definitions.
+   */
   forget(): void {
     this.#held.clear();
   }
@@ -190,7 +214,8 @@ export class OpenTables {
   }
 
   #hold(key: Bytes, mode: LockMode, stored: Bytes, isNew: boolean): void {
-    // Under read committed, the next statement's snapshot is newer than the definition.
+    // A definition newer than the transaction's snapshot marks the table as stale. Read committed is exempt, because
+    // its next statement takes a newer snapshot.
     if (isNew && this.#transaction.isolation !== "read-committed") (this.#stale ??= new Set()).add(key);
     this.#held.set(key, { mode, relation: this.database.relationOf(key, stored), isStale: !!this.#stale?.has(key) });
   }

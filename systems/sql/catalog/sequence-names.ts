@@ -1,4 +1,6 @@
-/** How expressions name sequences: `nextval('public.orders_id_seq'::regclass)`. */
+/**
+ * Parses and builds the sequence names that occur in expressions such as `nextval('public.orders_id_seq'::regclass)`.
+ */
 import type { A_Const, FuncCall, Node } from "libpg-query";
 import { SqlError } from "../errors.ts";
 import { namesOf } from "../syntax.ts";
@@ -13,7 +15,10 @@ export function parseName(text: string): RelationName {
   return { schema: unquoted(schema), name: unquoted(name) };
 }
 
-/** The text with which a call of a sequence function names its sequence. Null for any other node. */
+/**
+ * Returns the string literal that names the sequence in a call of nextval, currval or setval. Returns null for any
+ * other node.
+ */
 export function sequenceLiteralOf(node: object): A_Const | null {
   const { funcname, args } = node as FuncCall;
   if (args === undefined || !/^(pg_catalog\.)?(next|curr|set)val$/.test(namesOf(funcname).join("."))) return null;

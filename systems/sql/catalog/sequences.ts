@@ -1,4 +1,7 @@
-/** Finds and changes sequences by name. An owned sequence is part of its table's definition, and has that table's lock. */
+/**
+ * Finds, locks and updates sequences by name. A sequence that a column owns is stored in its table's definition, and is
+ * protected by that table's lock.
+ */
 import type { LockMode } from "../../transactions/index.ts";
 import { SqlError } from "../errors.ts";
 import type { Execution } from "../execution.ts";
@@ -27,7 +30,10 @@ export function freeSequence(schema: string, sequence: Sequence): Located {
   return { schema, name: sequence.name, sequence, typeOid: sequence.typeOid!, owner: null };
 }
 
-/** Null if there is no such relation. The sequence may change its owner during the wait. */
+/**
+ * Locks the definition that stores the sequence `of`, and returns the sequence, or null if it does not exist. It loops
+ * because the sequence's owner may change while it waits for the lock.
+ */
 export async function lockSequence(execution: Execution, of: RelationName, mode: LockMode): Promise<Located | null> {
   const { tables, waiting } = execution;
   const { schema, name } = of;
@@ -50,20 +56,29 @@ export async function requireSequence(execution: Execution, of: RelationName, mo
   throw new SqlError("42P01", `relation "${of.schema === "public" ? "" : `${of.schema}.`}${of.name}" does not exist`);
 }
 
-/** No value beyond it has been drawn on any front end. */
+/**
+ * Returns the sequence's current position, from its latest stored counter. No front end has handed out a value beyond
+ * that position.
+ */
 export async function stateOf({ transaction, tables }: Execution, sequence: Sequence): Promise<SequenceState> {
   const reserved = await transaction.latest().get(counterKey(counterOf(sequence)));
   return tables.database.stateOf(sequence, Number(reserved ?? 0));
 }
 
-/** The sequence gets a new counter, which ends the use of the blocks that front ends have reserved. */
+/**
+ * Returns a copy of the sequence that continues from `state`, and deletes the old counter. The copy has a new counter,
+ * so front ends stop using the blocks of values that they reserved earlier.
+ */
 export async function restarted(execution: Execution, sequence: Sequence, state: SequenceState): Promise<Sequence> {
   execution.transaction.delete(counterKey(counterOf(sequence)));
   const counter = await execution.tables.database.newId();
   return { ...sequence, restart: { counter, value: `${state.value}`, isCalled: state.isCalled } };
 }
 
-/** Replaces a locked sequence in the definition that holds it. */
+/**
+ * Writes the new version of a locked sequence into the definition that stores it: its own, or that of the table that
+ * owns it.
+ */
 export function storeSequence({ tables }: Execution, { schema, name, owner }: Located, sequence: Sequence): void {
   if (owner === null) {
     tables.define({ schema, name: sequence.name }, { kind: "sequence", table: null, sequence });

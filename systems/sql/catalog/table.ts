@@ -14,23 +14,31 @@ import {
 export type Column = ColumnDefinition & { readonly type: SqlType };
 
 export type Index = IndexDefinition & {
-  /** For each key, its position in a row, or -1 for an expression. */
+  /** For each index key, the position of its column in a table row, or -1 if the key is an expression. */
   readonly columns: readonly number[];
-  /** Of its entries, or of the rows if it is clustered. */
+  /**
+   * The key prefix of the index's entries in the store. For a clustered index, it is the prefix of the table's rows.
+   */
   readonly prefix: Bytes;
 };
 
 export type Table = Omit<TableDefinition, "columns" | "indexes"> & {
   readonly definition: TableDefinition;
-  /** Of the keys of its rows. */
+  /** The key prefix of the table's rows in the store. */
   readonly prefix: Bytes;
   readonly columns: readonly Column[];
-  /** Of its `enums`. */
+  /** The SQL types of the enums in the table's `enums`. */
   readonly types?: readonly SqlType[];
   readonly indexes: readonly Index[];
-  /** The indexes without expressions that the transaction's snapshot can use. All ascend, with nulls last. */
+  /**
+   * The indexes that a scan may read: those that have no expression keys and are valid in the transaction's snapshot.
+   * All are in ascending order, with nulls last.
+   */
   readonly readableIndexes: readonly Index[];
-  /** The columns that a foreign key could refer to. Changing one takes the strongest row lock. */
+  /**
+   * Positions of the columns that a foreign key could refer to. An update that changes such a column takes the
+   * strongest row lock.
+   */
   readonly keyColumns: readonly number[];
 };
 
@@ -60,7 +68,7 @@ export function enumIn({ types = [] }: Table, name: RelationName): SqlType | nul
   return types.find(({ enumeration }) => isSameRelation(enumeration!, name)) ?? null;
 }
 
-/** -1 if the table has no such column. */
+/** Returns the position of the column `name` in the table's rows, or -1 if there is no such column. */
 export function positionOf(table: Pick<TableDefinition, "columns">, name: string | Node): number {
   return table.columns.findIndex((column) => column.name === name);
 }
@@ -69,7 +77,10 @@ export function isCandidateKey({ isUnique, predicate, keys }: IndexDefinition): 
   return isUnique && predicate === null && keys.every((key) => typeof key === "string");
 }
 
-/** Whether an update has changed one of these key columns. As in Postgres, 1.0 and 1.00 are different keys here. */
+/**
+ * True if the rows `a` and `b`, before and after an update, differ in one of the key `columns`. Values are compared by
+ * representation, so 1.0 and 1.00 differ, as in Postgres.
+ */
 export function rewritesKey(
   table: Table,
   columns: readonly number[],
@@ -84,7 +95,7 @@ export function rewritesKey(
   });
 }
 
-/** Whether two rows differ in one of these columns. Nulls equal each other. */
+/** True if the rows `a` and `b` differ in one of `columns`, by each type's comparison. Two nulls count as equal. */
 export function differIn(table: Table, columns: readonly number[], a: readonly Value[], b: readonly Value[]): boolean {
   return columns.some((at) => {
     const x = a[at]!;

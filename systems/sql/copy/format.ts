@@ -1,4 +1,4 @@
-/** The options of COPY, and how it writes a row as text or CSV. */
+/** Parses the options of COPY, and formats rows as text or CSV for COPY TO. */
 import type { CopyStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { isOptionOn, namesOf, optionsOf, textOfOption } from "../syntax.ts";
@@ -6,22 +6,28 @@ import { isOptionOn, namesOf, optionsOf, textOfOption } from "../syntax.ts";
 export type CopyFormat = {
   readonly isCsv: boolean;
   readonly hasHeader: boolean;
-  /** The next three are ASCII characters. */
+  /** `delimiter`, `quote` and `escape` are each a single ASCII character. */
   readonly delimiter: string;
   readonly quote: string;
   readonly escape: string;
   readonly nullText: string;
-  /** These say for each column whether the option names it. */
+  /**
+   * One flag per copied column: true if the option FORCE_QUOTE lists the column. The next two fields are the same for
+   * FORCE_NOT_NULL and FORCE_NULL.
+   */
   readonly forceQuote: readonly boolean[];
   readonly forceNotNull: readonly boolean[];
   readonly forceNull: readonly boolean[];
 };
 
-/** The letters that follow a backslash in the text format. */
+/** The backslash escapes of COPY's text format: maps the letter after the backslash to its control character. */
 export const CONTROLS: { readonly [letter: string]: string } = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" };
 const CSV_OPTIONS = "quote escape force_quote force_not_null force_null";
 
-/** FREEZE only saves Postgres later work. */
+/**
+ * Parses and validates the options of a COPY statement. FREEZE is accepted and has no effect, because in Postgres it is
+ * only an optimisation.
+ */
 export function formatOf(node: CopyStmt, columns: readonly string[]): CopyFormat {
   const options = optionsOf(
     "COPY option",
@@ -72,7 +78,7 @@ export function formatOf(node: CopyStmt, columns: readonly string[]): CopyFormat
   };
 }
 
-/** The function returns a line with its end. */
+/** Returns a function that formats one row's fields as a line of COPY output, including the final newline. */
 export function lineWriter(format: CopyFormat): (fields: readonly (string | null)[]) => string {
   const { isCsv, delimiter, quote, nullText, forceQuote } = format;
   const anyOf = (characters: string) => new RegExp(`[${characters.replace(/[\\\]^-]/g, "\\$&")}]`, "g");

@@ -1,4 +1,4 @@
-/** COPY FROM STDIN and COPY TO STDOUT. Both stream, a batch of rows at a time. */
+/** Plans COPY FROM STDIN and COPY TO STDOUT. Both stream their rows in batches. */
 import type { CopyStmt, Node } from "libpg-query";
 import { type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
 import { positionOf, type Table } from "../catalog/table.ts";
@@ -16,7 +16,10 @@ import { formatOf, lineWriter } from "./format.ts";
 import { CopyReader, malformedCopy } from "./reader.ts";
 
 const BATCH_SIZE = 256;
-/** A batch of long lines is written earlier. */
+/**
+ * COPY FROM writes a batch once its input lines total this many bytes, even if the batch has fewer than BATCH_SIZE
+ * rows.
+ */
 const BATCH_BYTES = 1 << 20;
 
 export function checkCopy(node: CopyStmt): void {
@@ -35,7 +38,7 @@ function positionsOf({ attlist }: CopyStmt, table: Table): number[] {
   });
 }
 
-/** The query whose rows COPY TO writes. */
+/** Returns the query whose rows COPY TO outputs. For a table, that is a SELECT of the listed columns. */
 export function queryOf(node: CopyStmt, { binder }: Scope): Node {
   if (node.query !== undefined) return node.query;
   const table = binder.catalog.table(node.relation!);
@@ -104,7 +107,7 @@ export function planCopyIn(node: CopyStmt, scope: Scope): Statement {
     const reader = new CopyReader(format);
     const frame = frameOf(execution);
     let [rows, bytes, read]: [Row[], number, number] = [[], 0, 0];
-    /** The line that an error belongs to. */
+    /** The number of the input line being processed, for error messages. */
     let line = 1;
     const flush = async (): Promise<void> => {
       const insert = await writer.claimAhead(rows);

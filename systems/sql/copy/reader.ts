@@ -1,10 +1,13 @@
-/** Reads the text or CSV of COPY FROM, however the client divides it. Lines stay bytes until their fields are split. */
+/**
+ * Parses the text or CSV input of COPY FROM, which may arrive in chunks of any size. A line is decoded from UTF-8 only
+ * after it is split into fields.
+ */
 import { arrayOfBytes, type Bytes, bytesOfText } from "../../kit/byte-string.ts";
 import { LimitError, SqlError } from "../errors.ts";
 import { textOfWire } from "../types/index.ts";
 import { CONTROLS, type CopyFormat } from "./format.ts";
 
-/** Enough for the largest row with every byte escaped. */
+/** Maximum length of an input line of COPY. It is enough for the largest row with every byte escaped. */
 const LINE_BYTES_MAX = 4 << 20;
 
 export function malformedCopy(message: string): SqlError {
@@ -14,14 +17,14 @@ export function malformedCopy(message: string): SqlError {
 export class CopyReader {
   readonly #format: CopyFormat;
   readonly #null: Bytes;
-  /** The start of the current line. */
+  /** The bytes of the current, incomplete line that arrived in earlier chunks. */
   #pending: Bytes = "";
-  /** As in Postgres, the first line decides how all lines end. */
+  /** The line ending of the input, or null until it is known. As in Postgres, all lines must end like the first. */
   #ending: "\n" | "\r" | "\r\n" | null = null;
   #isAfterReturn = false;
   #isEscaped = false;
   #isQuoted = false;
-  /** The line `\.` has been read, after which everything is ignored. */
+  /** True once the end-of-data line `\.` has been read. Later input is ignored. */
   #isDone = false;
 
   constructor(format: CopyFormat) {
@@ -29,7 +32,7 @@ export class CopyReader {
     this.#null = bytesOfText(format.nullText);
   }
 
-  /** The lines that this chunk completes. Null stands for the end of the data. */
+  /** Consumes a chunk of input, and yields the lines that it completes. A null `chunk` marks the end of the input. */
   *lines(chunk: Bytes | null): Iterable<Bytes> {
     if (chunk === null) {
       if (this.#isDone) return;

@@ -1,4 +1,4 @@
-/** ALTER TABLE. */
+/** Implements ALTER TABLE. */
 import type { AlterTableCmd, AlterTableStmt, ColumnDef, Constraint } from "libpg-query";
 import { hasConstraint, isSerial } from "../catalog/definition.ts";
 import { nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -13,16 +13,22 @@ import { columnAt, columnsIn } from "./names.ts";
 import { changeTypes } from "./retype.ts";
 import { addOwnSequence, readIdentity, setDefault } from "./sequences.ts";
 
-/** It adds to `constraints` those that are to be created at the end. */
+/**
+ * Applies one subcommand of ALTER TABLE. It appends new constraints to `constraints`, and they are created after all
+ * subcommands.
+ */
 type Action = (editor: Editor, table: Table, command: AlterTableCmd, constraints: Constraint[]) => Promise<void> | void;
 
-/** In the order in which Postgres applies them, whatever their order in the statement. */
+/**
+ * The subcommands of ALTER TABLE, in the order in which Postgres applies them, regardless of their order in the
+ * statement.
+ */
 const ACTIONS: ReadonlyMap<string, Action | null> = new Map<string, Action | null>([
   ["AT_DropConstraint", dropConstraint],
   ["AT_DropNotNull", dropNotNull],
   ["drop default", changeDefault],
   ["AT_DropColumn", dropNamedColumn],
-  // These are applied together.
+  // No action of its own: `changeTypes` applies all type changes of a statement together.
   ["AT_AlterColumnType", null],
   ["AT_AddColumn", addNewColumn],
   [

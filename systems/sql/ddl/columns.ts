@@ -1,4 +1,4 @@
-/** Reads column definitions, and adds columns to a table. */
+/** Parses column definitions, and adds columns to a table. */
 import type { ColumnDef, Constraint, Node, TypeName } from "libpg-query";
 import type { ColumnDefinition, EnumDefinition, RelationName } from "../catalog/definition.ts";
 import { positionOf, type Table } from "../catalog/table.ts";
@@ -14,10 +14,10 @@ import type { Editor } from "./editor.ts";
 import { addOwnSequence, type NewSequence, readIdentity, setDefault } from "./sequences.ts";
 
 export type NewColumn = Omit<ColumnDefinition, "attribute" | "sequence" | "missing"> & {
-  /** Null unless it is a serial or identity column. */
+  /** The options of the sequence to create for a serial or identity column. Null for other columns. */
   readonly sequence: NewSequence | null;
   readonly enums: readonly EnumDefinition[];
-  /** Its keys, checks and references, in the form of table constraints. */
+  /** The column's PRIMARY KEY, UNIQUE, CHECK and REFERENCES clauses, converted to table constraints. */
   readonly constraints: readonly Constraint[];
 };
 
@@ -30,11 +30,17 @@ const SERIALS: ReadonlyMap<string, SqlType> = new Map([
   ["serial8", TYPES.int8],
 ]);
 const SYSTEM_COLUMNS: readonly string[] = ["ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"];
-/** The last two say what holds anyway. */
+/**
+ * The kinds of column constraint that do not become table constraints. The last two, NOT DEFERRABLE and INITIALLY
+ * IMMEDIATE, only state the default.
+ */
 const OWN_CONSTRAINTS = ["NULL", "NOTNULL", "DEFAULT", "IDENTITY", "ATTR_NOT_DEFERRABLE", "ATTR_IMMEDIATE"];
 const COLUMNS_MAX = 1_600;
 
-/** With the enumeration that it needs, if any. */
+/**
+ * Resolves a column's declared type. `enums` holds the definition of the enum that the type uses, and is otherwise
+ * empty.
+ */
 export function readType(
   editor: Editor,
   column: string,
@@ -96,7 +102,9 @@ export function readColumn(editor: Editor, node: ColumnDef, table: string): NewC
   };
 }
 
-/** Adds the column without its `constraints`, and without regard to existing rows. */
+/**
+ * Adds a column to the table's definition. It neither creates the column's `constraints` nor fills in existing rows.
+ */
 export async function addColumn(editor: Editor, of: RelationName, wanted: NewColumn): Promise<Table> {
   const { constraints: _, enums, ...column } = wanted;
   const { attributes } = editor.table(of);
@@ -114,7 +122,10 @@ export async function addColumn(editor: Editor, of: RelationName, wanted: NewCol
   return editor.table(of);
 }
 
-/** Gives the existing rows their value in a new column. They are rewritten only if each needs its own. */
+/**
+ * Gives the table's existing rows a value for the new column `name`. Rows are rewritten only if the default is
+ * volatile. Otherwise the value is stored once, in the column's definition.
+ */
 export async function fillColumn(editor: Editor, table: Table, name: string): Promise<void> {
   const { execution } = editor;
   const position = positionOf(table, name);

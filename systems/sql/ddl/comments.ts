@@ -1,4 +1,4 @@
-/** COMMENT ON. A comment is part of its object's definition. */
+/** Implements COMMENT ON. A comment is stored in the definition of the object that it describes. */
 import type { CommentStmt } from "libpg-query";
 import { hasConstraint } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";

@@ -1,4 +1,4 @@
-/** Adds constraints to a table, and tests the rows that it has. */
+/** Adds constraints to a table, and verifies them against the table's existing rows. */
 import type { Constraint, Node } from "libpg-query";
 import { type ForeignKey, hasConstraint, type ReferentialAction, type RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -42,8 +42,8 @@ const ACTIONS: { readonly [code: string]: ReferentialAction } = {
 };
 
 /**
- * Adds them in Postgres's order, which decides their names and the order of their tests. The rows of a new table are
- * stored by its primary key.
+ * Adds `constraints` to a table in the order that Postgres uses, which determines their generated names and the order
+ * in which they are checked. If `isNewTable`, the primary key becomes the clustered index.
  */
 export async function addConstraints(
   editor: Editor,
@@ -69,7 +69,10 @@ export async function addConstraints(
   for (const node of ofType("CONSTR_FOREIGN")) await addForeignKey(editor, editor.table(table), node);
 }
 
-/** A unique constraint on the same columns as an earlier key only gives it its name. */
+/**
+ * Drops each unique constraint that has the same columns as an earlier key. The earlier key takes the dropped
+ * constraint's name if it has none.
+ */
 function withoutRepeats(keys: readonly Constraint[]): Constraint[] {
   const kept: Constraint[] = [];
   for (const key of keys) {
@@ -161,7 +164,10 @@ async function addForeignKey(editor: Editor, child: Table, node: Constraint): Pr
   editor.change(parent, ({ referencedBy }) => ({ referencedBy: [...referencedBy, key] }));
 }
 
-/** Both tables are locked. */
+/**
+ * Throws if an existing child row has no parent row, or if the column types of `key` are incompatible. The caller must
+ * have locked both tables.
+ */
 export async function verifyForeignKey(editor: Editor, key: ForeignKey): Promise<void> {
   const { name, childColumns, parentColumns } = key;
   const child = editor.table(key.child);
@@ -205,7 +211,10 @@ function referencedKey(parent: Table, names: string[] | undefined): Pick<Foreign
   );
 }
 
-/** Types that an equality operator takes without a conversion have the same key form. */
+/**
+ * Throws unless the child and parent columns of the foreign key `name` encode their values as the same key bytes. That
+ * holds for types that `=` compares without a conversion.
+ */
 function requireSameKeys(name: string, child: Column, parent: Column): void {
   const types = [child.type, parent.type] as const;
   const [from, to] = types.map(({ displayName }) => displayName);

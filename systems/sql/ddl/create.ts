@@ -1,4 +1,4 @@
-/** CREATE TABLE and CREATE SCHEMA. */
+/** Implements CREATE TABLE and CREATE SCHEMA. */
 import type { Constraint, CreateSchemaStmt, CreateStmt, Node } from "libpg-query";
 import { isSystemName, nameOf } from "../catalog/open-tables.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -41,7 +41,10 @@ export async function createTable(node: CreateStmt, editor: Editor): Promise<voi
   await addConstraints(editor, name, constraints, true);
 }
 
-/** The fill factor says how full a page may be, and the store has no pages. */
+/**
+ * Validates a table's storage parameters. Only `fillfactor` is accepted, and it has no effect because the store has no
+ * pages.
+ */
 function checkStorage(nodes: readonly Node[]): void {
   for (const [name, value] of optionsOf("storage parameter", nodes, "fillfactor")) {
     const text = textOfOption(value);

@@ -1,4 +1,4 @@
-/** DROP of tables, indexes and sequences, TRUNCATE, and the removal of a table's parts. */
+/** Implements DROP TABLE, DROP INDEX, DROP SEQUENCE and TRUNCATE, and drops a table's columns and foreign keys. */
 import type { DropStmt, RangeVar, TruncateStmt } from "libpg-query";
 import { counterOf, type ForeignKey, isSameRelation, isSerial, type RelationName } from "../catalog/definition.ts";
 import { isSystemName, TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -49,7 +49,10 @@ async function reportMissing(editor: Editor, kind: string, name: RelationName, i
   throw new SqlError(kind === "index" ? "42704" : "42P01", `${kind} "${name.name}" does not exist`);
 }
 
-/** The index may be dropped, or created again on another table, during the wait. */
+/**
+ * Exclusively locks and returns the table of the named index, or returns null if the index does not exist. It loops
+ * because the index may be dropped, or recreated on another table, while it waits for the lock.
+ */
 export async function lockTableOfIndex(editor: Editor, { schema, name }: RelationName): Promise<Table | null> {
   for (; ; await editor.execution.checkpoint()) {
     const definition = await editor.execution.tables.peek({ schema, name });
@@ -98,7 +101,10 @@ async function dropNamedSequence(editor: Editor, name: RelationName, node: DropS
   editor.changeColumn(owner.table, position, { sequence: null, isSequenceUnused: undefined });
 }
 
-/** Its values stay in the stored rows until they are next written. */
+/**
+ * Drops a column, with the indexes, constraints and sequence that depend on it. The column's values stay in each stored
+ * row until the row is next written.
+ */
 export async function dropColumn(editor: Editor, table: Table, name: string, isCascade: boolean): Promise<void> {
   const dropped = table.columns[columnAt(table, name)]!;
   const what = `column ${name} of table ${table.name}`;
@@ -116,7 +122,10 @@ export async function dropColumn(editor: Editor, table: Table, name: string, isC
   }));
 }
 
-/** `what` is the object that the statement drops. The rows of a clustered index keep their keys. */
+/**
+ * Drops an index. `what` names the object that the statement drops, for error messages. If the index is clustered, the
+ * table's rows keep their keys.
+ */
 export async function dropIndex(
   editor: Editor,
   of: RelationName,
@@ -147,7 +156,8 @@ async function dropDependents(
 export async function dropForeignKey(editor: Editor, { name, child, parent }: ForeignKey): Promise<void> {
   const isOther = (key: ForeignKey) => key.name !== name || !isSameRelation(key.child, child);
   for (const end of [child, parent]) {
-    // While this waits for one end, it holds the other, so neither can be dropped.
+    // While waiting for one table of the foreign key, the transaction holds the lock of the other table, so neither can
+    // be dropped.
     await editor.lock(end, TABLE_LOCKS.exclusive);
     editor.change(end, (table) => ({
       foreignKeys: table.foreignKeys.filter(isOther),
@@ -156,7 +166,10 @@ export async function dropForeignKey(editor: Editor, { name, child, parent }: Fo
   }
 }
 
-/** Gives the table new ids, so that it is empty. Older snapshots see it empty too, as in Postgres. */
+/**
+ * Gives the table and its indexes new ids, and thus new, empty key ranges. Transactions with older snapshots see the
+ * table as empty too, as in Postgres.
+ */
 export async function renumber(editor: Editor, table: Table): Promise<Table> {
   const id = await editor.newId();
   const indexes = await Promise.all(

@@ -1,4 +1,7 @@
-/** What all DDL statements do: lock tables, reserve names, store definitions, and read or erase the newest rows. */
+/**
+ * The operations that DDL statements share: locking tables, reserving names, storing definitions, and reading or
+ * erasing the latest rows.
+ */
 import type { RangeVar } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { LockMode } from "../../transactions/index.ts";
@@ -24,12 +27,18 @@ import { nodesOf } from "../syntax.ts";
 import { enumNameOf, type SqlType } from "../types/index.ts";
 import { nameOfParts } from "./names.ts";
 
-/** What Postgres reports when another transaction has just created an object of the same name. */
+/**
+ * Returns the error that Postgres reports when a concurrent transaction has just created an object of the same name: a
+ * unique violation of the catalogue index `constraint`.
+ */
 export function lostRace(constraint: string): SqlError {
   return new SqlError("23505", `duplicate key value violates unique constraint "${constraint}"`, { constraint });
 }
 
-/** Postgres has one catalogue for relations and one for types. Tables are in both. */
+/**
+ * Returns the error for creating an object of the kind `wanted` under a name that an object of the kind `holder` has.
+ * Postgres has separate namespaces for relations and types, and a table is in both.
+ */
 function nameTaken(name: string, holder: Definition["kind"], wanted: Definition["kind"]): SqlError {
   if (holder !== "enum" && wanted !== "enum") return new SqlError("42P07", `relation "${name}" already exists`);
   if (holder === "sequence" || holder === "index" || wanted === "index")
@@ -46,7 +55,7 @@ export class Editor {
     this.#catalog = catalog;
   }
 
-  /** For expressions that have no parameters. */
+  /** Returns a new scope for binding expressions that have no query parameters, such as defaults and checks. */
   scope(): Scope {
     return rootScope(this.#catalog);
   }
@@ -55,7 +64,10 @@ export class Editor {
     return bindTable(table, this.scope());
   }
 
-  /** Keeps the enumerations that a statement names from changing, so that its table can take copies of them. */
+  /**
+   * Takes a read lock on each enum type that `statement` names, so that the type cannot change while it is copied into
+   * a table's definition.
+   */
   async lockEnums(statement: object): Promise<void> {
     const { tables, waiting } = this.execution;
     await tables.readEnums([]);
@@ -73,7 +85,10 @@ export class Editor {
     if (!(await this.hasSchema(schema))) throw new SqlError("3F000", `schema "${schema}" does not exist`);
   }
 
-  /** Null if there is no such relation. */
+  /**
+   * Locks and returns the table `name`. Returns null if there is no such relation, and throws if it is an index or a
+   * sequence.
+   */
   async lock(name: RelationName, mode: LockMode): Promise<Table | null> {
     const definition = await this.execution.tables.lock(name, mode, this.execution.waiting);
     if (definition === null || definition.kind === "enum") return null;
@@ -94,24 +109,30 @@ export class Editor {
     return this.require(parts.length === 1 ? { relname } : { schemaname: parts[0]!, relname }, mode);
   }
 
-  /** Locks all tables that use an enumeration or a sequence. The caller's lock on that keeps out new users. */
+  /**
+   * Exclusively locks and returns all tables that satisfy `isUser`, that is, the tables that use some enum or sequence.
+   * The caller's lock on that enum or sequence prevents more tables from starting to use it.
+   */
   async lockUsers(isUser: (table: Table) => boolean): Promise<Table[]> {
     const { execution } = this;
     for (; ; await execution.checkpoint()) {
       const found = (await listTables({ ...execution, reader: execution.transaction.latest() })).filter(isUser);
       for (const table of found) await execution.tables.lock(table, TABLE_LOCKS.exclusive, execution.waiting);
-      // One may have been renamed during the wait.
+      // List the tables again if any was renamed while this transaction waited for the locks.
       if (found.every((table) => execution.tables.named(table)?.id === table.id))
         return found.map((table) => this.table(table)).filter(isUser);
     }
   }
 
-  /** The present state of a locked table. */
+  /** Returns a table that this transaction has locked, including the changes that it has made so far. */
   table(name: RelationName): Table {
     return this.execution.tables.named(name)!;
   }
 
-  /** `enums` are enumerations that the table's columns may use from now on. It keeps the copies that it needs. */
+  /**
+   * Applies `changes` to a locked table's definition, and returns the new table. `enums` are further or updated enum
+   * types that its columns may use. The definition keeps a copy of each enum that it uses.
+   */
   change(
     name: RelationName,
     changes: (definition: TableDefinition) => Partial<TableDefinition>,
@@ -140,14 +161,17 @@ export class Editor {
     return (await this.execution.tables.peek(name)) !== null;
   }
 
-  /** Whether IF NOT EXISTS applies. */
+  /** Implements IF NOT EXISTS: if the relation `name` exists, sends a notice and returns true. */
   async skips(name: RelationName): Promise<boolean> {
     if (((await this.execution.tables.peek(name))?.kind ?? "enum") === "enum") return false;
     this.execution.notice("42P07", `relation "${name.name}" already exists, skipping`);
     return true;
   }
 
-  /** Waits for another transaction that is creating the same name. */
+  /**
+   * Stores a definition under a new name, and throws if the name is taken. If another transaction is creating the same
+   * name, it first waits for that transaction.
+   */
   async create(name: RelationName, definition: Definition): Promise<void> {
     const { transaction, tables, waiting } = this.execution;
     if (isSystemName({ ...name, name: "" })) throw new UnsupportedError("objects in system schemas");
@@ -166,7 +190,10 @@ export class Editor {
     return this.execution.tables.database.newId();
   }
 
-  /** All committed rows and the transaction's own, whatever its snapshot. The table's lock keeps out other writers. */
+  /**
+   * Yields all committed rows of a table and the transaction's own, regardless of the transaction's snapshot. The
+   * caller's table lock excludes other writers.
+   */
   async *rows(table: Table): AsyncIterable<StoredRow[]> {
     await this.execution.checkpoint();
     yield* scanTable(this.execution, table, null, this.execution.transaction.latest());

@@ -1,4 +1,7 @@
-/** CREATE, ALTER and DROP TYPE. A change locks the tables that use the enumeration, and replaces their copies. */
+/**
+ * Implements CREATE, ALTER and DROP TYPE for enums. A change locks the tables that use the enum, and replaces the
+ * copies in their definitions.
+ */
 import type { AlterEnumStmt, CreateEnumStmt, DropStmt, Node, TypeName } from "libpg-query";
 import { utf8Length } from "../../kit/text.ts";
 import { type EnumDefinition, isSameRelation, type RelationName } from "../catalog/definition.ts";
@@ -27,7 +30,7 @@ export async function createEnum(node: CreateEnumStmt, editor: Editor): Promise<
   if (new Set(namesOf(node.vals)).size < labels.length) throw lostRace("pg_enum_typid_label_index");
 }
 
-/** Null if there is no such type. */
+/** Exclusively locks the enum type named by `parts`, and returns its definition, or null if there is no such type. */
 async function lockEnum(editor: Editor, parts: readonly string[]): Promise<EnumDefinition | null> {
   const { tables, waiting } = editor.execution;
   if (parts.length === 1 && typeByName(parts[0]!) !== null) throw new UnsupportedError(`changing the type ${parts[0]}`);
@@ -80,7 +83,10 @@ export async function alterEnum(node: AlterEnumStmt, editor: Editor): Promise<vo
   }
 }
 
-/** Halves are exact, so every front end computes the same order. */
+/**
+ * Returns the sort order for a new enum label at position `at`: the midpoint of its neighbours' orders, or 1 beyond the
+ * first or last. Halving is exact in floating point, so every front end computes the same value.
+ */
 function orderAt({ labels }: EnumDefinition, at: number): number {
   const low = labels[at - 1]?.order;
   const high = labels[at]?.order;
@@ -90,7 +96,10 @@ function orderAt({ labels }: EnumDefinition, at: number): number {
   throw new LimitError("too many labels have been added at this place of the enumeration");
 }
 
-/** Stored expressions hold labels as text. Only in a default that is a literal is it plain which text is a label. */
+/**
+ * Renames an enum label in a table's column defaults. Stored expressions hold labels as plain text, which can be
+ * recognised as a label only in a default that is a literal. Throws if another expression uses the old label.
+ */
 function relabel(editor: Editor, of: Table, { id }: EnumDefinition, old: string, label: string): void {
   const replaced = (node: Node): Node => {
     if ("TypeCast" in node) return { TypeCast: { ...node.TypeCast, arg: replaced(node.TypeCast.arg!) } };

@@ -1,4 +1,4 @@
-/** Statements that change the catalogue. They are transactional, and take their own table locks. */
+/** Dispatches DDL statements, which change the catalogue. They are transactional, and take their own table locks. */
 import type { Node } from "libpg-query";
 import type { Execution } from "../execution.ts";
 import type { Catalog } from "../expressions/scope.ts";
@@ -51,7 +51,7 @@ function commandOf(node: Node): Command | null {
     : null;
 }
 
-/** The command tag, or null for a statement that `runDdl` does not handle. */
+/** Returns the command tag of a DDL statement, or null for a statement that `runDdl` does not handle. */
 export function ddlTagOf(statement: Node): string | null {
   return commandOf(statement)?.[0] ?? null;
 }

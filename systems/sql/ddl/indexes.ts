@@ -1,4 +1,4 @@
-/** Creates and builds indexes, also those of primary keys and unique constraints. */
+/** Creates and builds indexes, including those of primary keys and unique constraints. */
 import type { IndexElem, IndexStmt, Node } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { hasConstraint, type IndexDefinition, type RelationName } from "../catalog/definition.ts";

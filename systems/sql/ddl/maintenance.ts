@@ -1,4 +1,7 @@
-/** Statements whose work is already done here. They check their arguments, so that dumps and tools can send them. */
+/**
+ * VACUUM, ANALYZE and OWNER TO, which have no effect in this database. They only validate their arguments, and are
+ * accepted so that dumps and tools can send them.
+ */
 import type { AlterOwnerStmt, AlterTableStmt, RoleSpec, VacuumRelation, VacuumStmt } from "libpg-query";
 import { missingRelation, nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { UnsupportedError } from "../errors.ts";
@@ -7,7 +10,10 @@ import type { Editor } from "./editor.ts";
 import { requireEnum } from "./enums.ts";
 import { columnAt, partsOf } from "./names.ts";
 
-/** The store removes old versions by itself, and the planner has no statistics. */
+/**
+ * Validates the arguments of VACUUM or ANALYZE, and does nothing else: the store removes old versions by itself, and
+ * the planner uses no statistics.
+ */
 export async function vacuum(node: VacuumStmt, editor: Editor): Promise<void> {
   optionsOf("option", node.options ?? [], node.is_vacuumcmd ? "analyze freeze" : "");
   for (const one of node.rels ?? []) {
@@ -17,13 +23,13 @@ export async function vacuum(node: VacuumStmt, editor: Editor): Promise<void> {
   }
 }
 
-/** There are no roles: the session's user owns everything. */
+/** Throws unless the role is the session's user. This database has no roles, so the session's user owns everything. */
 function requireOwnRole({ execution }: Editor, { roletype, rolename }: RoleSpec): void {
   if (roletype === "ROLESPEC_PUBLIC" || (rolename ?? execution.environment.user) !== execution.environment.user)
     throw new UnsupportedError("OWNER TO another user");
 }
 
-/** Null unless OWNER TO is all that the statement does. */
+/** Returns the new owner if the statement's only subcommand is OWNER TO, and null otherwise. */
 export function newOwnerOf({ cmds: [command, other] = [] }: AlterTableStmt): RoleSpec | null {
   return (other === undefined && command && "AlterTableCmd" in command && command.AlterTableCmd.newowner) || null;
 }

@@ -1,4 +1,7 @@
-/** The names that Postgres gives to indexes, constraints and sequences, such as `orders_customer_id_fkey`. */
+/**
+ * Helpers for names in DDL statements. They include Postgres's rules for naming indexes, constraints and sequences,
+ * such as `orders_customer_id_fkey`.
+ */
 import type { Node } from "libpg-query";
 import { utf8Length } from "../../kit/text.ts";
 import { type RelationName, textOfTree } from "../catalog/definition.ts";
@@ -8,7 +11,10 @@ import { namesOf, nodesOf } from "../syntax.ts";
 
 const NAME_BYTES_MAX = 63;
 
-/** `table_columns_label`, with a number after the label if the name is taken. The longer part is shortened to fit. */
+/**
+ * Generates a name of the form `table_columns_label`, with a number appended if the name is taken. The longer of the
+ * table part and the column part is shortened to fit the limit of 63 bytes.
+ */
 export async function chooseName(
   table: string,
   columns: readonly string[],
@@ -36,7 +42,7 @@ function clip(text: string, bytes: number): string {
   return characters.join("");
 }
 
-/** The names of an index's columns, with numbers that make them distinct. */
+/** Returns a column name for each key of an index. Repeated names get a numeric suffix. */
 export function namesOfKeys(keys: readonly (string | Node)[]): string[] {
   const names: string[] = [];
   for (const base of keys.map(nameOfKey)) {
@@ -57,7 +63,10 @@ function nameOfKey(key: string | Node): string {
   return inner === "expr" ? namesOf(key.TypeCast.typeName!.names).at(-1)! : inner;
 }
 
-/** The distinct columns that stored expressions refer to. They have no subqueries. */
+/**
+ * Returns the distinct names of the columns that the parse trees in `tree` refer to. The trees must contain no
+ * subqueries, which holds for stored expressions.
+ */
 export function columnsIn(tree: unknown): string[] {
   if (typeof tree !== "object" || tree === null) return [];
   const node = tree as Node;
@@ -75,7 +84,7 @@ export function columnAt(table: Table, name: string): number {
   throw new SqlError("42703", `column "${name}" of relation "${table.name}" does not exist`);
 }
 
-/** The parts of the name in DROP, COMMENT and the like. */
+/** Returns the dot-separated parts of an object's name in a statement such as DROP or COMMENT. */
 export function partsOf(object: Node): string[] {
   if ("TypeName" in object) return namesOf(object.TypeName.names);
   return namesOf("List" in object ? object.List.items : [object]);
@@ -87,7 +96,7 @@ export function nameOfParts(parts: readonly string[]): RelationName {
   return { schema, name: name! };
 }
 
-/** A copy of a definition or expression, in which `edit` has changed the nodes. */
+/** Returns a deep copy of a definition or an expression, after calling `edit` on each node of the copy. */
 export function rewritten<Tree extends object>(tree: Tree, edit: (node: object) => void): Tree {
   const copy = JSON.parse(textOfTree(tree)) as Tree;
   for (const node of nodesOf(copy)) edit(node);

@@ -1,4 +1,6 @@
-/** RENAME. Rows and index entries are stored by ids, so only definitions change. */
+/**
+ * Implements ALTER … RENAME. Rows and index entries are stored under numeric ids, so a rename changes only definitions.
+ */
 import type { Node, RenameStmt } from "libpg-query";
 import {
   type ForeignKey,
@@ -19,7 +21,9 @@ import { renameEnum } from "./enums.ts";
 import { duplicateConstraint, partsOf, rewritten } from "./names.ts";
 import { drawsFrom, withSequences } from "./sequences.ts";
 
-/** The kind of object in the command tag, or null for one that does not exist here. */
+/**
+ * Returns the kind of object for the command tag of a rename, such as "TABLE", or null if that kind is not supported.
+ */
 export function renamedKindOf({ renameType, relationType }: RenameStmt): string | null {
   const type =
     renameType === "OBJECT_COLUMN" ? relationType : renameType === "OBJECT_TABCONSTRAINT" ? "OBJECT_TABLE" : renameType;
@@ -45,7 +49,10 @@ export async function rename(node: RenameStmt, editor: Editor): Promise<void> {
   return (renameType === "OBJECT_COLUMN" ? renameColumn : renameConstraint)(editor, table, subname, newname);
 }
 
-/** Changes the table's foreign keys, and their copies at the other ends. */
+/**
+ * Applies `change` to the foreign keys from and to `table`, including the copies in the definitions of the other
+ * tables.
+ */
 async function changeKeys(editor: Editor, table: Table, change: (key: ForeignKey) => ForeignKey): Promise<void> {
   const keys = [...table.foreignKeys, ...table.referencedBy].filter(
     (key) => textOfTree(change(key)) !== textOfTree(key),
@@ -60,7 +67,10 @@ async function changeKeys(editor: Editor, table: Table, change: (key: ForeignKey
   }
 }
 
-/** Also drops the table's name from the references to its columns. */
+/**
+ * Returns a copy of `tree` in which each column reference is renamed by `replace`, and is no longer qualified by a
+ * table name.
+ */
 function withColumns<Tree extends object>(tree: Tree, replace: (name: string) => string): Tree {
   return rewritten(tree, (part) => {
     const node = part as Node;

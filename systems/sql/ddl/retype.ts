@@ -1,4 +1,4 @@
-/** ALTER TABLE … ALTER COLUMN … TYPE. */
+/** Implements ALTER TABLE … ALTER COLUMN … TYPE. */
 import type { AlterTableCmd, ColumnDef, Node } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -20,7 +20,10 @@ import { build, duplicated, validate } from "./indexes.ts";
 import { columnAt } from "./names.ts";
 import { altered } from "./sequences.ts";
 
-/** All changes of a statement are made together, since each USING reads the old row. */
+/**
+ * Applies all column type changes of one ALTER TABLE together, because each USING expression must read the original
+ * row.
+ */
 export async function changeTypes(editor: Editor, old: Table, commands: readonly AlterTableCmd[]): Promise<void> {
   const scope = editor.scope();
   const values = scope.addTable(old).columns.map(({ expression }) => expression);
@@ -41,7 +44,8 @@ export async function changeTypes(editor: Editor, old: Table, commands: readonly
     if (cast === null)
       throw notCastable(`${node.raw_default ? "result of USING clause for " : ""}column "${name}"`, type);
     values[position] = { ...fitted(cast, modifier, false) };
-    // A cast that keeps the value shares the `column` of its operand.
+    // The rows need no rewrite if the source is the column itself and its values stay valid. A cast that leaves values
+    // unchanged has the `column` of its operand, so it counts as the column itself.
     isRewritten ||= source.column?.index !== position || !keepsValues(column, type, modifier);
     const owned = sequencesOf(old).find(({ owner }) => owner!.column === column);
     const sequence =
@@ -85,14 +89,20 @@ function notCastable(what: string, type: SqlType): SqlError {
   return new SqlError("42804", `${what} cannot be cast automatically to type ${type.displayName}`);
 }
 
-/** Whether all stored values and keys are valid as they are. */
+/**
+ * True if the column's stored values and index keys remain valid under the new `type` and `modifier`, without a
+ * rewrite.
+ */
 function keepsValues(column: Column, type: SqlType, modifier: number): boolean {
   if (isSameType(column.type, type) && column.modifier === modifier) return true;
   const isText = [column.type, type].every((one) => one === TYPES.text || one === TYPES.varchar);
   return isText && (modifier < 0 || (column.modifier >= 0 && column.modifier <= modifier));
 }
 
-/** A quoted literal keeps the type that the column gave it. */
+/**
+ * Returns the column's default after its type changes to `type`, or throws if the default cannot be cast. A quoted
+ * literal is wrapped in a cast to the old type, so that it keeps its meaning.
+ */
 function defaultFor(editor: Editor, column: Column, type: SqlType): Node | null {
   const { default: node, sequence, isSequenceUnused } = column;
   const bound = node && bindExpression(node, editor.scope(), "DEFAULT expressions");

@@ -1,4 +1,7 @@
-/** CREATE and ALTER SEQUENCE, the sequences of columns, and the defaults that draw from sequences. */
+/**
+ * Implements CREATE SEQUENCE and ALTER SEQUENCE, the sequences that columns own, and column defaults that use
+ * sequences.
+ */
 import type { AlterSeqStmt, CreateSeqStmt, FuncCall, Node } from "libpg-query";
 import { counterOf, isSameRelation, isSerial, type RelationName, type Sequence } from "../catalog/definition.ts";
 import { isSystemName, nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -39,7 +42,10 @@ function checkWithin(what: string, value: bigint, { min, max }: Bounds): void {
   if (value > BigInt(max)) throw invalid(`${what} value (${value}) cannot be greater than MAXVALUE (${max})`);
 }
 
-/** `kept` holds where an option is not given. */
+/**
+ * Computes and validates a sequence's start, increment, minimum and maximum. An option that is not given keeps its
+ * value from `kept`, or gets its default.
+ */
 function boundsOf(type: SqlType, options: Options, kept: Partial<Bounds> = {}): Bounds {
   if (isOptionOn(options, "cycle")) throw new UnsupportedError("the sequence option CYCLE");
   const integer = (option: string, before: string | undefined, otherwise: bigint): bigint => {
@@ -57,13 +63,13 @@ function boundsOf(type: SqlType, options: Options, kept: Partial<Bounds> = {}): 
   if (min >= max) throw invalid(`MINVALUE (${min}) must be less than MAXVALUE (${max})`);
   const bounds = { start: `${start}`, increment: `${increment}`, min: `${min}`, max: `${max}` };
   checkWithin("START", start, bounds);
-  // The front end chooses the size of its blocks, which is what CACHE sets.
+  // CACHE is validated but has no effect: each front end chooses how many values it reserves at a time.
   const cache = integer("cache", undefined, 1n);
   if (cache < 1n) throw invalid(`CACHE (${cache}) must be greater than zero`);
   return bounds;
 }
 
-/** The options of a serial or identity column. */
+/** Parses the sequence options of a serial or identity column. */
 export function readIdentity(type: SqlType, nodes: readonly Node[]): NewSequence {
   if (!INTEGERS.includes(type)) throw invalid("identity column type must be smallint, integer, or bigint");
   const options = optionsOf("sequence option", nodes, `${NUMBERS} sequence_name`);
@@ -71,7 +77,10 @@ export function readIdentity(type: SqlType, nodes: readonly Node[]): NewSequence
   return { name: given && partsOf(given), ...boundsOf(type, options) };
 }
 
-/** Reserves the name. The caller gives the sequence to the column. */
+/**
+ * Reserves a name and an id for a sequence that `column` will own. The caller must store the returned sequence in the
+ * column's definition.
+ */
 export async function addOwnSequence(
   editor: Editor,
   table: RelationName,
@@ -122,7 +131,10 @@ export async function alterSequence(node: AlterSeqStmt, editor: Editor): Promise
   if (owner !== undefined) await setOwner(editor, { ...found, sequence, typeOid: type.oid }, partsOf(owner));
 }
 
-/** A bound that is the limit of the old type becomes that of the new one. */
+/**
+ * Returns the sequence with a new data type and options applied, and with a new counter. A minimum or maximum that
+ * equals the limit of the old type becomes the limit of the new type.
+ */
 export async function altered(
   editor: Editor,
   found: Located,
@@ -144,7 +156,10 @@ export async function altered(
   return restarted(editor.execution, { ...sequence, ...bounds, typeOid: type.oid }, state);
 }
 
-/** OWNED BY moves the sequence into the definition of its column. */
+/**
+ * Implements OWNED BY: moves the sequence into the definition of the column that `parts` names, or into a definition of
+ * its own for NONE.
+ */
 async function setOwner(editor: Editor, found: Located, parts: readonly string[]): Promise<void> {
   const { tables, waiting } = editor.execution;
   const { schema, owner } = found;
@@ -167,7 +182,10 @@ async function setOwner(editor: Editor, found: Located, parts: readonly string[]
   await setDefault(editor, editor.changeColumn(table, position, { sequence }), position, column.default);
 }
 
-/** The sequences that it names must exist, and are stored with their schemas. */
+/**
+ * Sets a column's default expression, or removes it if `given` is null. Sequences that the expression names must exist,
+ * and their names are stored schema-qualified.
+ */
 export async function setDefault(editor: Editor, table: Table, position: number, given: Node | null): Promise<void> {
   const node = given && withSequences(given, (name) => name);
   for (const name of nodesOf([node]).map(sequenceNameOf))
@@ -180,7 +198,10 @@ export async function setDefault(editor: Editor, table: Table, position: number,
   bindDefault(editor.changeColumn(table, position, changes).columns[position]!, editor.scope());
 }
 
-/** A copy in which the calls of nextval and the like name other sequences. */
+/**
+ * Returns a copy of `tree` in which the sequence name in each call of nextval, currval or setval is mapped by
+ * `replace`.
+ */
 export function withSequences<Tree extends object>(tree: Tree, replace: (name: RelationName) => RelationName): Tree {
   return rewritten(tree, (node) => {
     const name = sequenceNameOf(node);
@@ -194,7 +215,10 @@ export function drawsFrom(sequence: RelationName, { default: node }: Column): bo
     .some((name) => name !== null && isSameRelation(name, sequence));
 }
 
-/** Removes it and, with CASCADE, the defaults that use it. Its owner, and the columns that are being dropped, are left as they are. */
+/**
+ * Drops a sequence and, with CASCADE, the column defaults that use it. It does not update the owning column, and it
+ * ignores columns for which `isGone` is true because they are being dropped too.
+ */
 export async function dropSequence(
   editor: Editor,
   found: Located,

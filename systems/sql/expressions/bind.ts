@@ -21,7 +21,10 @@ const FEATURES: { readonly [kind: string]: string } = {
   XmlExpr: "XML",
 };
 
-/** `clause` says where the expression stands, in the words of Postgres's errors: "WHERE", "check constraints". */
+/**
+ * Binds an expression that occurs in `clause`. The clause is named as in Postgres's error messages, such as "WHERE" or
+ * "check constraints".
+ */
 export function bindExpression(node: Node, scope: Scope, clause: string): Expression {
   const before = scope.clause;
   scope.clause = clause;
@@ -50,7 +53,8 @@ export function bindNode(node: Node, scope: Scope): Expression {
     const { type, value } = constantOf(node.A_Const);
     const { zoneUs = 0, isDefining } = scope.binder.catalog;
     if (zoneUs === 0) return constant(type, value);
-    // Stored expressions are read in UTC, so that they mean the same in every session.
+    // Literals in stored expressions are parsed in UTC, so that they mean the same in every session. While such an
+    // expression is being defined, NaN requires a time literal to state its offset.
     return {
       ...constant(type, value),
       zoneUs: !(scope.clause in STORED_CLAUSES) ? zoneUs : isDefining ? Number.NaN : 0,
@@ -91,7 +95,10 @@ export function bindNode(node: Node, scope: Scope): Expression {
   throw new UnsupportedError(FEATURES[kindOf(node)] ?? `expressions of the kind ${kindOf(node)}`);
 }
 
-/** The database's collation is C, so these names change nothing. */
+/**
+ * Validates a COLLATE clause, and returns the operand unchanged. Only "default", "C" and "POSIX" are accepted, which
+ * all equal the database's collation.
+ */
 function collated(operand: Expression, names: readonly string[]): Expression {
   if (!/^(pg_catalog\.)?(default|C|POSIX)$/.test(names.join(".")))
     throw new UnsupportedError(`COLLATE ${names.at(-1)}`);
@@ -112,7 +119,10 @@ function bindCast({ arg, typeName }: TypeCast, scope: Scope): Expression {
   return fitted(coerce(operand, type, "explicit"), modifier, true);
 }
 
-/** `element` is given if the array is cast at once. */
+/**
+ * Binds `ARRAY[...]`. `element` is the target element type if the array is the direct operand of a cast, and null
+ * otherwise.
+ */
 function bindArray(node: A_ArrayExpr, scope: Scope, element: SqlType | null): Expression {
   const items = (node.elements ?? []).map((item) => scope.bind(item));
   if (items.some(({ type }) => type.element)) throw new UnsupportedError("multidimensional arrays");

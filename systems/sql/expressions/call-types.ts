@@ -1,4 +1,7 @@
-/** The calls that a query level collects while it is bound, and runs in steps of their own. */
+/**
+ * Types for the aggregate, window and set-returning calls that are collected while a query is bound, and later
+ * evaluated in separate steps of the plan.
+ */
 import type { Aggregate, Environment } from "../functions/index.ts";
 import type { SqlType, Value } from "../types/index.ts";
 import type { Expression } from "./expression.ts";
@@ -14,7 +17,7 @@ export type AggregateCall = {
 };
 
 export type WindowCall = Pick<AggregateCall, "name" | "inputs" | "filter" | "order"> & {
-  /** Null for a ranking function. */
+  /** The aggregate that the window call computes, or null for a ranking function such as `row_number`. */
   readonly aggregate: Aggregate | null;
   readonly partition: readonly SortKey[];
 };
@@ -28,9 +31,12 @@ export type SortKey = {
 /** A call of a function that returns a set of values. */
 export type SetCall = {
   readonly type: SqlType;
-  /** Of its column in FROM, if that is not named after the function or its alias. */
+  /**
+   * The name of the result column when the function is used in FROM. If absent, the column is named after the function
+   * or its alias.
+   */
   readonly columnName?: string;
   readonly operands: readonly Expression[];
-  /** No operand is null. */
+  /** Produces the function's values. The caller never passes a null operand. */
   values(operands: Value[], environment: Environment): Iterable<Value>;
 };

@@ -1,4 +1,4 @@
-/** Calls of functions and aggregates. */
+/** Binds calls of functions, aggregates and window functions. */
 import type { FuncCall, Node, SortBy, SQLValueFunction } from "libpg-query";
 import { sequenceLiteralOf } from "../catalog/sequence-names.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -24,7 +24,7 @@ import { bindArgument } from "./whole-rows.ts";
 
 const AGGREGATING_CLAUSES: readonly string[] = ["SELECT", "HAVING", "ORDER BY", "DISTINCT ON"];
 const RANKINGS: readonly string[] = ["row_number", "rank", "dense_rank"];
-/** The bit of `frameOptions` that says that a frame was given. */
+/** The bit of a window's `frameOptions` that is set if the query specifies a window frame. */
 const HAS_FRAME = 1;
 const AGGREGATE_OPTIONS = {
   agg_star: "*",
@@ -34,7 +34,10 @@ const AGGREGATE_OPTIONS = {
 } as const;
 const FEATURES = { agg_within_group: "WITHIN GROUP", func_variadic: "VARIADIC" };
 
-/** The function that gives each keyword its value, and the type to which its result is cast. */
+/**
+ * Maps each SQL keyword such as CURRENT_DATE to the function that computes its value, and optionally to the type that
+ * the result is cast to.
+ */
 const VALUE_FUNCTIONS: { readonly [keyword: string]: readonly [string, SqlType?] } = {
   current_timestamp: ["now"],
   localtimestamp: ["now", TYPES.timestamp],
@@ -102,7 +105,10 @@ export function bindCall(node: FuncCall, scope: Scope): Expression {
   return result;
 }
 
-/** The values of the select list's set-returning calls are the columns of a hidden relation. */
+/**
+ * Binds a call of a set-returning function in the select list. Each such call becomes a column of one hidden relation
+ * of the scope.
+ */
 function bindSetCall(name: string, inputs: readonly Expression[], scope: Scope): Expression {
   if (scope.clause !== "SELECT" || inputs.some((input) => readsSet(input, scope)))
     throw new UnsupportedError(`set-returning functions in ${scope.clause === "SELECT" ? "each other" : scope.clause}`);
@@ -140,7 +146,10 @@ export function sortKeysOf(nodes: readonly Node[] = [], bind: (node: Node) => Ex
   });
 }
 
-/** What aggregates and window functions share. */
+/**
+ * Resolves an aggregate, coerces its arguments and binds its FILTER clause. Used for both aggregate calls and window
+ * calls.
+ */
 function resolveWithFilter(name: string, node: FuncCall, given: readonly Expression[], scope: Scope) {
   checkCount(scope.aggregates.length + 1, "aggregates in one query");
   const { clause } = scope;

@@ -1,4 +1,4 @@
-/** Conversions of expressions to other types. They also give literals and parameters their types. */
+/** Converts expressions to other types. A conversion also assigns a type to an untyped literal or parameter. */
 import { SqlError } from "../errors.ts";
 import { referenceTo } from "../system-tables/object-names.ts";
 import { snapshotOf } from "../system-tables/snapshot.ts";
@@ -27,7 +27,10 @@ function converted(operand: Expression, target: Target, convert: (value: Value, 
   );
 }
 
-/** A conversion to regclass or a relative, which reads the catalogue when it runs. A parameter for it is text. */
+/**
+ * Builds a cast to regclass or a similar OID type, which looks up the catalogue at execution time. An untyped parameter
+ * is treated as text. Returns null if there is no such cast.
+ */
 function lookedUp(given: Expression, type: SqlType, context: Context): Expression | null {
   if (castOf(given.type, type, context) === null) return null;
   const operand = given.type.category === "N" ? coerce(given, TYPES.oid) : (given.resolve?.(TYPES.text) ?? given);
@@ -37,7 +40,7 @@ function lookedUp(given: Expression, type: SqlType, context: Context): Expressio
   );
 }
 
-/** Null if there is no such cast. */
+/** Converts `expression` to `type`. Returns null if no such cast is allowed in `context`. */
 export function tryCoerce(expression: Expression, type: SqlType, context: Context): Expression | null {
   if (isSameType(expression.type, type) || type === TYPES.unknown) return expression;
   if (REFERENCES.includes(type)) return lookedUp(expression, type, context);
@@ -61,7 +64,7 @@ export function coerceAll(expressions: readonly Expression[], types: readonly Sq
   return expressions.map((expression, index) => coerce(expression, types[index]!));
 }
 
-/** Applies a length or precision. */
+/** Applies a type modifier, that is, a length or a precision, to the expression's values. */
 export function fitted(expression: Expression, modifier: number, isExplicit: boolean): Expression {
   if (expression.modifier === modifier) return expression;
   const fit = fitterOf(expression.type, modifier, isExplicit);
@@ -70,7 +73,10 @@ export function fitted(expression: Expression, modifier: number, isExplicit: boo
     : converted(expression, { type: expression.type, modifier }, fit);
 }
 
-/** Converts a value that is to be stored in a column. `what` is "expression" or "default expression". */
+/**
+ * Converts an expression to the type and modifier of the column that will store it. `what` is "expression" or "default
+ * expression", for the error message.
+ */
 export function assign(
   expression: Expression,
   column: Target & { readonly name: string },
@@ -88,7 +94,10 @@ export function assign(
   );
 }
 
-/** Converts the argument of a construct that takes one type, such as WHERE or LIMIT. */
+/**
+ * Converts the argument of a construct that requires a fixed type, such as boolean for WHERE. Throws if no assignment
+ * cast exists.
+ */
 export function required(expression: Expression, type: SqlType, construct: string): Expression {
   const result = tryCoerce(expression, type, "assignment");
   if (result !== null) return result;
@@ -96,12 +105,12 @@ export function required(expression: Expression, type: SqlType, construct: strin
   throw new SqlError("42804", message);
 }
 
-/** An untyped literal or parameter becomes text. */
+/** Gives an untyped literal or parameter the type text. Returns any other expression unchanged. */
 export function typed(expression: Expression): Expression {
   return isUntyped(expression) ? coerce(expression, TYPES.text) : expression;
 }
 
-/** Converts the alternatives of CASE, UNION and the like to their common type. */
+/** Converts the alternatives of a construct such as CASE or UNION to their common type. */
 export function unify(construct: string, expressions: readonly Expression[]): Target & { operands: Expression[] } {
   const type = commonType(
     construct,

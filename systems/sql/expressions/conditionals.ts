@@ -4,8 +4,9 @@ import { required, unify } from "./coerce.ts";
 import { computed, constant, type Evaluate, type Expression, expressionOf, type Frame, folded } from "./expression.ts";
 
 /**
- * Evaluates operands until `isDecisive` accepts a value. `finish` gets that value and its index, or the number of
- * operands, and whether an earlier value was null.
+ * Builds an evaluator that evaluates `operands` in order until `isDecisive` accepts a value. It then calls `finish`
+ * with that value, its index, and whether an earlier value was null. If no value is decisive, the index is the number
+ * of operands.
  */
 function search(
   operands: readonly Expression[],
@@ -28,7 +29,10 @@ function search(
   return (frame) => from(frame, 0, false);
 }
 
-/** Keeps the errors of constant parts only from `reachable`, and takes the value of `decided` if that is a constant. */
+/**
+ * Constant folding for a short-circuit expression. It keeps a folding error only if it comes from an operand in
+ * `reachable`. If `decided` is a constant and there is no such error, the result is that constant.
+ */
 function pruned(expression: Expression, reachable: readonly Expression[], decided?: Expression): Expression {
   const failure = reachable.find((operand) => operand.failure !== undefined)?.failure;
   if (decided?.constant === undefined || failure !== undefined) return { ...expression, failure };
@@ -54,7 +58,7 @@ export function negation(operand: Expression): Expression {
   return computed({ type: TYPES.bool, label: "NOT", operands }, ([value]) => (value === null ? null : !value));
 }
 
-/** The parts of a condition that are joined by AND. */
+/** Splits a condition into the parts that are joined by AND. */
 export function conjunctsOf(condition: Expression): Expression[] {
   const isSplit = condition.label === "AND" && condition.constant === undefined;
   return isSplit ? condition.operands.flatMap(conjunctsOf) : [condition];
@@ -77,7 +81,7 @@ export function coalesce(parts: readonly Expression[]): Expression {
   );
 }
 
-/** CASE. Postgres considers the ELSE branch first when it chooses the type. */
+/** Builds a CASE expression. To choose the result type, it considers the ELSE branch first, as Postgres does. */
 export function choice(
   tests: readonly Expression[],
   results: readonly Expression[],
@@ -101,7 +105,10 @@ export function choice(
   return expression;
 }
 
-/** Evaluates `subject` once, however often `build` uses it. */
+/**
+ * Returns the expression that `build` makes from `subject`, arranged so that `subject` is evaluated only once, however
+ * often `build` uses it.
+ */
 export function sharing(subject: Expression, build: (subject: Expression) => Expression): Expression {
   if (subject.operands.length === 0 || subject.constant !== undefined) return build(subject);
   const { type, modifier } = subject;

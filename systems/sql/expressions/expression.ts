@@ -1,35 +1,47 @@
-/** Bound expressions: closures over a frame, with enough structure for the planner to compare and inspect them. */
+/**
+ * Bound SQL expressions. Each is a closure that evaluates on the current row (a Frame), with enough structure for the
+ * planner to compare and inspect it.
+ */
 import { LimitError, SqlError } from "../errors.ts";
 import type { Execution, Found, Row } from "../execution.ts";
 import type { Environment, Routine } from "../functions/index.ts";
 import { isSameType, type SqlType, TYPES, type Value } from "../types/index.ts";
 import type { Relation, Scope } from "./scope.ts";
 
-/** The most nodes of a statement's expressions, counting an operand as often as it is evaluated. */
+/** Maximum number of nodes in an expression tree. An operand that is used several times counts once per use. */
 export const MAX_EXPRESSION_NODES = 1_000_000;
 
-/** Limits a list whose items the planner compares with each other. */
+/** Throws LimitError if `count` exceeds `limit`. It bounds lists whose items the planner compares pairwise. */
 export function checkCount(count: number, what: string, limit = 1_000): void {
   if (count > limit) throw new LimitError(`a statement can have at most ${limit} ${what}`, "54001");
 }
 
-/** The current row of one query level. */
+/**
+ * The context in which expressions are evaluated: the current row of one query level, with a link to the frame of the
+ * enclosing query.
+ */
 export type Frame = {
   readonly execution: Execution;
   readonly outer: Frame | null;
-  /** By the position of the relation. Absent for the missing side of an outer join. */
+  /**
+   * The current row of each relation in FROM, indexed by the relation's position. Undefined for the unmatched side of
+   * an outer join.
+   */
   readonly records: readonly (Found | undefined)[];
   readonly aggregates?: Row;
   readonly windows?: Row;
-  /** The values of the keys of ORDER BY and DISTINCT. */
+  /** The evaluated keys of ORDER BY and DISTINCT for the current row. */
   readonly keys?: Row;
-  /** The value that the nearest `CASE x WHEN` tests. */
+  /** The value of `x` in the innermost enclosing `CASE x WHEN`. */
   readonly subject?: Value;
 };
 
 export type Evaluate = (frame: Frame) => Value | Promise<Value>;
 
-/** `left operator right`, or with `isList`, `left operator ANY (right)`. The keys of the two types are comparable. */
+/**
+ * Describes the condition `left operator right`, or `left operator ANY (right)` if `isList`, so that the planner can
+ * use an index for it. The key encodings of the two sides' types are comparable.
+ */
 export type Comparison = {
   readonly operator: string;
   readonly left: Expression;
@@ -41,35 +53,47 @@ export type Comparison = {
 export type Expression = {
   readonly type: SqlType;
   readonly modifier: number;
-  /** Expressions with the same label and the same operands are the same. */
+  /**
+   * Identifies the operation, such as "AND" or a function's name. Expressions with equal labels and equal operands are
+   * treated as identical.
+   */
   readonly label: string;
-  /** Of a subquery: its references to outer levels. */
+  /** The child expressions. For a subquery, these are its references to the columns of outer queries. */
   readonly operands: readonly Expression[];
   readonly evaluate: Evaluate;
   /** Whether `evaluate` may return a promise. */
   readonly isAsync: boolean;
-  /** Of the whole tree. "stable" does not change during a statement. */
+  /** The highest volatility in this expression's tree. A "stable" value does not change during one statement. */
   readonly volatility: Routine["volatility"];
   readonly size: number;
-  /** Set if the value is known without a frame. */
+  /** The expression's value if it is known at bind time, and otherwise undefined. */
   readonly constant?: Value;
-  /** Of an untyped literal: the zone in which it is read as a time. NaN if it must have an offset. */
+  /**
+   * For an untyped literal: the UTC offset, in microseconds, that applies if it is parsed as a time. NaN means that the
+   * literal must state its own offset.
+   */
   readonly zoneUs?: number;
-  /** The error of a constant part. Postgres raises it even if no row is read. */
+  /**
+   * The error that occurred while folding a constant subexpression. As in Postgres, it is raised even if the statement
+   * reads no row.
+   */
   readonly failure?: SqlError | undefined;
   readonly column?: { readonly relation: Relation; readonly index: number };
   readonly comparison?: Comparison | undefined;
-  /** Of a cast that keeps the value: its operand, whose label, operands and column it shares. */
+  /**
+   * For a cast that leaves the value unchanged: the original expression. The cast has the same `label`, `operands` and
+   * `column` as that expression.
+   */
   readonly uncast?: Expression;
-  /** Of CURRENT_DATE and the like: how it was written. */
+  /** For a keyword such as CURRENT_DATE: its SQL text, for printing the expression. */
   readonly keyword?: string;
-  /** Of a parameter without a type: gives it one. */
+  /** For a query parameter that has no type yet: assigns the type, and returns the typed expression. */
   readonly resolve?: (type: SqlType) => Expression;
 };
 
 type Parts = Pick<Expression, "type" | "label" | "evaluate"> & Partial<Expression>;
 
-/** Completes an expression with what it inherits from its operands. */
+/** Builds an expression from `parts`, and derives `isAsync`, `volatility`, `failure` and `size` from its operands. */
 export function expressionOf(parts: Parts): Expression {
   const { operands = [] } = parts;
   let { isAsync = false, volatility = "immutable", failure } = parts;
@@ -90,7 +114,10 @@ export function constant(type: SqlType, value: Value): Expression {
 
 const NO_FRAME = { execution: { environment: {} } } as Frame;
 
-/** As `expressionOf`, but computes the value at once if the operands are constants. */
+/**
+ * Builds an expression like `expressionOf`, and folds it to a constant if it is immutable and all its operands are
+ * constants.
+ */
 export function folded(parts: Parts): Expression {
   const expression = expressionOf(parts);
   const isFoldable = expression.volatility === "immutable" && !expression.isAsync;
@@ -104,7 +131,7 @@ export function folded(parts: Parts): Expression {
   }
 }
 
-/** Evaluates from left to right. It returns a promise only if one of the expressions does. */
+/** Evaluates the expressions from left to right. Returns a promise only if one of the expressions does. */
 export function evaluateAll(expressions: readonly Expression[], frame: Frame): Value[] | Promise<Value[]> {
   const values = new Array<Value>(expressions.length);
   for (let at = 0; at < values.length; at++) {
@@ -121,7 +148,7 @@ async function evaluateRest(all: readonly Expression[], frame: Frame, values: Va
   return values;
 }
 
-/** An expression that computes its value from the values of all its operands. */
+/** Builds an expression that evaluates all its operands, and passes their values to `compute`. */
 export function computed(
   parts: Omit<Parts, "evaluate"> & { readonly operands: readonly Expression[] },
   compute: (values: Value[], frame: Frame) => Value | Promise<Value>,
@@ -140,7 +167,7 @@ export function invoke(routine: Routine, values: Value[], environment: Environme
   return routine.isStrict && values.includes(null) ? null : routine.call(values, environment);
 }
 
-/** Calls an operator or function on operands that have the types of its parameters. */
+/** Builds a call of an operator or a function. The operands must already have the types of its parameters. */
 export function applied(name: string, routine: Routine, operands: Expression[], comparison?: Comparison): Expression {
   const { result: type, volatility } = routine;
   const call = computed({ type, label: name, operands, volatility, comparison }, (values, frame) =>
@@ -170,12 +197,12 @@ export function someNode(expression: Expression, test: (node: Expression) => boo
   return test(expression) || expression.operands.some((operand) => someNode(operand, test));
 }
 
-/** The columns that an expression reads, with repeats, in order of appearance. */
+/** Returns the columns that an expression reads, in order of appearance and with duplicates. */
 export function columnsOf(expression: Expression): NonNullable<Expression["column"]>[] {
   return expression.column === undefined ? expression.operands.flatMap(columnsOf) : [expression.column];
 }
 
-/** The relations of one query level that an expression reads. */
+/** Returns the distinct relations of `scope` whose columns the expression reads. */
 export function relationsUsed(expression: Expression, scope: Scope): Relation[] {
   const relations = columnsOf(expression).map((column) => column.relation);
   return [...new Set(relations)].filter((relation) => relation.scope === scope);
@@ -185,12 +212,15 @@ export function isUntyped(expression: Expression): boolean {
   return expression.type === TYPES.unknown;
 }
 
-/** A frame of the outermost level, or of a child of `rootScope`, with one row for each relation. */
+/**
+ * Creates a frame without an outer frame, with one row for each relation. It suits the outermost query level, or a
+ * child scope of `rootScope`.
+ */
 export function frameOf(execution: Execution, ...rows: Row[]): Frame {
   return { execution, outer: null, records: rows.map((row) => ({ key: "", row })) };
 }
 
-/** The frame of a subquery before it has read a row. */
+/** Creates the initial frame of a subquery, which has no rows yet and is linked to the frame `outer`. */
 export function frameBelow(outer: Frame): Frame {
   return { execution: outer.execution, outer, records: [] };
 }

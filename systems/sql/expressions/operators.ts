@@ -1,5 +1,5 @@
 /**
- * Operators, and the constructs that are built on them: IN, ANY, BETWEEN, IS DISTINCT FROM, NULLIF, row comparisons.
+ * Binds operators, and the constructs built on them: IN, ANY, BETWEEN, IS DISTINCT FROM, NULLIF and row comparisons.
  */
 import type { A_Expr, Node } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -13,23 +13,32 @@ import { applied, computed, type Expression, invoke, isUntyped, relationsUsed } 
 import type { Scope } from "./scope.ts";
 
 const COMPARISONS: readonly string[] = ["=", "<", "<=", ">", ">="];
-/** From this length on, a list that is searched again gets a hash table. */
+/**
+ * Minimum length at which the list of an IN or ANY test is put into a hash set, once the same list is searched a second
+ * time.
+ */
 const HASHED_LIST_LENGTH = 9;
 
-/** The name of a function or operator, which may be qualified by pg_catalog. */
+/**
+ * Returns the name of a function or an operator without the optional qualifier `pg_catalog`. Throws for any other
+ * schema.
+ */
 export function builtInName(what: string, nodes: readonly Node[] | undefined): string {
   const names = namesOf(nodes);
   if (names.length === 1 || (names.length === 2 && names[0] === "pg_catalog")) return names.at(-1)!;
   throw new UnsupportedError(`the ${what} ${names.join(".")}`);
 }
 
-/** Whether an instant is compared with a local date or time. */
+/** True if the operator `name` is a comparison between a timestamptz and a date or timestamp without a time zone. */
 function mixesZones(name: string, a: SqlType, b: SqlType): boolean {
   const isMixed = a.category === "D" && b.category === "D" && (a === TYPES.timestamptz) !== (b === TYPES.timestamptz);
   return isMixed && (name === "<>" || COMPARISONS.includes(name));
 }
 
-/** The local time of an instant, or the reverse. Unlike a cast, it does not check the range. */
+/**
+ * Converts a timestamptz to a timestamp in the session's time zone, or a date or timestamp to a timestamptz. Unlike a
+ * cast, it does not check the range.
+ */
 function acrossZone(operand: Expression): Expression {
   const [type, sign] = operand.type === TYPES.timestamptz ? [TYPES.timestamp, 1] : [TYPES.timestamptz, -1];
   return computed({ type, label: "cast", operands: [operand], volatility: "stable" }, ([value], { execution }) => {
@@ -39,7 +48,7 @@ function acrossZone(operand: Expression): Expression {
 }
 
 function resolved(name: string, left: Expression, right: Expression): [Routine, Expression[]] {
-  // A column stays as it is, so that its index can be used.
+  // If the left operand is a column, convert the right operand instead, so that an index on the column stays usable.
   if (mixesZones(name, left.type, right.type))
     return left.column ? resolved(name, left, acrossZone(right)) : resolved(name, acrossZone(left), right);
   const routine = resolveOperator(name, left.type, right.type);
@@ -54,8 +63,8 @@ export function binary(name: string, a: Expression, b: Expression): Expression {
 }
 
 /**
- * `left name ANY (list)` or ALL. `listOf` gets the type that the elements must have, and gives an expression for their
- * array.
+ * Builds `subject op ANY (list)`, or `subject op ALL (list)` if `isAny` is false, where `name` is the operator.
+ * `listOf` receives the required element type, and returns the expression for the array.
  */
 export function quantified(
   name: string,
@@ -73,7 +82,7 @@ export function quantified(
   const right = listOf(rightType);
   const isMembership = name === (isAny ? "=" : "<>");
   const comparison = isAny && isMembership ? { operator: name, left, right, rightType, isList: true } : undefined;
-  /** Null for a list that has been seen once. */
+  /** Caches a hash set of the keys of each list. The entry is null for a list that has been searched only once. */
   const tables = new WeakMap<readonly Value[], Set<string | null> | null>();
   const label = `${name} ${isAny ? "ANY" : "ALL"}`;
   const { volatility } = routine;
@@ -120,8 +129,8 @@ function commonTypeOrNull(expressions: readonly Expression[]): SqlType | null {
 }
 
 /**
- * As in Postgres, the items without columns become one array if they have a common type, and the others are compared
- * singly.
+ * Builds IN or NOT IN over a list. As in Postgres, the items that read no column of this query level become one array
+ * if they have a common type. The remaining items are compared one by one.
  */
 function inList(name: string, left: Expression, items: readonly Expression[], scope: Scope): Expression {
   const isAny = name === "=";
@@ -159,7 +168,7 @@ function nullIf(a: Expression, b: Expression): Expression {
   );
 }
 
-/** The fields of `(a, b)` or `ROW(a, b)`; null for any other node. */
+/** Binds the fields of the row constructor `(a, b)` or `ROW(a, b)`. Returns null for any other node. */
 export function fieldsOf(node: Node | undefined, scope: Scope): Expression[] | null {
   if (node === undefined || !("RowExpr" in node)) return null;
   if (node.RowExpr.args === undefined) throw new UnsupportedError("empty rows");
@@ -185,7 +194,7 @@ function compareRows(name: string, left: Expression[], right: Expression[]): Exp
     (rest, test, index) => junction("OR", [test, junction("AND", [equal[index]!, rest])]),
     last,
   );
-  // The first test follows from the second, and lets an index serve keyset pagination.
+  // The added test on the first field is implied by the whole row comparison. It lets an index serve keyset pagination.
   return junction("AND", [binary(`${name[0]}=`, left[0]!, right[0]!), whole]);
 }
 

@@ -1,4 +1,7 @@
-/** The types of `$n`. As in Postgres, the first context that needs a type decides it. */
+/**
+ * Infers the types of the query parameters `$n`. As in Postgres, the first use that requires a type determines the
+ * parameter's type.
+ */
 import { SqlError } from "../errors.ts";
 import { isSameType, type SqlType, TYPES } from "../types/index.ts";
 import { type Expression, expressionOf } from "./expression.ts";
@@ -8,10 +11,13 @@ const MAX_PARAMETERS = 65_535;
 export class Parameters {
   private readonly types: (SqlType | null)[];
   private readonly isAllowed: boolean;
-  /** The references that no context has given a type, with their numbers. */
+  /** The parameter references that have not been given a type yet, each mapped to its parameter number. */
   private readonly untyped: Map<Expression, number> = new Map();
 
-  /** `declared` is null where parameters are not allowed. */
+  /**
+   * `declared` holds the types that the client declared, with null for an undeclared type. It is itself null if the
+   * statement may not have parameters.
+   */
   constructor(declared: readonly (SqlType | null)[] | null) {
     this.types = (declared ?? []).map((type) => (type === TYPES.unknown ? null : type));
     this.isAllowed = declared !== null;
@@ -41,7 +47,10 @@ export class Parameters {
     return { ...typed, resolve };
   }
 
-  /** The types, once the whole statement is bound. */
+  /**
+   * Returns the types of all parameters, and throws if one could not be determined. Call it after the whole statement
+   * is bound.
+   */
   finish(): SqlType[] {
     const undetermined = (code: string, number: number) =>
       new SqlError(code, `could not determine data type of parameter $${number}`);

@@ -1,6 +1,6 @@
 /**
- * Query levels, and how names resolve in them. Each level has a frame at run time, and both chains have the same
- * length.
+ * Name resolution in nested queries. Each query level has a Scope at bind time and a Frame at run time, so the chain of
+ * scopes and the chain of frames have the same length.
  */
 import type { Node, RangeVar, SelectStmt, SubLink } from "libpg-query";
 import type { RelationName } from "../catalog/definition.ts";
@@ -15,7 +15,8 @@ import type { Parameters } from "./parameters.ts";
 export type { AggregateCall, SetCall, SortKey, WindowCall };
 
 /**
- * A relation of the system catalogue. It may have only some of Postgres's columns: other names are refused with 0A000.
+ * A system catalogue relation whose rows are computed on demand. Unless `hasAllColumns` is set, it has only some of
+ * Postgres's columns, and an unknown column name is reported as unsupported (0A000).
  */
 export type VirtualTable = {
   readonly hasAllColumns?: boolean;
@@ -23,7 +24,10 @@ export type VirtualTable = {
   rows(execution: Execution): Promise<readonly Row[]> | readonly Row[];
 };
 
-/** A function that needs the session or the store. It is volatile and strict unless it says otherwise. */
+/**
+ * A SQL function that needs access to the session or the store. By default it is volatile and strict (null if any
+ * argument is null).
+ */
 export type SessionRoutine = {
   readonly parameters: readonly SqlType[];
   readonly result: SqlType;
@@ -33,77 +37,103 @@ export type SessionRoutine = {
 };
 
 export type Catalog = {
-  /** Throws if there is none. */
+  /** Returns the table with this name. Throws if it does not exist. */
   table(name: RangeVar): Table;
-  /** Takes precedence over `table`. */
+  /**
+   * Returns the system catalogue relation with this name, or null. It takes precedence over a user table of the same
+   * name.
+   */
   virtualTable(name: RangeVar): VirtualTable | null;
-  /** An enumeration, or null. */
+  /** Returns the enum type with this name, or null if there is none. */
   type(name: RelationName): SqlType | null;
-  /** The offset in which literals are read. Default: 0. */
+  /** The time zone's offset from UTC in microseconds, for parsing time literals. Default: 0. */
   readonly zoneUs?: number;
-  /** The statement may store the expressions that it binds. */
+  /** True if the statement is DDL, which may store the expressions that it binds in the catalogue. */
   readonly isDefining?: boolean;
-  /** Takes precedence over the built-in functions. */
+  /**
+   * Returns the session function for this name and these argument types, or null. It takes precedence over the built-in
+   * functions.
+   */
   routine(name: string, types: readonly SqlType[]): SessionRoutine | null;
 };
 
 /**
- * A bound SELECT. Its outputs are evaluated on its frames, and may still be untyped, so that a caller can convert them.
+ * A bound SELECT. Its `outputs` are evaluated on the frames that `frames` yields. They may still be untyped, so that
+ * the caller can choose their types.
  */
 export type Query = {
   readonly scope: Scope;
   readonly columns: readonly Omit<ResultColumn, "type" | "modifier">[];
   readonly outputs: readonly Expression[];
   readonly outline: Outline;
-  /** `outer` is a frame of the parent level. `wanted` is how many rows the caller expects to read. */
+  /**
+   * Runs the query, and yields one frame per result row. `outer` is the frame of the enclosing query level. `wanted` is
+   * the number of rows that the caller expects to read.
+   */
   frames(outer: Frame, wanted?: number): Batches<Frame>;
 };
 
 /**
- * The state of binding one statement. `bind` and `plan` are passed in because expressions and queries contain each
- * other.
+ * The state shared while one statement is bound. `bind` and `plan` are injected because expressions and queries are
+ * mutually recursive.
  */
 export type Binder = {
   readonly catalog: Catalog;
   readonly parameters: Parameters;
   bind(node: Node, scope: Scope): Expression;
   plan(node: SelectStmt, parent: Scope): Query;
-  /** Runs one level of recursion, within the limits of nesting and size. */
+  /** Runs `work` one nesting level deeper. Throws LimitError if the statement is nested too deeply or is too large. */
   nested<Result>(work: () => Result): Result;
   /** The name of the first column of each subquery that has been bound. */
   readonly subqueryNames: Map<SubLink, string>;
-  /** Of the queries and writes that have been planned, inner ones first. */
+  /** The EXPLAIN outlines of the queries and writes planned so far, innermost first. */
   readonly outlines: Outline[];
   failure: SqlError | undefined;
-  /** The conversions of parameters to the types of their columns. */
+  /**
+   * The expressions that convert query parameters to the types of the columns that they are assigned to. They are
+   * evaluated before the statement runs, so that their errors are raised early.
+   */
   readonly assignedParameters: Expression[];
-  /** The first thing that a read-only transaction forbids, such as "SELECT FOR UPDATE". */
+  /**
+   * The first command in the statement that a read-only transaction forbids, such as "SELECT FOR UPDATE". Null if there
+   * is none.
+   */
   writeCommand: string | null;
-  /** For each run of a statement with data-modifying WITH queries, the foreign-key checks that wait for its end. */
+  /**
+   * The foreign-key checks that are deferred to the end of the statement, per execution. Only statements with
+   * data-modifying WITH queries defer their checks.
+   */
   readonly postponed: WeakMap<Execution, (() => Promise<void>)[]>;
 };
 
 export type Relation = {
   readonly scope: Scope;
-  /** Its place in `Frame.records`. */
+  /** The relation's index in `Frame.records`. */
   readonly position: number;
   readonly name: string;
   readonly columns: readonly NamedColumn[];
   readonly table: Table | null;
-  /** "value" is a function with one column. "rows" are those of other functions, WITH, VALUES and set operations. */
+  /**
+   * The source of the relation's rows. "value" is a function with one column. "rows" is any other function, a WITH
+   * query, VALUES or a set operation. "virtual" is a catalogue relation with only some of Postgres's columns, and
+   * "whole-virtual" has them all.
+   */
   readonly kind: "table" | "virtual" | "whole-virtual" | "subquery" | "value" | "rows";
 };
 
 export type NamedColumn = { readonly column: ResultColumn; readonly expression: Expression };
 
-/** What qualified and unqualified names can refer to. They differ after JOIN … USING. */
+/**
+ * The names visible at one query level: `relations` resolves qualified column names, and `columns` resolves unqualified
+ * ones. JOIN … USING merges columns only in `columns`.
+ */
 export type Namespace = { readonly relations: readonly Relation[]; readonly columns: readonly NamedColumn[] };
 
 export type CommonTable = {
-  /** Null for a data-modifying statement without RETURNING. */
+  /** The result columns of the WITH query. Null for a data-modifying statement without RETURNING. */
   readonly columns: readonly ResultColumn[] | null;
   readonly outerReferences: readonly Expression[];
-  /** `frame` belongs to the level that has the WITH clause. */
+  /** Yields the rows of the WITH query. `frame` must belong to the query level that has the WITH clause. */
   rows(frame: Frame): Batches<Row>;
 };
 
@@ -129,14 +159,17 @@ export class Scope {
   readonly commonTables: Map<string, CommonTable> = new Map();
   readonly aggregates: AggregateCall[] = [];
   readonly windows: WindowCall[] = [];
-  /** The set-returning calls of the select list, and the relation that holds their values. */
+  /**
+   * The calls of set-returning functions in the select list, and the hidden relation that holds their values. Null if
+   * there are no such calls.
+   */
   sets: { readonly relation: Relation; readonly calls: SetCall[] } | null = null;
-  /** The columns of outer levels that this level and its subqueries read. */
+  /** The columns of enclosing queries that this query level or its subqueries read. */
   readonly outerReferences: Set<Expression> = new Set();
-  /** Whether this level or one of its subqueries calls a volatile function. */
+  /** True if this query level or one of its subqueries calls a volatile function. */
   isVolatile = false;
   visible: Namespace = NO_NAMES;
-  /** The clause that is being bound, as Postgres names it in errors. */
+  /** The clause that is currently being bound, as Postgres names it in error messages, such as "WHERE". */
   clause = "";
 
   constructor(binder: Binder, parent: Scope | null) {
@@ -152,7 +185,10 @@ export class Scope {
     return this.binder.bind(node, this);
   }
 
-  /** Adds a relation that is not yet visible. */
+  /**
+   * Adds a relation to this scope without making its names visible. `source` is its table or, for any other relation,
+   * its kind.
+   */
   addRelation(
     name: string,
     columns: readonly ResultColumn[],
@@ -169,7 +205,10 @@ export class Scope {
     return relation;
   }
 
-  /** Adds a table and makes it visible. Unlike in FROM, a name that is taken fails only where it is used. */
+  /**
+   * Adds a table to this scope and makes its names visible. Unlike in FROM, a duplicate name causes an error only where
+   * it is referenced.
+   */
   addTable(table: Table, alias: string = table.name): Relation {
     const relation = this.addRelation(alias, columnsOfTable(table), table);
     const { relations, columns } = this.visible;
@@ -177,7 +216,7 @@ export class Scope {
     return relation;
   }
 
-  /** Runs `work` with other names visible at this level. */
+  /** Runs `work` with `visible` temporarily replacing the names that are visible in this scope. */
   seeing<Result>(visible: Namespace, work: () => Result): Result {
     const before = this.visible;
     this.visible = visible;
@@ -186,14 +225,17 @@ export class Scope {
     return result;
   }
 
-  /** This level and its ancestors, innermost first. */
+  /** Returns this scope and its enclosing scopes, innermost first. */
   levels(): Scope[] {
     const levels: Scope[] = [];
     for (let scope: Scope | null = this; scope !== null; scope = scope.parent) levels.push(scope);
     return levels;
   }
 
-  /** Makes an expression of `owner`, which is this level or an ancestor, usable at this level. */
+  /**
+   * Adapts an expression that was bound in `owner`, which is this scope or an enclosing one, so that it can be
+   * evaluated on this scope's frames. Records it as an outer reference of each scope in between.
+   */
   reach(owner: Scope, expression: Expression): Expression {
     if (owner === this) return expression;
     const crossed = this.levels().slice(0, this.levels().indexOf(owner));
@@ -207,7 +249,10 @@ export class Scope {
     return found ?? this.parent?.findRelation(name);
   }
 
-  /** The relation that the qualifier of a column names: `relation` or `schema.relation`. */
+  /**
+   * Returns the relation that a column's qualifier names, either `relation` or `schema.relation`. Throws if no such
+   * relation is visible.
+   */
   relation(qualifier: readonly string[]): Relation {
     if (qualifier.length > 2) throw new UnsupportedError("column names with a database name");
     const name = qualifier.at(-1)!;
@@ -222,7 +267,7 @@ export class Scope {
     throw new SqlError("42P01", `${problem} FROM-clause entry for table "${name}"`);
   }
 
-  /** Null if an unqualified name is not a column. */
+  /** Resolves a column name, which may be qualified. Returns null if there is no such column. */
   findColumn(names: readonly string[]): NamedColumn | null {
     const name = names.at(-1)!;
     const relation = names.length > 1 ? this.relation(names.slice(0, -1)) : null;
@@ -249,7 +294,8 @@ export class Scope {
     if (whole?.kind === "value")
       return { ...whole.columns[0]!, expression: this.reach(whole.scope, whole.columns[0]!.expression) };
     if (whole !== undefined) throw new UnsupportedError("whole-row references");
-    // Postgres reads `t.count` as `count(t)`.
+    // Postgres treats `t.count` as the call `count(t)`. Report such names as unsupported rather than as missing
+    // columns.
     if (names.length > 1 && /^(count|(row_)?to_jsonb?|(array|jsonb?)_agg)$/.test(name))
       throw new UnsupportedError(`${name} as a column of a whole row`);
     if (searched.some(({ kind }) => kind === "virtual"))

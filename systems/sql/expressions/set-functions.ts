@@ -1,4 +1,4 @@
-/** The functions that return a set of values. */
+/** Set-returning SQL functions, such as `generate_series` and `unnest`. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { chooseOverload, type Environment, resolveOperator } from "../functions/index.ts";
 import { regclass } from "../types/catalogue.ts";
@@ -13,7 +13,7 @@ export function isSetFunction(name: string): boolean {
   );
 }
 
-/** The columns of a function in FROM. */
+/** Resolves a set-returning function that is used in FROM. Returns one call for each of its result columns. */
 export function resolveSetColumns(name: string, inputs: readonly Expression[]): SetCall[] {
   if (name === "unnest" && inputs.length > 0) return inputs.map((input) => unnest([input]));
   if (name !== "pg_options_to_table") return [resolveSetFunction(name, inputs)];
@@ -34,7 +34,7 @@ function onlyOperand(name: string, inputs: readonly Expression[], type: SqlType)
 
 export function resolveSetFunction(name: string, inputs: readonly Expression[]): SetCall {
   if (name === "pg_options_to_table") throw new UnsupportedError(`${name} outside FROM`);
-  // No table is a partition.
+  // Partitioned tables are not supported, so `pg_partition_ancestors` always returns no rows.
   if (name === "pg_partition_ancestors")
     return { type: regclass, columnName: "relid", operands: onlyOperand(name, inputs, regclass), values: () => [] };
   return name === "unnest" ? unnest(inputs) : name === "generate_series" ? series(inputs) : elements(name, inputs);
@@ -83,7 +83,7 @@ function series(inputs: readonly Expression[]): SetCall {
       value = plus.call([value, step], environment)
     ) {
       yield value;
-      // The value after the last may be out of range.
+      // Stop before computing the value after the last, because that addition could overflow the integer type.
       if (
         isInteger &&
         direction * Number(BigInt(value as number) + BigInt(step as number) - BigInt(stop as number)) > 0

@@ -1,4 +1,4 @@
-/** Subqueries in expressions. One that reads nothing of the levels around it runs at most once for each statement. */
+/** Binds subqueries in expressions. An uncorrelated subquery runs at most once per statement. */
 import type { SelectStmt, SubLink } from "libpg-query";
 import { textOfTree } from "../catalog/definition.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -11,7 +11,10 @@ import { columnsOf, type Expression, expressionOf, type Frame, frameAbove } from
 import { builtInName, quantified } from "./operators.ts";
 import type { Query, Scope } from "./scope.ts";
 
-/** The clauses of DDL, and their names in the error. */
+/**
+ * The DDL clauses whose expressions are stored in the catalogue. Each maps to its name in the error message that
+ * rejects a subquery there.
+ */
 export const STORED_CLAUSES: { readonly [clause: string]: string } = {
   "check constraints": "check constraint",
   "DEFAULT expressions": "DEFAULT expression",
@@ -20,8 +23,9 @@ export const STORED_CLAUSES: { readonly [clause: string]: string } = {
 };
 
 /**
- * Runs `compute` once for each row of the nearest level that `references` read, or once for the statement. The frames
- * belong to `scope`. `isKept` tells `compute` whether its result lives as long as the statement.
+ * Memoises `compute`, which takes frames of `scope`. It runs once per row of the innermost query level that
+ * `references` read, or once per statement if they read none. Its argument `isKept` is true if the result is cached for
+ * the whole statement.
  */
 export function cached<Result>(
   scope: Scope,
@@ -39,7 +43,9 @@ export function cached<Result>(
   };
 }
 
-/** An expression whose value `finish` computes from the first `limit` rows of a query. */
+/**
+ * Builds an expression that reads the first `limit` rows of a subquery, and computes its value from them with `finish`.
+ */
 function fromRows(
   query: Query,
   outputs: readonly Expression[],
@@ -53,7 +59,8 @@ function fromRows(
     if (!isKept) for (const row of rows) frame.execution.charge(-sizeOfRow(row));
     return finish(rows);
   });
-  // Without outer references even a volatile subquery has one value, so an index can be searched for it.
+  // An uncorrelated subquery runs only once. It therefore counts as stable even if it calls volatile functions, and can
+  // be used for an index lookup.
   const volatility = operands.length > 0 && query.scope.isVolatile ? "volatile" : "stable";
   return expressionOf({ ...result, operands, evaluate, isAsync: true, volatility });
 }
@@ -66,13 +73,15 @@ export function bindSubquery(node: SubLink, scope: Scope): Expression {
   const query = scope.binder.plan((node.subselect as { SelectStmt: SelectStmt }).SelectStmt, scope);
   const outputs = query.outputs.map(typed);
   scope.binder.subqueryNames.set(node, query.columns[0]?.name ?? "");
-  // Subqueries with the same text are the same expression, for example in the select list and in GROUP BY.
+  // The label is the subquery's parse tree, so that identical subqueries count as the same expression, for example in
+  // the select list and in GROUP BY.
   const label = `subquery ${textOfTree(node)}`;
   const column = (items: readonly Expression[], type: SqlType) =>
     fromRows(query, items, Infinity, { type, label }, (rows) => rows.map((row) => row[0]!));
   switch (node.subLinkType) {
     case "EXISTS_SUBLINK":
-      // Its outputs are never computed.
+      // EXISTS never evaluates the subquery's select list, so discard the constant-folding errors from binding the
+      // subquery.
       scope.binder.failure = failure;
       return fromRows(query, [], 1, { type: TYPES.bool, label }, (rows) => rows.length > 0);
     case "EXPR_SUBLINK":
@@ -96,7 +105,7 @@ export function bindSubquery(node: SubLink, scope: Scope): Expression {
       const left = scope.bind(node.testexpr!);
       if (outputs.length !== 1)
         throw new SqlError("42601", `subquery has too ${outputs.length > 1 ? "many" : "few"} columns`);
-      // The list is internal, so its type is only nominal.
+      // The list of the subquery's values is never shown to the client, so `void` serves as a placeholder for its type.
       return quantified(name, isAny, left, outputs[0]!.type, (type) => column([coerce(outputs[0]!, type)], TYPES.void));
     }
     default:

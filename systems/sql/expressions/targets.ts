@@ -1,4 +1,4 @@
-/** The select list and RETURNING: expands `*`, and names the columns as Postgres does. */
+/** Binds the select list and RETURNING: expands `*`, and names the result columns as Postgres does. */
 import type { Node, ResTarget } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { ResultColumn } from "../execution.ts";
@@ -13,7 +13,10 @@ const MAX_COLUMNS = 1664;
 
 type Outputs = Pick<Query, "columns" | "outputs">;
 
-/** A weak name gives way to the type of a cast around it. */
+/**
+ * Returns the name that Postgres gives to a result column without an alias, or undefined if it has none. A name marked
+ * `isWeak` is replaced by the type name of an enclosing cast.
+ */
 function nameOf(node: Node | undefined, scope: Scope): { name: string; isWeak?: boolean } | undefined {
   const last = (nodes: Node[] | undefined) => namesOf(nodes).at(-1)!;
   const strongOr = (inner: Node | undefined, name: string) => {
@@ -58,7 +61,7 @@ function expandStar(qualifier: readonly string[], scope: Scope): readonly NamedC
   }));
 }
 
-/** The columns for which `*` or `relation.*` stands; null for any other node. */
+/** Returns the columns that `*` or `relation.*` expands to, or null for any other node. */
 export function columnsOfStar(node: Node, scope: Scope): NamedColumn[] | null {
   if (!("ColumnRef" in node && "A_Star" in node.ColumnRef.fields!.at(-1)!)) return null;
   return expandStar(namesOf(node.ColumnRef.fields).slice(0, -1), scope).filter(({ column }) => !column.isHidden);
@@ -68,7 +71,7 @@ function refuseVirtual({ name, kind }: Relation): void {
   if (kind === "virtual") throw new UnsupportedError(`all columns of the catalogue relation ${name}`);
 }
 
-/** The outputs may be untyped. */
+/** Binds a select list or a RETURNING list. Literals and parameters among the outputs may remain untyped. */
 export function bindOutputs(nodes: readonly Node[], scope: Scope, clause: string): Outputs {
   const columns: Outputs["columns"][number][] = [];
   const outputs: Expression[] = [];
@@ -93,7 +96,7 @@ export function bindOutputs(nodes: readonly Node[], scope: Scope, clause: string
   return { columns, outputs };
 }
 
-/** Gives untyped outputs the type text, and describes the result. */
+/** Gives untyped outputs the type text. Returns the descriptions of the result columns, and their expressions. */
 export function resultOf({ columns, outputs }: Outputs): { columns: ResultColumn[]; expressions: Expression[] } {
   const expressions = outputs.map(typed);
   return {

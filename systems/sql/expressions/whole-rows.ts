@@ -1,6 +1,6 @@
 /**
- * Whole rows, as in `json_agg(t)`. There are no composite types, so only functions that turn them into JSON or count
- * them take them.
+ * Binds whole-row references, as in `json_agg(t)`. Composite types are not supported, so only functions that convert a
+ * row to JSON, and `count`, accept them.
  */
 import type { Node } from "libpg-query";
 import { UnsupportedError } from "../errors.ts";
@@ -12,7 +12,7 @@ import type { Scope } from "./scope.ts";
 
 const TAKES_ROWS = /^(count|row_to_json|to_jsonb?|jsonb?_(agg|object_agg|build_object|build_array))$/;
 
-/** Binds an argument of the function `name`. */
+/** Binds an argument of the function `name`. The argument may be a whole-row reference if that function accepts one. */
 export function bindArgument(name: string, node: Node, scope: Scope): Expression {
   const fields = "ColumnRef" in node && TAKES_ROWS.test(name) ? node.ColumnRef.fields! : [];
   const names = namesOf(fields);
@@ -23,7 +23,8 @@ export function bindArgument(name: string, node: Node, scope: Scope): Expression
   const columns = relation.columns.filter(({ column }) => !column.isHidden);
   if (relation.kind === "virtual" || columns.length === 0)
     throw new UnsupportedError(`the whole row of ${relation.name}`);
-  // A table's row has the table's type, which aliases do not change.
+  // For a table, the JSON keys are its original column names: as in Postgres, column aliases do not change a table's
+  // row type.
   const keys = (relation.table?.columns ?? columns.map(({ column }) => column)).map(({ name }) => JSON.stringify(name));
   const row = expressionOf({
     type: JSON_ROW,

@@ -14,11 +14,14 @@ import { JSON_ROW, jsonTextOf, pairOf } from "./json-builders.ts";
 import { generic, missing, type Overload } from "./overload.ts";
 import { addIntervals, divideInterval } from "./time.ts";
 
-/** The state of one group. `add` gets every row's arguments, null or not. */
+/** The state of an aggregate for one group. `add` receives the arguments of every row, including nulls. */
 type Accumulator = { add(args: readonly Value[]): void; result(): Value };
 export type Start = (zoneUs?: number) => Accumulator;
 
-/** Combines the values that are not null. Without any, the result is null. */
+/**
+ * Defines an aggregate that converts each non-null value with `first`, and combines the results. The aggregate is null
+ * if there are no such values.
+ */
 function folding<T>(
   first: (value: never) => T,
   combine: (total: T, value: T) => T,
@@ -37,7 +40,10 @@ function folding<T>(
   };
 }
 
-/** Keeps an item of each row, unless `itemOf` returns undefined. Without any, the result is null. */
+/**
+ * Defines an aggregate that collects one item per row, and skips rows for which `itemOf` returns undefined. The
+ * aggregate is null if there are no items.
+ */
 function collecting<T extends Value>(
   itemOf: (args: readonly Value[], index: number, zoneUs: number) => T | undefined,
   finish: (items: T[]) => Value,
@@ -74,7 +80,7 @@ function aggregate(names: string, signature: string, start: Start): Overload<Sta
 function extreme(sign: number): (types: readonly SqlType[]) => Start {
   return ([type]) => {
     requireComparable(type!, "ordering");
-    // Of equal values, Postgres keeps the last, except for char(n).
+    // Among equal values, Postgres's min and max return the last, except that for char(n) they return the first.
     const keepsFirst = type === TYPES.bpchar;
     return folding<Value>(
       unchanged,
@@ -84,7 +90,7 @@ function extreme(sign: number): (types: readonly SqlType[]) => Start {
   };
 }
 
-/** A sum stays a number for as long as that is exact. */
+/** Adds two integers. The sum stays a JavaScript number while that is exact, and otherwise becomes a bigint. */
 function addIntegers(a: number | bigint, b: number | bigint): number | bigint {
   return typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a + b) ? a + b : BigInt(a) + BigInt(b);
 }
@@ -138,7 +144,7 @@ export const AGGREGATES: readonly Overload<Start>[] = [
       folding(unchanged, addIntegers, (sum, count) => meanOf(new Decimal(BigInt(sum)), count)),
     ),
   ),
-  // The sum starts at 0, so the mean of -0 is 0.
+  // Adding 0 makes the average of -0 equal to 0, as in Postgres, whose sum starts at 0.
   ...["float4", "float8"].map((type) =>
     aggregate(
       "avg",

@@ -14,7 +14,10 @@ function divisor<T extends Integer>(value: T): T {
   return value;
 }
 
-/** A double holds every result of 32-bit operands that is within range. */
+/**
+ * Defines the arithmetic operators for a pair of integer types. Unless the result is int8 they compute with doubles,
+ * which represent every in-range result of 32-bit operands exactly.
+ */
 function integerPair(left: string, right: string): Overload[] {
   const result = left > right ? left : right;
   const narrow = NARROW[result]!;
@@ -116,7 +119,10 @@ function floatOverloads(type: string): Overload[] {
   ].flat();
 }
 
-/** Only powers that integer arithmetic gives exactly: others differ in the last digit between math libraries. */
+/**
+ * Raises an integer to a non-negative integer power, in exact arithmetic. Other powers are unsupported, because their
+ * last digit differs between math libraries.
+ */
 function power(base: number, exponent: number): number {
   if (!Number.isInteger(base) || !Number.isInteger(exponent) || exponent < 0 || exponent > 1024) {
     throw new UnsupportedError("powers other than of whole numbers");

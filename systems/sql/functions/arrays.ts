@@ -13,7 +13,10 @@ function concatenate(a: Items | null, b: Items | null): Items | null {
   return items;
 }
 
-/** Binds a function that needs the equality of elements: it gets their keys, which are null for null. */
+/**
+ * Defines an array function that compares elements for equality. `compute` receives `keyOf`, which maps an element to
+ * its comparison key, and null to null.
+ */
 function withKeys(compute: (keyOf: (value: Value) => string | null, a: never, b: never) => Value) {
   return (types: readonly SqlType[]): Call => {
     const element = types[0]!.element!;
@@ -100,7 +103,7 @@ export const ARRAYS: readonly Overload[] = [
     { ...STABLE, ...TAKES_NULL },
   ),
   missing("enum_range", "anyenum anyenum"),
-  // Those of ranges and of multiranges.
+  // Postgres's overloads of these operators for ranges and multiranges, which are not supported.
   missing("@>", "other any", "other any"),
   missing("<@", "any other", "any other"),
   missing("&&", "other other"),

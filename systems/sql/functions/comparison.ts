@@ -1,9 +1,9 @@
-/** The six comparison operators. */
+/** The comparison operators `=`, `<>`, `<`, `<=`, `>` and `>=`. */
 import { compareBytes } from "../../kit/byte-string.ts";
 import { requireComparable, type SqlType, TYPES, type Value } from "../types/index.ts";
 import { generic, type Overload, STABLE } from "./overload.ts";
 
-/** Postgres compares any two types of a family without a cast. */
+/** Families of types, each a space-separated list. Postgres compares any two types of one family without a cast. */
 const FAMILIES: readonly string[] = [
   ...["int2 int4 int8", "float4 float8", "text name", "date timestamp timestamptz"],
   ...["bool", "oid", "numeric", "bpchar", "char", "bytea", "uuid", "interval", "jsonb", "anyarray", "anyenum"],

@@ -1,4 +1,4 @@
-/** Functions that read the clock, the random stream or the session. */
+/** SQL functions that read the clock, the random number generator or the session's properties. */
 import { TYPES, type Value } from "../types/index.ts";
 import { type Environment, generic, type Overload, STABLE, type Traits, VOLATILE } from "./overload.ts";
 

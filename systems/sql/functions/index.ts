@@ -1,4 +1,7 @@
-/** Finds the operator, function or aggregate for a name and argument types. An unknown name is refused as unsupported. */
+/**
+ * Resolves an operator, a function or an aggregate from its name and argument types. An unknown name is reported as
+ * unsupported.
+ */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { type SqlType, TYPES } from "../types/index.ts";
 import { AGGREGATES, type Start } from "./aggregates.ts";
@@ -17,7 +20,10 @@ import { TIME_FIELDS } from "./time-fields.ts";
 export type { Environment } from "./overload.ts";
 export { chooseOverload };
 
-/** Each argument must be cast to its parameter's type. A parameter of type unknown takes a literal's text. */
+/**
+ * The resolved parameter and result types of a call. The caller must cast each argument to its parameter's type. A
+ * parameter of the type `unknown` receives the text of a literal.
+ */
 type Typed = { readonly parameters: readonly SqlType[]; readonly result: SqlType };
 export type Routine = Typed & { readonly isStrict: boolean; readonly volatility: Volatility; readonly call: Call };
 export type Aggregate = Typed & { readonly start: Start };
@@ -44,7 +50,7 @@ export function resolveOperator(name: string, left: SqlType | null, right: SqlTy
   const candidates = ROUTINES_BY_NAME.get(name);
   if (candidates === undefined) throw new UnsupportedError(`operator ${name}`);
   const types = left === null ? [right] : [left, right];
-  // An untyped operand is first taken to have the other's type.
+  // First look for an exact match, assuming that an untyped operand has the type of the other operand.
   const assumed = types.map((type) =>
     type === TYPES.unknown ? (types.find((other) => other !== type) ?? type) : type,
   );
@@ -69,7 +75,7 @@ export function isAggregate(name: string): boolean {
   return AGGREGATES_BY_NAME.has(name);
 }
 
-/** Null if no aggregate has the name. count(*) has no argument types. */
+/** Resolves an aggregate call. Returns null if no aggregate has this name. For `count(*)`, `types` is empty. */
 export function resolveAggregate(name: string, types: readonly SqlType[]): Aggregate | null {
   const candidates = AGGREGATES_BY_NAME.get(name);
   if (candidates === undefined) return null;

@@ -1,4 +1,7 @@
-/** Turns SQL values into JSON. Each jsonb function parses the text that its json twin builds. */
+/**
+ * Functions that convert SQL values to JSON. Each jsonb function parses the text that the corresponding json function
+ * builds.
+ */
 import { SqlError } from "../errors.ts";
 import { REFERENCES } from "../types/catalogue.ts";
 import { type SqlType, sizeOfValue, TYPES, type Value } from "../types/index.ts";
@@ -6,7 +9,10 @@ import { checkSize } from "../types/type.ts";
 import { type Call, generic, type Overload, STABLE, TAKES_NULL, type Traits } from "./overload.ts";
 import { joined } from "./text.ts";
 
-/** A whole row that is on its way into a JSON value, as the text of an object. */
+/**
+ * The internal type of a whole-row reference that is passed to a JSON function. Its value is the row as the text of a
+ * JSON object.
+ */
 export const JSON_ROW: SqlType = { ...TYPES.json, displayName: "record" };
 
 export function jsonTextOf(type: SqlType, value: Value, zoneUs: number): string {
@@ -25,7 +31,7 @@ export function jsonTextOf(type: SqlType, value: Value, zoneUs: number): string 
   );
 }
 
-/** One member of an object. */
+/** Formats one `key : value` member of a JSON object, from the arguments at the positions `at` and `at + 1`. */
 export function pairOf(types: readonly SqlType[], args: readonly Value[], at: number, zoneUs: number): string {
   const type = types[at]!;
   if (args[at] === null) throw new SqlError("22023", "null value not allowed for object key");

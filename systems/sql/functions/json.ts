@@ -7,7 +7,10 @@ import { checkSteps, type Json, type Jsonb, trim } from "../types/type.ts";
 import { define, missing, type Overload } from "./overload.ts";
 
 type Path = readonly (string | null)[];
-/** A step into an object, an array, or (in a path) whichever of them is there. */
+/**
+ * One step of a JSON path: an object's `key`, an array's `index`, or both if the path element can be either. Null
+ * stands for a null path element.
+ */
 type Step = { readonly key?: string; readonly index?: number | undefined } | null;
 
 function stepOf(part: string | null): Step {
@@ -30,9 +33,12 @@ function childTextOf(text: string | undefined, step: Step): string | undefined {
   return text?.[0] === "[" && step?.index !== undefined ? membersOf(text).at(step.index)?.[1] : undefined;
 }
 
-/** The operators that select a member, as JSON and as text, for one type of right operand. */
+/**
+ * Defines a pair of extraction operators, such as `->` and `->>`, on json and jsonb, for one type of right operand.
+ * `asJson` returns JSON, and `asText` returns text.
+ */
 function selectors(asJson: string, asText: string, operand: string, stepsOf: (operand: never) => Step[]): Overload[] {
-  // A scalar counts as an array of itself for a bare index.
+  // With an integer operand, a jsonb scalar is treated as an array of one element.
   const inJsonb = ({ root }: Jsonb, by: never): Json | undefined =>
     stepsOf(by).reduce(childOf, operand === "int4" && isScalar(root) ? [root] : root);
   const inJson = (text: string, by: never): string | undefined => {
@@ -71,7 +77,10 @@ function containsAtTop({ root: whole }: Jsonb, { root: part }: Jsonb): boolean {
   return contains(whole, isJsonArray(whole) && isScalar(part) ? [part] : part);
 }
 
-/** Whether each key that is not null is an object's key, an array's element or the value itself. */
+/**
+ * Returns, for each non-null key, whether the jsonb value has it as an object key, as an array element, or as its own
+ * string value.
+ */
 function hasKeys({ root }: Jsonb, keys: Path): boolean[] {
   const present = isJsonObject(root) ? root : new Set([root].flat());
   return keys.filter((key) => key !== null).map((key) => present.has(key));
@@ -93,7 +102,10 @@ function withoutIndex({ root }: Jsonb, index: number): Jsonb {
   throw new SqlError("22023", `cannot delete from ${isScalar(root) ? "scalar" : "object using integer index"}`);
 }
 
-/** Replaces the member at a path, or deletes it if there is no replacement. */
+/**
+ * Returns a copy of `value` in which the member at `path`, from the position `level` on, is replaced, or deleted if
+ * `replacement` is undefined. If `creates`, a missing last member is added.
+ */
 function changed(value: Json, path: Path, level: number, replacement: Json | undefined, creates: boolean): Json {
   const step = stepOf(path[level]!);
   if (step === null) throw new SqlError("22004", `path element at position ${level + 1} is null`);
@@ -120,7 +132,10 @@ function setPath(target: Jsonb, path: Path, value: Jsonb | null, creates: boolea
   return jsonbOf(changed(root, path, 0, value?.root, creates));
 }
 
-/** A tree of the same kind and length as a json value, whose strings and numbers need not be valid in jsonb. */
+/**
+ * Returns a placeholder with the same JSON kind and array length as the json `text`. It avoids parsing strings and
+ * numbers, which need not be valid in jsonb.
+ */
 function outlineOf(text: string): Json {
   const first = trim(text)[0]!;
   if (first === "[") return membersOf(text).map(() => null);

@@ -1,8 +1,8 @@
-/** How operators and functions are declared. */
+/** Types and helpers for declaring the overloads of SQL operators and functions. */
 import type { HostRandom } from "../../../sim/host.ts";
 import { type SqlType, typeByName, type Value } from "../types/index.ts";
 
-/** What functions may know of their session. Times are microseconds since 1970. */
+/** The session state that SQL functions can read. Times are microseconds since 1970. */
 export type Environment = {
   readonly transactionUs: bigint;
   readonly statementUs: bigint;
@@ -13,14 +13,17 @@ export type Environment = {
   /** The schemas of search_path. Default: none. */
   readonly path?: readonly string[];
   readonly backendPid: number;
-  /** How far the time zone is ahead of UTC. Default: 0. */
+  /** The offset of the session's time zone in microseconds, positive east of UTC. Default: 0. */
   readonly zoneUs?: number;
 };
 
 export type Volatility = "immutable" | "stable" | "volatile";
 export type Call = (args: readonly Value[], environment: Environment) => Value;
 
-/** "other" stands for a type that only Postgres has. It can take an untyped argument, and so make a call ambiguous. */
+/**
+ * The pseudo-types that a signature may use. "other" stands for any Postgres type that is not implemented here. It
+ * accepts only an untyped argument, and can thereby make a call ambiguous, as in Postgres.
+ */
 const PSEUDO_TYPES = [
   "other",
   "any",
@@ -35,15 +38,18 @@ export type Parameter = SqlType | (typeof PSEUDO_TYPES)[number];
 
 export type Signature = {
   readonly parameters: readonly Parameter[];
-  /** The last parameter stands for one or more. */
+  /** True if the last parameter accepts one or more arguments. */
   readonly isVariadic?: boolean;
 };
 
-/** One operator or function. `bind` gets the actual parameter types; it is null if only Postgres has the overload. */
+/**
+ * One overload of an operator or a function. `bind` receives the actual parameter types and returns the implementation.
+ * It is null for a Postgres overload that is not implemented here.
+ */
 export type Overload<Bound = Call> = Signature & {
   readonly name: string;
   readonly result: Parameter;
-  /** The result is null if an argument is, without a call. */
+  /** If true, a null argument makes the result null, and the function is not called. */
   readonly isStrict: boolean;
   readonly volatility: Volatility;
   readonly bind: ((types: readonly SqlType[]) => Bound) | null;
@@ -60,7 +66,10 @@ function parameterOf(name: string): Parameter {
   return parameter;
 }
 
-/** `names` are separated by spaces. A signature is "text int4 -> text"; "any..." is variadic; "_text" is an array. */
+/**
+ * Declares one overload for each of the space-separated `names`. A signature looks like "text int4 -> text". In it,
+ * "any..." is variadic, and "_text" is an array of text.
+ */
 export function generic<Bound = Call>(
   names: string,
   signature: string,
@@ -73,7 +82,9 @@ export function generic<Bound = Call>(
   return names.split(" ").map((name) => ({ name, parameters, isVariadic, result, isStrict, volatility, bind }));
 }
 
-/** An overload that needs only its arguments. */
+/**
+ * Declares overloads whose result `compute` derives from the argument values alone, without their types or the session.
+ */
 export function define(
   names: string,
   signature: string,
@@ -85,8 +96,9 @@ export function define(
 }
 
 /**
- * Overloads that only Postgres has, by their parameters. A name's overloads must be complete for our types: then
- * resolution chooses as Postgres does, and a call that matches none is an error there too.
+ * Declares Postgres overloads that are not implemented here, one per parameter list. Each name must declare all of
+ * Postgres's overloads for the supported types. Resolution then chooses as Postgres does, and a call that matches no
+ * overload is an error in Postgres too.
  */
 export function missing<Bound = Call>(names: string, ...parameters: string[]): Overload<Bound>[] {
   return parameters.flatMap((list) => generic<Bound>(names, `${list} -> void`, null));

@@ -1,7 +1,13 @@
-/** The regular expressions that catalogue queries use: text with `.` and `.*`, in at most one group, with optional anchors. */
+/**
+ * Supports the few regular expressions that catalogue queries use: literal text with `.` and `.*`, optionally in one
+ * group and with anchors.
+ */
 import { UnsupportedError } from "../errors.ts";
 
-/** The LIKE pattern that matches the same texts. */
+/**
+ * Converts a regular expression to a LIKE pattern that matches the same strings. Throws UnsupportedError if the
+ * expression is too complex for that.
+ */
 export function likeOfRegex(pattern: string): string {
   const refuse = (): never => {
     throw new UnsupportedError("regular expressions");

@@ -9,7 +9,10 @@ function parameterAt({ parameters }: Signature, index: number): Parameter {
   return parameters[Math.min(index, parameters.length - 1)]!;
 }
 
-/** The type that the polymorphic parameters stand for: unknown if no argument tells, null if they disagree. */
+/**
+ * Returns the element type that the signature's polymorphic parameters take for these argument types. Returns the type
+ * `unknown` if no argument determines it, and null if the arguments conflict.
+ */
 function elementOf(signature: Signature, types: readonly SqlType[]): SqlType | null {
   const elements: SqlType[] = [];
   for (const [index, type] of types.entries()) {
@@ -55,7 +58,10 @@ function withMost<S extends Signature>(
   return candidates.filter((_, index) => scores[index] === best);
 }
 
-/** An untyped argument is a string if any candidate takes one, or else of the only category that they take. */
+/**
+ * Narrows the candidate overloads by their parameters for untyped arguments. Such an argument gets the string category
+ * if any candidate accepts a string, or else the category on which all candidates agree.
+ */
 function byCategoryOfUnknowns<S extends Signature>(candidates: readonly S[], types: readonly SqlType[]): readonly S[] {
   let kept = candidates;
   for (const [index, type] of types.entries()) {
@@ -74,7 +80,7 @@ function byCategoryOfUnknowns<S extends Signature>(candidates: readonly S[], typ
   return kept.length > 0 ? kept : candidates;
 }
 
-/** The best candidates: none, one, or several if the call is ambiguous. */
+/** Returns the overloads that best match the argument types: none, one, or several if the call is ambiguous. */
 export function bestOf<S extends Signature>(all: readonly S[], types: readonly SqlType[]): readonly S[] {
   let candidates: readonly S[] = all.filter((candidate) => accepts(candidate, types));
   candidates = withMost(candidates, types, (parameter, type) => parameter === type);
@@ -96,7 +102,10 @@ export function describeCall(name: string, types: readonly SqlType[]): string {
   return `function ${name}(${types.map((type) => type.displayName).join(", ")})`;
 }
 
-/** The overload of a function that Postgres would call. `candidates` must be all that it has. */
+/**
+ * Returns the overload of a function that Postgres would call, and throws if none or several match. `candidates` must
+ * include all of Postgres's overloads.
+ */
 export function chooseOverload<S extends Signature>(
   name: string,
   candidates: readonly S[],
@@ -108,7 +117,9 @@ export function chooseOverload<S extends Signature>(
   return best;
 }
 
-/** The actual types of a call's parameters and result. */
+/**
+ * Returns the concrete parameter and result types of a call, with polymorphic types resolved from the argument `types`.
+ */
 export function instantiate(
   signature: Signature & { readonly result: Parameter },
   types: readonly SqlType[],

@@ -1,4 +1,4 @@
-/** Operators and functions on text and bytea. The collation is C, so only ASCII letters have a case. */
+/** Operators and functions on text and bytea. The collation is C, so case conversion affects only ASCII letters. */
 import { utf8Length } from "../../kit/text.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { bytesOfHex, hexOfBytes } from "../types/binary.ts";
@@ -17,7 +17,10 @@ function lower(text: string): string {
   return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
-/** After a mismatch, only the last % needs to take another character. */
+/**
+ * True if `text` matches the LIKE `pattern`. After a mismatch it backtracks only to the most recent %, which then
+ * consumes one more character.
+ */
 function isLike(text: string, pattern: string): boolean {
   const widthAt = (index: number): number => (text.codePointAt(index)! > 0xffff ? 2 : 1);
   let at = 0;
@@ -39,7 +42,7 @@ function isLike(text: string, pattern: string): boolean {
   return /^%*$/.test(pattern.slice(next));
 }
 
-/** Rewrites a pattern so that its escape character is the backslash. */
+/** Rewrites a LIKE pattern whose escape character is `mark` into one whose escape character is the backslash. */
 function likeEscape(pattern: string, mark: string): string {
   if (lengthOfText(mark) > 1) throw new SqlError("22025", "invalid escape string");
   let isEscaped = false;

@@ -1,4 +1,4 @@
-/** extract, date_part and date_trunc. */
+/** The SQL functions extract, date_part and date_trunc. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { civilOf, DAY_US, dayOfTimestamp, daysOf, HOUR_US, MINUTE_US, timeOfDay } from "../types/calendar.ts";
 import { Decimal } from "../types/decimal.ts";
@@ -20,7 +20,7 @@ function refuse(name: string): never {
   throw new UnsupportedError(`the date and time field "${name}"`);
 }
 
-/** Monday is 0. */
+/** Returns the day of the week for a number of days since 1970-01-01. Monday is 0. */
 function weekdayOf(days: number): number {
   return (((days + 3) % 7) + 7) % 7;
 }

@@ -27,7 +27,10 @@ function negated({ months, days, us }: Interval): Interval {
   return intervalOf(-months, -days, -us);
 }
 
-/** Fractions of months spill into days, and fractions of days into time. */
+/**
+ * Applies `scale` to each field of an interval. Fractions of months carry over into days, and fractions of days into
+ * microseconds.
+ */
 function scaled(interval: Interval, scale: (amount: number) => number): Interval {
   const toMicroseconds = (amount: number): number => roundToEven(amount * 1e6) / 1e6;
   const months = scale(interval.months);
@@ -85,7 +88,10 @@ function offsetOf(zone: string | Interval): number {
   return offsetUs;
 }
 
-/** Defines a function of a timestamp, and its twin for timestamptz, which works on the session's local time. */
+/**
+ * Defines a function on timestamp, and the corresponding overload on timestamptz, which computes in the session's local
+ * time.
+ */
 export function defineForTimestamps(name: string, signature: string, compute: (...args: never[]) => Value): Overload[] {
   const zoned = signature.replaceAll("timestamp", "timestamptz");
   const bind =

@@ -1,4 +1,7 @@
-/** What `seedbed serve sql` runs, as the program of a simulated host. It asks for a password only if one is set. */
+/**
+ * Runs the server of `seedbed serve sql` as a guest program on a simulated host. It requires a password only if one is
+ * set in the environment.
+ */
 import { channel } from "node:diagnostics_channel";
 import { parseArgs } from "node:util";
 import { StartError } from "../../../runtime/real/errors.ts";
@@ -9,21 +12,30 @@ import { CLUSTER, OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
 import { SQL_CHANNELS } from "../records.ts";
 import { PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
 
-/** As `seedbed serve`. */
+/** The exit code when the server cannot start. It is the same as that of `seedbed serve`. */
 const EXIT_CANNOT_START = 69;
 
-/** An exit would only restart the host. An uncaught error fails the run. */
+/**
+ * Called when the server ends. A crash or a violation is rethrown, because an uncaught error fails the simulated run,
+ * whereas an exit would only restart the host.
+ */
 function onEnd({ kind, error }: Ending, exitCode: number): void {
   if (kind === "crashed" || kind === "violated") throw error;
   process.exit(exitCode);
 }
 
-/** Explanations take a line on stderr for an error. */
+/**
+ * Writes `info` records to stdout and all others to stderr, because the explanation of a failure treats each line on
+ * stderr as an error.
+ */
 function onLog(record: LogRecord): void {
   console[record.level === "info" ? "log" : "error"](JSON.stringify(record));
 }
 
-/** Those that the scenario asks for with the guest's option `channels`. */
+/**
+ * The diagnostics channels for SQL observations, by name. A scenario subscribes to them with the guest's option
+ * `channels`.
+ */
 const channels = new Map(SQL_CHANNELS.map((name) => [name as string, channel(name)]));
 const onObserve = (kind: string, record: unknown): void => channels.get(kind)?.publish(record);
 const observed = SQL_CHANNELS.filter((name) => channels.get(name)!.hasSubscribers);

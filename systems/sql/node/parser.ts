@@ -1,12 +1,21 @@
-/** Loads Postgres's parser, which is WebAssembly. After a stack overflow or a trap, the package replaces its instance. */
+/**
+ * Loads Postgres's parser from the WebAssembly package libpg-query. After a stack overflow or a trap, that package
+ * replaces its WebAssembly instance.
+ */
 import { utf8Length } from "../../kit/text.ts";
 import { LimitError, SqlError } from "../errors.ts";
 import type { Parse } from "../session/statements.ts";
 
-/** About a tenth of a second. */
+/**
+ * Maximum number of characters that the lexer may have to rescan for one statement. That takes about a tenth of a
+ * second.
+ */
 const RESCANNED_MAX = 30_000_000;
 
-/** Within a run of operator characters, the lexer reads the rest again after each "/*" and each "+". */
+/**
+ * Rejects SQL whose long runs of operator characters would take quadratic time to lex. Within such a run, the lexer
+ * rescans the remainder after each "/*" and each "+".
+ */
 function checkOperatorRuns(sql: string): void {
   let rescanned = 0;
   for (const [run] of sql.matchAll(/[-+*/<>=~!@#%^&|`?]{32,}/g)) rescanned += run.split(/\/\*|\+/).length * run.length;
@@ -14,13 +23,19 @@ function checkOperatorRuns(sql: string): void {
     throw new LimitError("the statement has too many operator characters in a row", "54001");
 }
 
-/** The scanner is slow, so plain strings are first ruled out without it. */
+/**
+ * True if the SQL may contain a number such as `0x10` or `1_000` outside strings and comments. This cheap test avoids
+ * most calls of the slow scanner.
+ */
 function mayHaveJunk(sql: string): boolean {
   const junk = /(?<!\w)(0[xob]|\d+(e\d+)?_)/i;
   return junk.test(sql) && (/\\'|\/\*|\$\w*\$/.test(sql) || junk.test(sql.replace(/'[^']*'|"[^"]*"|--.*/g, " ")));
 }
 
-/** The parser is of a later release, which reads `1_000` and `0x10` as numbers. */
+/**
+ * Rejects numeric literals such as `1_000` and `0x10`, as Postgres 15 does. The parser comes from a later release,
+ * which accepts them.
+ */
 function checkNumbers(tokens: readonly { readonly text: string; readonly start: number }[]): void {
   const junk = tokens.find(({ text }) => /^(0[xob]|\$?[\d.][\d.e+-]*_)/i.test(text));
   if (junk === undefined) return;
@@ -41,7 +56,8 @@ export async function loadParser(): Promise<Parse> {
       if (error instanceof Error && /^(stack depth limit exceeded|memory exhausted)/.test(error.message))
         throw new LimitError("the statement is nested too deeply", "54001");
       if (!hasSqlDetails(error)) throw error;
-      // The package does not pass on the SQLSTATE, and counts characters.
+      // libpg-query reports no SQLSTATE, so derive one from the message. Its position counts characters, and is
+      // converted to bytes.
       const { message, cursorPosition } = error.sqlDetails!;
       const isMissing = /^[^"]*not (yet )?(implemented|supported)/.test(message);
       const position = utf8Length([...sql].slice(0, cursorPosition).join(""));

@@ -3,11 +3,13 @@ import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from
 import type { Authenticator } from "../wire/handshake.ts";
 import { protocolError } from "../wire/input.ts";
 
-/** As Postgres. */
+/** The PBKDF2 iteration count, which equals Postgres's default. */
 const ITERATIONS = 4_096;
 const CLIENT_FIRST = /^([ny],,)(n=[^,]*,r=([!-+\--~]+)(?:,.*)?)$/s;
 const CLIENT_FINAL = /^(c=([^,]*),r=([^,]*)(?:,.*)?),p=([A-Za-z\d+/]{43}=)$/s;
-/** RFC 3454, tables C.1.2 and B.1. */
+/**
+ * The characters that SASLprep maps to a space (RFC 3454, table C.1.2), and below those that it removes (table B.1).
+ */
 const SPACES = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000]/g;
 const IGNORED = /\u034f|[\u180b-\u180d]|[\ufe00-\ufe0f]|\u200d|[\u00ad\u1806\u200c\u2060\ufeff]/g;
 
@@ -15,8 +17,9 @@ const hmac = (key: Buffer, text: string): Buffer => createHmac("sha256", key).up
 const sha256 = (bytes: Uint8Array): Buffer => createHash("sha256").update(bytes).digest();
 
 /**
- * Accepts every user who knows the password. libpq applies SASLprep unless the password has a prohibited character, and
- * some clients never do, so both forms of the password are valid.
+ * Returns an authenticator that accepts any user name with the right password. Both the raw and the SASLprep-normalised
+ * password are valid, because libpq applies SASLprep unless the password has a prohibited character, and some clients
+ * never apply it.
  */
 export function scramAuthenticator(password: string): Authenticator {
   const salt = randomBytes(16);

@@ -1,4 +1,4 @@
-/** Runs a front end as a process: with a store of its own, or on a cluster of `seedbed serve ranges`. */
+/** Runs a SQL front end as a process, either with an embedded store or on a cluster of `seedbed serve ranges`. */
 import { randomUUID } from "node:crypto";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
@@ -18,42 +18,57 @@ import { serveSql } from "../wire/server.ts";
 import { loadParser } from "./parser.ts";
 import { scramAuthenticator } from "./scram.ts";
 
-/** Without `engine`, all rows are in memory. */
+/** Options of the embedded store. Without the storage `engine`, all rows are kept in memory. */
 type OwnStore = { readonly directory: string; readonly engine?: EngineOptions | undefined };
 type Cluster = { readonly nodes: readonly string[]; readonly cluster: string; readonly offsetUsMax: number };
 
 export type FrontEndOptions = Omit<SqlEngineOptions, "parse"> & {
   readonly listen: Address;
   readonly store: OwnStore | Cluster;
-  /** Null accepts every client. */
+  /** The password that clients must give, or null to accept every client. */
   readonly password: string | null;
   /** Statements to run before the first client is accepted. */
   readonly script?: string | undefined;
 };
 
 type Hooks = Pick<ProgramOptions, "onEnd" | "onObserve" | "onLog" | "clusterKey"> & {
-  /** Accepts the clients instead of the host, on a port that is already bound. */
+  /**
+   * If set, the server accepts clients through this function instead of the host's `net.listen`. Its TLS port is
+   * already bound.
+   */
   readonly listenTls?: Net["listen"] | undefined;
-  /** With a store of its own: binds the port only when it can serve, since a simulation takes that for readiness. */
+  /**
+   * If true, a front end with an embedded store binds its port only once it can serve, because a simulation treats a
+   * bound port as readiness.
+   */
   readonly bindsLate?: boolean;
-  /** With a store of its own: watches the free space, and marks the directory as used. A simulation needs neither. */
+  /**
+   * If true, a front end with an embedded store monitors the free disk space, and marks its data directory as used. A
+   * simulation needs neither.
+   */
   readonly hasUpkeep?: boolean;
-  /** The channels whose records are built. */
+  /** Names of the observation channels that have a subscriber. Records for other channels are not built. */
   readonly observed?: readonly string[];
 };
 
 export const PASSWORD_VARIABLE = "SEEDBED_SQL_PASSWORD";
 const JOIN_PAUSE_US = 200_000;
-/** For running commits: below the 10 s after which Docker kills a container, and less on a full disk. */
+/**
+ * How long a stopping server waits for running commits. It is below the 10 s after which Docker kills a container. The
+ * shorter FULL_DRAIN_US applies when the disk is full.
+ */
 const DRAIN_US = 8_000_000;
 const FULL_DRAIN_US = 1_000_000;
 
-/** A DNS name does not count: it may resolve to any address. */
+/** True if `host` is an IPv4 loopback address. A DNS name never counts, because it may resolve to any address. */
 export function isLoopback(host: string): boolean {
   return isIPv4(host) && host.startsWith("127.");
 }
 
-/** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
+/**
+ * Starts a SQL front end. Resolves once its program has started, and the process exits when that program ends. Rejects
+ * with StartError if it cannot start.
+ */
 export async function runFrontEnd(
   { listen, store, password, script, ...options }: FrontEndOptions,
   { observed = [], bindsLate = false, hasUpkeep = false, listenTls, ...hooks }: Hooks = {},
@@ -74,7 +89,8 @@ export async function runFrontEnd(
     const server = serveSql({ ...host, net }, engine, { port: listen.port, authenticator });
     host.onStop(() => {
       host.spawn("drain", () => server.close().then(() => host.exit("asked to stop")));
-      // A commit that is still waiting was never answered, so it may be left as a crash would leave it.
+      // After this delay the server exits anyway. A commit that is still pending was never acknowledged, so abandoning
+      // it is as safe as a crash.
       const drainUs = diskProblemOf(host) === null ? DRAIN_US : FULL_DRAIN_US;
       host.timers.after(drainUs, () => host.exit("asked to stop; commits that were still waiting got no response"));
       return true;
@@ -84,7 +100,8 @@ export async function runFrontEnd(
   const tcp = listenTls === undefined ? [{ port: listen.port, address: listen.host }] : [];
   const isPlainPort = (port: number, protocol: string): boolean => protocol === "TCP" && port === listen.port;
   const common = { ...hooks, ports: { tcp }, isPlainPort };
-  // The socket for the cluster's replies does not follow the address for SQL.
+  // The socket that receives the cluster's replies binds to loopback only if all cluster nodes are on loopback. It does
+  // not depend on the address for SQL clients.
   const isLocal = "nodes" in store && store.nodes.every((node) => isLoopback(readAddress(node)!.host));
   const address = isLocal ? "127.0.0.1" : "0.0.0.0";
   const running: Promise<RunningProgram> =
@@ -109,7 +126,10 @@ async function openStore(host: Host, { directory, engine }: OwnStore): Promise<T
   }
 }
 
-/** Waits until the cluster answers. Ends the boot if it refuses this client. */
+/**
+ * Returns a transaction client once the cluster responds, and retries until then. If the cluster rejects this client,
+ * exits the program and returns null.
+ */
 async function joinCluster(host: Host, options: Cluster): Promise<TransactionClient | null> {
   const router = openRouter(host, options);
   for (;;) {

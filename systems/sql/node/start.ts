@@ -37,7 +37,10 @@ export async function start(args: SqlArguments & DataLossArguments & TlsArgument
   return 0;
 }
 
-/** Throws UsageError. */
+/**
+ * Converts the command-line flags to the front end's options. `variable` is the value of the password's environment
+ * variable. Throws UsageError for invalid flags.
+ */
 export function frontEndOptions(args: SqlArguments, variable: string | undefined): FrontEndOptions {
   const listen = addressOf("--listen", args.listen ?? "5432");
   const password = passwordOf(args.passwordFile, variable);

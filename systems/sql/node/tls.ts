@@ -1,6 +1,7 @@
 /**
- * The port of a SQL server that has a certificate. It answers the SSLRequest and completes the TLS handshake, and only
- * then passes a connection on (https://www.postgresql.org/docs/15/protocol-flow.html, "SSL Session Encryption").
+ * The listening port of a SQL server that uses TLS. It replies to the SSLRequest and completes the TLS handshake before
+ * it hands a connection to the server (https://www.postgresql.org/docs/15/protocol-flow.html, "SSL Session
+ * Encryption").
  */
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
@@ -16,20 +17,24 @@ import { CANCEL, GSS_REQUEST, SSL_REQUEST } from "../wire/handshake.ts";
 import { Output } from "../wire/output.ts";
 import { HANDSHAKES_MAX } from "../wire/server.ts";
 
-/** `listen` replaces that of the host. */
+/** A bound TLS port. Its `listen` is used in place of the host's `net.listen`. */
 export type TlsPort = { readonly listen: Net["listen"]; close(): void };
 
-/** The length and the code of a request. */
+/** Size of an SSLRequest, and of the header of any other first message: a 4-byte length and a 4-byte request code. */
 const REQUEST_BYTES = 8;
 const WAIT_MS_MAX = SQL_LIMITS.authenticationUs / 1_000;
 
-/** Connections are closed until `listen` is called. Rejects with StartError. */
+/**
+ * Binds the TLS port for SQL clients. Connections are closed after their handshake until `listen` is called on the
+ * result. Rejects with StartError if the port cannot be bound.
+ */
 export async function bindTls(address: Address, tls: Tls, sessionsMax: number): Promise<TlsPort> {
   const ip = await ipOf("sql", address.host);
   const { socket: server, port, failure } = bindTcp(ip, address.port);
   if (port === null) throw portError("TCP", ip, address.port, await failure);
   server.maxConnections = sessionsMax + HANDSHAKES_MAX;
-  // The process reports it as a crash of the server.
+  // An error in a connection's callback becomes an unhandled rejection, which the process reports as a crash of the
+  // server.
   const life = new Life(({ error }) => void Promise.reject(error));
   let accept: Parameters<Net["listen"]>[1] | null = null;
   const pass = (socket: Socket): void => {
@@ -39,7 +44,7 @@ export async function bindTls(address: Address, tls: Tls, sessionsMax: number): 
       return;
     }
     socket.allowHalfOpen = true;
-    // A TLS socket cannot send a reset.
+    // A TLS socket cannot send a TCP reset, so a reset only destroys the socket.
     socket.resetAndDestroy = () => socket.destroy();
     const connection = new RealConnection(life, socket, address, { host, port: remotePort });
     life.call(() => connection.attach(accept!(connection)));
@@ -59,7 +64,11 @@ export async function bindTls(address: Address, tls: Tls, sessionsMax: number): 
   return { listen, close };
 }
 
-/** Clients send a cancel request without TLS, so that one is passed on as it is. It starts no session. */
+/**
+ * Handles a new connection's first request. An SSLRequest starts TLS with `encrypt`. A cancel request is handed to
+ * `pass` unencrypted, because clients send it without TLS and it starts no session. GSS encryption is declined, and
+ * anything else is rejected.
+ */
 function negotiate(socket: Socket, encrypt: () => void, pass: (socket: Socket) => void): void {
   const drop = (): void => void socket.destroy();
   const timer = setTimeout(drop, WAIT_MS_MAX);
@@ -75,11 +84,12 @@ function negotiate(socket: Socket, encrypt: () => void, pass: (socket: Socket) =
       return;
     }
     socket.off("readable", read);
-    // A client that ends its side during the handshake is closed at once.
+    // If a client half-closes its connection during the TLS handshake, close the socket at once.
     if (code === SSL_REQUEST) socket.allowHalfOpen = false;
     else socket.off("end", drop);
     if (code === SSL_REQUEST || code === CANCEL) clearTimeout(timer);
-    // Bytes that were sent after the request go to TLS, so they cannot pass for a part of the session.
+    // Any bytes that follow the SSLRequest go to the TLS layer, so injected plaintext cannot become part of the
+    // session.
     if (code === SSL_REQUEST) socket.write("S", (error) => (error || socket.destroyed ? drop() : encrypt()));
     else if (code === CANCEL) {
       socket.unshift(request);

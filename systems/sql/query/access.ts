@@ -1,4 +1,7 @@
-/** Chooses the index for reading a table. There are no statistics: the index that the conditions narrow most wins. */
+/**
+ * Chooses the access path for a table: an index scan or a sequential scan. There are no statistics, so it picks the
+ * index that the conditions constrain most.
+ */
 import { compareBytes } from "../../kit/byte-string.ts";
 import type { Index } from "../catalog/table.ts";
 import type { Batches, Found, Outline } from "../execution.ts";
@@ -23,18 +26,21 @@ export const SCORES = { unique: 100, equality: 10, list: 8, bound: 3, order: 2, 
 
 export type Path = {
   readonly score: number;
-  /** Whether it gives the rows in the order that was asked for. */
+  /** True if this access path returns rows in the requested sort order. */
   readonly isOrdered: boolean;
-  /** Whether it looks up values of other relations of its level. */
+  /** True if the scan's index keys depend on other relations of the same query level, as in a lookup join. */
   readonly isLookup: boolean;
-  /** Whether it only tests columns for being equal to single values. */
+  /** True if the scan uses only equalities with single values: no range, no list and no partial index. */
   readonly isEquality: boolean;
   readonly outline: Outline;
-  /** The rows are a superset of those that meet the conditions. */
+  /** Yields a superset of the rows that satisfy the conditions, so the caller must still filter them. */
   scan(frame: Frame, wanted?: number): Batches<Found>;
 };
 
-/** The comparisons among `conditions` of something of `relation` alone, on the left, with something that is known. */
+/**
+ * Returns the comparisons in `conditions` whose left side reads only `relation`, and whose right side reads only the
+ * `known` relations. The sides are swapped where necessary.
+ */
 export function comparisonsOf(
   relation: Relation,
   conditions: readonly Expression[],
@@ -54,14 +60,20 @@ export function comparisonsOf(
     });
 }
 
-/** The position of the column that an expression is, or -1. A cast that keeps the value may still change the order. */
+/**
+ * If the expression is a plain column of `relation`, returns its position, and otherwise -1. A cast to another type
+ * also gives -1, except from varchar to text, because even a cast that keeps the value may change the sort order.
+ */
 function positionIn(relation: Relation, { column, type }: Expression): number {
   if (column?.relation !== relation) return -1;
   const stored = relation.table!.columns[column.index]!.type;
   return isSameType(stored, type) || (stored === TYPES.varchar && type === TYPES.text) ? column.index : -1;
 }
 
-/** Whether every row that meets the conditions is in the index. */
+/**
+ * True if the index contains every row that satisfies `conditions`: either it is not partial, or the conditions imply
+ * its predicate.
+ */
 function isCovered(relation: Relation, index: Index, conditions: readonly Expression[]): boolean {
   if (index.predicate === null) return true;
   const { scope } = relation;
@@ -79,7 +91,10 @@ function isCovered(relation: Relation, index: Index, conditions: readonly Expres
   return conjunctsOf(predicate).every((part) => conditions.some((condition) => isImplied(part, condition)));
 }
 
-/** Null if the index does not give this order. `fixed` are the columns that have one value. */
+/**
+ * Returns the scan direction in which the index yields rows in `order`, or null if there is none. `fixed` lists the
+ * columns that the conditions restrict to a single value.
+ */
 function directionOf(relation: Relation, index: Index, fixed: readonly number[], order: readonly SortKey[]) {
   const columns = index.columns.filter((column) => !fixed.includes(column));
   const keys = order.filter(({ expression }) => !fixed.includes(positionIn(relation, expression)));
@@ -101,7 +116,7 @@ function pathOf(relation: Relation, index: Index, comparisons: readonly Comparis
   const equalities: Comparison[] = [];
   for (const column of index.columns) {
     const tests = on(column).filter(({ operator }) => operator === "=");
-    // A second list would multiply the number of lookups.
+    // Use at most one IN list for the index key, because a second list would multiply the number of lookups.
     const test =
       tests.find(({ isList }) => !isList) ?? (equalities.some(({ isList }) => isList) ? undefined : tests[0]);
     if (test === undefined) break;
@@ -165,7 +180,10 @@ function pathOf(relation: Relation, index: Index, comparisons: readonly Comparis
   };
 }
 
-/** `known` are the relations whose rows are in the frame when the table is read. */
+/**
+ * Returns the access path with the highest score for a table. `known` are the relations that are joined before it,
+ * whose values an index lookup may use.
+ */
 export function choosePath(
   relation: Relation,
   conditions: readonly Expression[],

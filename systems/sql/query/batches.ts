@@ -1,4 +1,4 @@
-/** Operations on streams of batches. */
+/** Operations on asynchronous streams of row batches, and the accounting of their memory. */
 import type { Batches, Cursor, Execution, Row } from "../execution.ts";
 import { type Expression, evaluateAll, type Frame } from "../expressions/expression.ts";
 import type { Query } from "../expressions/scope.ts";
@@ -6,7 +6,7 @@ import { reportRead } from "../row-access.ts";
 import { sizeOfValue } from "../types/index.ts";
 
 const BATCH_SIZE = 256;
-/** What the objects around a kept row take. */
+/** Estimated memory in bytes for the objects that hold a buffered row, in addition to its values. */
 const ROW_OVERHEAD = 100;
 
 export function sizeOfRow(row: Row): number {
@@ -17,7 +17,10 @@ export function sizeOfFrame({ records, aggregates = [], keys = [] }: Frame): num
   return records.reduce((sum, found) => sum + (found ? sizeOfRow(found.row) : 0), sizeOfRow([...aggregates, ...keys]));
 }
 
-/** The memory of one run of a query, which it gives back when it ends. */
+/**
+ * Tracks the memory that one run of a query charges to its statement, so that all of it can be released when the run
+ * ends.
+ */
 export class Memory {
   readonly execution: Execution;
   private bytes = 0;
@@ -31,7 +34,10 @@ export class Memory {
     this.execution.charge(bytes);
   }
 
-  /** Charges nothing, and returns false, if the statement would exceed its limit. */
+  /**
+   * Charges `bytes` and returns true, or charges nothing and returns false if the statement would exceed its memory
+   * limit.
+   */
   tryCharge(bytes: number): boolean {
     try {
       this.charge(bytes);
@@ -62,7 +68,10 @@ export async function* batchesOfCursor(cursor: Cursor): Batches<Row> {
   for (let batch = await cursor.next(); batch !== null; batch = await cursor.next()) yield batch;
 }
 
-/** Reads and charges all rows, or at least `limit`. */
+/**
+ * Reads rows into an array, and charges their memory to the statement. Stops after the batch in which the count reaches
+ * `limit`.
+ */
 export async function collect(batches: Batches<Row>, execution: Execution, limit: number = Infinity): Promise<Row[]> {
   const rows: Row[] = [];
   for await (const batch of batches) {
@@ -75,7 +84,10 @@ export async function collect(batches: Batches<Row>, execution: Execution, limit
   return rows;
 }
 
-/** Whether all conditions are true. It stops at the first that is not. */
+/**
+ * True if all conditions from the index `start` on are true for `frame`. Evaluation stops at the first condition that
+ * is false or null.
+ */
 export function passes(conditions: readonly Expression[], frame: Frame, start = 0): boolean | Promise<boolean> {
   for (let index = start; index < conditions.length; index++) {
     const value = conditions[index]!.evaluate(frame);
@@ -86,8 +98,8 @@ export function passes(conditions: readonly Expression[], frame: Frame, start = 
 }
 
 /**
- * Maps frames, and drops those that give null. Where `expressions` may have side effects or run subqueries, no frame is
- * mapped before the consumer asks for it.
+ * Applies `map` to each frame, and drops null results. If any of `expressions` is volatile or asynchronous (such as a
+ * subquery), frames are mapped one at a time, and only when the consumer requests them.
  */
 export async function* mapFrames<Item>(
   frames: Batches<Frame>,
@@ -119,7 +131,10 @@ export function filtered(frames: Batches<Frame>, conditions: readonly Expression
   });
 }
 
-/** The rows of a query. `outputs` are its own, or conversions of them. `outer` is a frame of its parent level. */
+/**
+ * Runs a query and evaluates `outputs` for each row. `outputs` are the query's own outputs, or casts of them. `outer`
+ * is the frame of the enclosing query level.
+ */
 export function rowsOf(query: Query, outputs: readonly Expression[], outer: Frame, wanted?: number): Batches<Row> {
   return mapFrames<Row>(query.frames(outer, wanted), outputs, (frame) => {
     if (frame.execution.onAccess) reportRead(frame, query.scope, outputs);
@@ -137,7 +152,10 @@ export async function* sliced<Item>(batches: Batches<Item>, offset: number, limi
   }
 }
 
-/** Equal for rows that are not distinct. */
+/**
+ * Returns a hash key for a row's values, starting at `start`. Two rows have the same key if they are equal in the sense
+ * of DISTINCT, where nulls equal each other.
+ */
 export function keyOfRow(expressions: readonly Expression[], values: Row, start = 0): string {
   let key = "";
   for (let index = 0; index < expressions.length; index++) {

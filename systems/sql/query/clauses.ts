@@ -1,4 +1,4 @@
-/** Binds the clauses of a SELECT that can refer to its result columns, and LIMIT. */
+/** Binds ORDER BY, GROUP BY and DISTINCT, which can refer to a SELECT's result columns, and also LIMIT and OFFSET. */
 import type { Node, SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { bindExpression } from "../expressions/bind.ts";
@@ -9,10 +9,16 @@ import type { Query, Scope, SortKey } from "../expressions/scope.ts";
 import { namesOf } from "../syntax.ts";
 import { requireComparable, TYPES } from "../types/index.ts";
 
-/** A reference to an untyped output makes it text. */
+/**
+ * A bound select list. `outputs` is mutable, because an untyped output becomes text once a clause such as ORDER BY
+ * refers to it.
+ */
 export type SelectList = { readonly columns: Query["columns"]; readonly outputs: Expression[] };
 
-/** The output that a node names, by its position or its name; -1 if it is an expression. */
+/**
+ * Returns the index of the result column that `node` refers to by position or by name, or -1 if the node is an ordinary
+ * expression.
+ */
 function outputOf(node: Node, { columns, outputs }: SelectList, scope: Scope, clause: string): number {
   if ("A_Const" in node) {
     if (node.A_Const.ival === undefined) throw new SqlError("42601", `non-integer constant in ${clause}`);
@@ -63,7 +69,10 @@ export function bindGroups(node: SelectStmt, list: SelectList, scope: Scope): Ex
   });
 }
 
-/** The expressions of DISTINCT, DISTINCT ON or UNION, or null. */
+/**
+ * Returns the expressions by which DISTINCT, DISTINCT ON or UNION removes duplicates, or null if the query keeps
+ * duplicates.
+ */
 export function bindDistinct(
   { distinctClause: nodes, op, all }: SelectStmt,
   order: readonly SortKey[],
@@ -88,7 +97,7 @@ export function bindDistinct(
 
 export type Window = { readonly offset: number; readonly limit: number };
 
-/** Null if there is neither LIMIT nor OFFSET. */
+/** Binds LIMIT and OFFSET, and returns a function that evaluates them. Returns null if the query has neither. */
 export function bindLimits(node: SelectStmt, scope: Scope): ((frame: Frame) => Promise<Window>) | null {
   if (node.limitOption === "LIMIT_OPTION_WITH_TIES") throw new UnsupportedError("FETCH FIRST WITH TIES");
   if (node.limitOffset === undefined && node.limitCount === undefined) return null;

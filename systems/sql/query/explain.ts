@@ -1,4 +1,6 @@
-/** EXPLAIN: the steps of the plan that would run. The planner has no statistics, so there are no costs. */
+/**
+ * Implements EXPLAIN, which prints the plan that would run. It shows no costs, because the planner has no statistics.
+ */
 import type { ExplainStmt } from "libpg-query";
 import { UnsupportedError } from "../errors.ts";
 import { cursorOf, type Outline, type Statement } from "../execution.ts";
@@ -8,7 +10,10 @@ import { isOptionOn, optionsOf, textOfOption } from "../syntax.ts";
 import { TYPES } from "../types/index.ts";
 import { batchesOf } from "./batches.ts";
 
-/** `all` are the statement's outlines. Those that `main` lacks belong to subqueries in expressions, and to WITH. */
+/**
+ * Builds the EXPLAIN statement for the plan `main`. `all` lists every outline of the statement. Outlines outside `main`
+ * belong to subqueries in expressions or to WITH queries, and are printed as SubPlans.
+ */
 export function explaining({ options: nodes = [] }: ExplainStmt, main: Outline, all: readonly Outline[]): Statement {
   const options = optionsOf("EXPLAIN option", nodes, "analyze verbose costs format");
   const other = ["analyze", "verbose", "costs"].find((name) => isOptionOn(options, name));

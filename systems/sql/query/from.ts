@@ -45,7 +45,9 @@ function fromLeaf(leaf: Leaf): From {
   return { items: [leaf], conditions: [], names: namespaceOf(leaf.relation) };
 }
 
-/** Applies the column names of an alias. */
+/**
+ * Returns `columns` renamed by the column list of an alias. `what` names the relation in the error for too many names.
+ */
 export function renamed(
   what: string,
   columns: readonly ResultColumn[],
@@ -63,10 +65,10 @@ export function renamed(
 type Derived = {
   readonly name: string;
   readonly columns: readonly ResultColumn[];
-  /** What its rows depend on. */
+  /** The expressions that the relation's rows depend on, such as LATERAL references and function arguments. */
   readonly references?: readonly Expression[];
   readonly kind?: "virtual" | "whole-virtual" | "subquery" | "value";
-  /** Default: a scan of its name. */
+  /** The relation's node in EXPLAIN. Defaults to "Scan on" followed by the relation's name. */
   readonly outline?: Outline;
   rows(frame: Frame, wanted?: number): Batches<Row>;
 };
@@ -133,7 +135,10 @@ function bindSubselect(node: RangeSubselect, scope: Scope, earlier: Namespace): 
   });
 }
 
-/** The rows of calls that run side by side. Shorter sets are padded with nulls. */
+/**
+ * Evaluates set-returning calls in lockstep, with one column per call. Shorter sets are padded with nulls. If
+ * `isNumbered`, a last column holds the row number.
+ */
 export async function* rowsOfCalls(calls: readonly SetCall[], frame: Frame, isNumbered = false): Batches<Row> {
   const sets: Iterator<Value>[] = [];
   for (const call of calls) {
@@ -179,12 +184,17 @@ function bindFunction(node: RangeFunction, scope: Scope, earlier: Namespace): Fr
   });
 }
 
-/** Wraps a value, so that a null still gives a row. */
+/**
+ * Wraps a value in an array of one element, so that a scalar function in FROM yields one row even if its value is null.
+ */
 function arrayOfOne(value: Expression): Expression {
   return computed({ type: TYPES.void, label: "one", operands: [value] }, (values) => values);
 }
 
-/** The conditions of USING, and the columns that are visible after it. */
+/**
+ * Binds JOIN … USING. Returns its equality conditions, and the columns visible after the join, with the merged columns
+ * first.
+ */
 function bindUsing(names: readonly string[], left: Namespace, right: Namespace, isRight: boolean) {
   const find = ({ columns }: Namespace, name: string, side: string): NamedColumn => {
     const [found, other] = columns.filter(({ column }) => column.name === name);
@@ -239,7 +249,7 @@ function bindJoin(node: JoinExpr, scope: Scope, earlier: Namespace): From {
   return { items: [...kept.items, side], conditions: kept.conditions, names };
 }
 
-/** `earlier` is what LATERAL can see. */
+/** Binds one item of a FROM clause. `earlier` holds the names of the preceding items, which LATERAL may refer to. */
 function bindItem(node: Node, scope: Scope, earlier: Namespace): From {
   if ("RangeVar" in node) return bindName(node.RangeVar, scope);
   if ("JoinExpr" in node) return scope.binder.nested(() => bindJoin(node.JoinExpr, scope, earlier));
@@ -248,7 +258,7 @@ function bindItem(node: Node, scope: Scope, earlier: Namespace): From {
   throw new UnsupportedError("RangeTableSample" in node ? "TABLESAMPLE" : `${kindOf(node)} in FROM`);
 }
 
-/** Joins the items to `first`, and makes their names visible in the scope. */
+/** Binds the items of a FROM clause, joins them to `first`, and makes their names visible in the scope. */
 export function bindFrom(
   nodes: readonly Node[],
   scope: Scope,

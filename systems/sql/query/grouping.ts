@@ -1,4 +1,7 @@
-/** GROUP BY and aggregates. A group is represented by its first frame, with the values of the aggregates added. */
+/**
+ * Executes GROUP BY and aggregates. Each group is represented by the frame of its first row, extended with the results
+ * of the aggregates.
+ */
 import { SqlError } from "../errors.ts";
 import type { Batches } from "../execution.ts";
 import { ascending } from "../expressions/calls.ts";
@@ -8,7 +11,10 @@ import type { Value } from "../types/index.ts";
 import { batchesOf, keyOfRow, type Memory, sizeOfFrame, sizeOfRow } from "./batches.ts";
 import { comparatorOf, sort } from "./sorting.ts";
 
-/** Throws unless each expression has one value in a group. */
+/**
+ * Throws unless each expression has a single value per group, that is, unless every column that it reads is grouped, is
+ * inside an aggregate, or depends on a grouped primary key.
+ */
 export function checkGrouped(expressions: readonly Expression[], groups: readonly Expression[], scope: Scope): void {
   const hasKeyGrouped = (relation: Relation) =>
     relation.table?.indexes
@@ -36,7 +42,10 @@ export function checkGrouped(expressions: readonly Expression[], groups: readonl
   for (const expression of expressions) check(expression, false);
 }
 
-/** If the only aggregate is min or max: the order in which the first row decides it. */
+/**
+ * If the query's only aggregate is an unfiltered min or max, returns the sort order in which the first row holds the
+ * result. Otherwise returns null.
+ */
 export function orderOfExtreme([call, other]: readonly AggregateCall[]): SortKey[] | null {
   if (call === undefined || other !== undefined || call.filter !== null || !["min", "max"].includes(call.name))
     return null;
@@ -45,7 +54,7 @@ export function orderOfExtreme([call, other]: readonly AggregateCall[]): SortKey
 
 type State = { add(values: Value[]): void; result(): Value | Promise<Value> };
 
-/** What an aggregate reads of each row: its sort keys, then its arguments. */
+/** Returns the expressions that an aggregate call evaluates for each row: its sort keys, followed by its arguments. */
 function operandsOf({ order, inputs }: AggregateCall): Expression[] {
   return [...order.map(({ expression }) => expression), ...inputs];
 }
@@ -65,7 +74,8 @@ function start({ aggregate, inputs, order, isDistinct, name }: AggregateCall, me
   }
   const rows: Value[][] = [];
   const seen = new Set<string>();
-  // Postgres finds distinct values by sorting, and array_agg(DISTINCT x) shows that.
+  // With DISTINCT, also sort by the argument values. Postgres removes duplicates by sorting, and that order is visible
+  // in `array_agg(DISTINCT x)`.
   const byValue = isDistinct ? inputs.map(ascending) : [];
   return {
     add(values) {
@@ -81,7 +91,10 @@ function start({ aggregate, inputs, order, isDistinct, name }: AggregateCall, me
   };
 }
 
-/** `empty` represents the one group of a query without GROUP BY. */
+/**
+ * Groups `frames` by the values of `groups`, and yields one frame per group with the results of the aggregate `calls`.
+ * Without GROUP BY there is exactly one group, represented by the frame `empty`.
+ */
 export async function* grouped(
   frames: Batches<Frame>,
   groups: readonly Expression[],

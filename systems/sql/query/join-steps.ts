@@ -1,4 +1,4 @@
-/** Joins one more relation to a stream of frames, by a hash table or by index lookups. */
+/** Join steps: each joins one more relation to a stream of rows (frames), through a hash table or index lookups. */
 import type { Batches, Execution, Found, Outline, Row } from "../execution.ts";
 import { type Expression, evaluateAll, type Frame, relationsUsed } from "../expressions/expression.ts";
 import type { Relation } from "../expressions/scope.ts";
@@ -6,18 +6,30 @@ import { scanTable } from "../storage/scan.ts";
 import { comparisonsOf, type Path } from "./access.ts";
 import { batchesOf, filtered, keyOfRow, type Memory, passes, sizeOfRow } from "./batches.ts";
 
-/** Extends a frame with the rows of more relations. `atOnce` does the same without waiting, or returns null. */
+/**
+ * Joins a frame with the matching rows of further relations. `atOnce` is a synchronous fast path with the same result,
+ * and returns null when it cannot be used.
+ */
 type Extend = ((frame: Frame) => Batches<Frame>) & { readonly atOnce?: (frame: Frame) => Frame[] | null };
-/** Called once for each run, so that it can keep a hash table. */
+/**
+ * Opens one join step. It is called once per run of the query, so that the step can keep state such as a hash table for
+ * that run.
+ */
 export type Step = (memory: Memory, wanted?: number) => Extend;
 type Join = Outline & { readonly step: Step };
 type Buckets = Map<string | null, Found[]>;
 
 const BATCH_SIZE = 256;
-/** After this many lookups, a join also reads the table, at the rate of rows that cost about as much as a lookup. */
+/**
+ * After this many index lookups, a lookup join also starts to scan the table to build a hash table. It scans
+ * ROWS_PER_LOOKUP rows per further lookup, which cost about as much as the lookup.
+ */
 const LOOKUPS_BEFORE_HASH = 256;
 const ROWS_PER_LOOKUP = 8;
-/** A larger hash table is dropped, and the lookups go on. */
+/**
+ * Maximum size of the hash table that a lookup join builds on the side. Beyond it, the table is discarded and the join
+ * continues with index lookups.
+ */
 const OPTIONAL_HASH_BYTES_MAX = 32 << 20;
 
 export function withRecord(frame: Frame, position: number, found: Found | undefined): Frame {
@@ -34,12 +46,18 @@ function keyOf(sides: readonly Expression[], values: Row): string | null {
   return values.includes(null) ? null : keyOfRow(sides, values);
 }
 
-/** Whether they can be evaluated before the consumer asks. */
+/**
+ * True if all expressions are synchronous and not volatile, so that they may be evaluated before the consumer requests
+ * their rows.
+ */
 function isPlain(expressions: readonly Expression[]): boolean {
   return expressions.every(({ isAsync, volatility }) => !isAsync && volatility !== "volatile");
 }
 
-/** The equalities among the conditions, and how a hash table on them is filled and searched. */
+/**
+ * Finds the equality conditions that can serve as the hash key of a join with `relation`. Returns the key expressions,
+ * and functions that fill and probe the hash table.
+ */
 function hashing(
   relation: Relation,
   conditions: readonly Expression[],
@@ -55,7 +73,7 @@ function hashing(
   const isQuick = isPlain(conditions);
   return {
     inner,
-    /** Returns the bytes that it takes. */
+    /** Adds a row to the hash table, unless its key contains a null. Returns the bytes of memory that this uses. */
     add(buckets: Buckets, found: Found, values: Row): number {
       const key = keyOf(inner, values);
       if (key === null) return 0;
@@ -76,7 +94,10 @@ function hashing(
   };
 }
 
-/** Reads the relation once, within the statement's memory, and finds the partners of each frame by the equalities. */
+/**
+ * Plans a hash join. It reads `relation` once into a hash table, which counts towards the statement's memory limit, and
+ * finds each frame's matching rows by the equality conditions.
+ */
 export function hashJoin(
   relation: Relation,
   scan: Path["scan"],
@@ -115,8 +136,9 @@ export function hashJoin(
 }
 
 /**
- * Looks the partners up in an index. Without statistics it cannot know that a hash table is cheaper, so a long join
- * builds one on the side, and changes to it if it gets complete. A serializable transaction must not read more than it needs.
+ * Plans a join that finds each frame's matching rows through an index. Without statistics the planner cannot know
+ * whether a hash join is cheaper, so a long join builds a hash table on the side, and switches to it once it is
+ * complete. Serializable transactions skip this, because they must not read more rows than they need.
  */
 export function lookupJoin(
   relation: Relation,
@@ -124,7 +146,8 @@ export function lookupJoin(
   conditions: readonly Expression[],
   known: ReadonlySet<Relation>,
 ): Join {
-  // The key has all that the index tests, so a bucket is no larger than the result of a lookup.
+  // The hash key includes every column that the index lookup tests, so a bucket is no larger than the result of a
+  // lookup.
   const { inner, add, probe, probeAtOnce } = hashing(relation, conditions, known, ({ column }) => column !== undefined);
   const mayHash = isEquality && inner.length > 0 && isPlain(conditions);
   async function* fill(execution: Execution, memory: Memory): AsyncGenerator<number, Buckets | null> {

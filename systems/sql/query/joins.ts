@@ -1,4 +1,4 @@
-/** Plans the order of a FROM clause's relations, and how each is joined. */
+/** Chooses the join order of a FROM clause's relations, and the method of each join. */
 import type { Outline } from "../execution.ts";
 import { checkCount, type Expression, type Frame, relationsUsed } from "../expressions/expression.ts";
 import type { Relation, Scope, SortKey } from "../expressions/scope.ts";
@@ -10,21 +10,35 @@ export { withRecord };
 
 export type Leaf = {
   readonly relation: Relation;
-  /** The relations of the same level that it reads (LATERAL). */
+  /**
+   * The relations of the same FROM clause that this relation reads through LATERAL references. They must be joined
+   * first.
+   */
   readonly needs: readonly Relation[];
-  /** Null for a table. */
+  /**
+   * Produces the rows of a derived relation, such as a subquery. Null for a table, whose access path the planner
+   * chooses.
+   */
   readonly scan: Path["scan"] | null;
   readonly outline?: Outline;
 };
 
-/** An inner join of its items. An item that is a group is the optional side of an outer join. */
+/**
+ * An inner join of `items` under `conditions`. An item that is itself a Group is the nullable side of an outer join.
+ */
 export type Group = { readonly items: readonly (Leaf | Group)[]; readonly conditions: readonly Expression[] };
 
 type Source = { readonly isOrdered: boolean; readonly open: Step; readonly outline: Outline };
 
-/** Subqueries, functions and WITH queries are assumed to be small, and they have no index for lookups. */
+/**
+ * The join-order score of subqueries, functions and WITH queries. It is high so that they are joined early: they are
+ * assumed to be small, and have no index for lookups.
+ */
 const DERIVED_SCORE = SCORES.unique / 2;
-/** A relation that a condition connects with the earlier ones goes before any cross product. */
+/**
+ * Bonus to the join-order score of a relation that a condition links to an already joined relation, so that it is
+ * joined before any cross product.
+ */
 const CONNECTED_SCORE = SCORES.unique * 10;
 
 const RESULT: Outline = { text: "Result" };
@@ -43,13 +57,18 @@ function needsOf(item: Leaf | Group, scope: Scope): readonly Relation[] {
   return used.filter((relation) => !own.includes(relation));
 }
 
-/** Cheap conditions first, so that subqueries and side effects happen for as few rows as possible. */
+/**
+ * Sorts conditions from cheap to expensive, so that subqueries and volatile functions run for as few rows as possible.
+ */
 function byCost(conditions: readonly Expression[]): Expression[] {
   const costOf = ({ isAsync, volatility }: Expression) => (volatility === "volatile" ? 2 : isAsync ? 1 : 0);
   return conditions.toSorted((a, b) => costOf(a) - costOf(b));
 }
 
-/** `outside` is null for a whole FROM clause, and else holds the relations that are joined before the group. */
+/**
+ * Plans the joins of `group`, greedily picking the relation with the highest score next. `outside` is null for a whole
+ * FROM clause. For the nullable side of an outer join, it holds the relations that are joined earlier.
+ */
 export function planGroup(
   scope: Scope,
   group: Group,
@@ -102,7 +121,8 @@ export function planGroup(
     }
     const scan = item.scan ?? path!.scan;
     if (isFirst) isOrdered = path?.isOrdered ?? false;
-    // A sort reads everything, however few rows the query returns.
+    // Pass the row limit to the first scan only if no sort follows, because a sort reads all rows however few the query
+    // returns.
     const isLimited = isFirst && (order.length === 0 || isOrdered);
     const read = item.outline ?? path!.outline;
     if (isFirst || item.needs.length > 0) {
@@ -132,9 +152,9 @@ export function planGroup(
 }
 
 /**
- * Evaluates a group's conditions again for a frame in which a locked row was replaced by a newer version, as Postgres
- * does under READ COMMITTED. The other relations keep their rows, and an optional side that stops matching becomes
- * null.
+ * Re-evaluates a group's conditions after a locked row in the frame was replaced by a newer version, as Postgres does
+ * under READ COMMITTED. Returns null if the frame no longer matches. The other relations keep their rows, except that
+ * the nullable side of an outer join becomes null if it stops matching.
  */
 export async function recheck(group: Group, changed: Frame): Promise<Frame | null> {
   let frame = changed;

@@ -1,4 +1,4 @@
-/** FOR UPDATE and the other locking clauses. */
+/** Implements FOR UPDATE and the other row-locking clauses of SELECT. */
 import type { LockingClause, Node, RangeVar } from "libpg-query";
 import type { LockMode } from "../../transactions/locking.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -8,7 +8,7 @@ import type { Relation, Scope } from "../expressions/scope.ts";
 import { lockRows } from "../storage/row-locks.ts";
 import { type Group, recheck, withRecord } from "./joins.ts";
 
-/** From the weakest to the strongest. Of several clauses for one table, the strongest applies. */
+/** The row lock strengths, from weakest to strongest. If several clauses apply to one table, the strongest is used. */
 const STRENGTHS = [
   { strength: "LCS_FORKEYSHARE", mode: "key-share", name: "FOR KEY SHARE" },
   { strength: "LCS_FORSHARE", mode: "share", name: "FOR SHARE" },
@@ -54,7 +54,8 @@ export function bindLocks(nodes: readonly Node[], scope: Scope, group: Group): R
     if (own.length === 0 || relation.kind === "rows" || relation.kind === "value") return [];
     if (relation.table === null) throw new UnsupportedError(`${name} of a subquery or catalogue relation`);
     if (!group.items.some((item) => "relation" in item && item.relation === relation)) {
-      // Postgres accepts it if a condition turns the outer join into an inner one.
+      // Postgres allows this lock if a condition reduces the outer join to an inner join. So if a condition reads the
+      // relation, report an unsupported feature instead of Postgres's error.
       const message = `${name} cannot be applied to the nullable side of an outer join`;
       const isTested = group.conditions.some((test) => relationsUsed(test, scope).includes(relation));
       throw isTested
@@ -69,7 +70,8 @@ export function bindLocks(nodes: readonly Node[], scope: Scope, group: Group): R
 }
 
 /**
- * Locks the rows of a batch. Frames drop out if a row is skipped or deleted, or if its newest version does not match.
+ * Locks the rows of a batch of frames, and returns the frames that remain. A frame is dropped if its row is skipped
+ * (SKIP LOCKED) or deleted, or if the row's latest version no longer satisfies the conditions.
  */
 async function lockBatch(batch: readonly Frame[], locks: readonly RowLock[], group: Group): Promise<Frame[]> {
   const { execution } = batch[0]!;
@@ -94,7 +96,10 @@ async function lockBatch(batch: readonly Frame[], locks: readonly RowLock[], gro
   return frames;
 }
 
-/** Locks no more rows than the consumer takes: the first `wanted` together, and any further ones singly. */
+/**
+ * Locks the rows of `frames`, but no more than the consumer reads: the first `wanted` rows in batches, and any further
+ * rows one at a time.
+ */
 export async function* locked(
   frames: Batches<Frame>,
   locks: readonly RowLock[],
@@ -104,7 +109,8 @@ export async function* locked(
   let missing = wanted;
   for await (const batch of frames) {
     for (let start = 0; start < batch.length; ) {
-      // Postgres locks all tables of one joined row before it goes on, and the order decides about deadlocks.
+      // With several locked tables, handle one joined row at a time. Postgres locks in that order, and the order
+      // determines which deadlocks can occur.
       const part = batch.slice(start, start + (locks.length > 1 ? 1 : Math.max(missing, 1)));
       start += part.length;
       const kept = await lockBatch(part, locks, group);

@@ -1,4 +1,7 @@
-/** A query of WITH RECURSIVE that reads itself: `start UNION [ALL] step`, where the step runs on the rows of the last round. */
+/**
+ * Implements a recursive WITH query of the form `start UNION [ALL] step`. Each iteration runs the step on the rows that
+ * the previous iteration produced.
+ */
 import type { CommonTableExpr, Node, RangeVar, SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches, Row } from "../execution.ts";
@@ -20,14 +23,19 @@ export function countReads(tree: unknown, name: string): number {
   return Object.values(tree).reduce<number>((sum, child) => sum + countReads(child, name), 0);
 }
 
-/** Whether an item of FROM reads the name outside subqueries and the optional sides of joins. */
+/**
+ * True if the FROM item reads the relation `name` directly: not in a subquery, and not on the nullable side of an outer
+ * join.
+ */
 function joins(item: Node, name: string): boolean {
   if (!("JoinExpr" in item)) return "RangeVar" in item && isNamed(item.RangeVar, name);
   const { jointype, larg, rarg } = item.JoinExpr;
   return (jointype !== "JOIN_RIGHT" && joins(larg!, name)) || (jointype !== "JOIN_LEFT" && joins(rarg!, name));
 }
 
-/** The caller keeps the rows, and so accounts for their memory. */
+/**
+ * Binds a recursive WITH query. It does not charge memory for the rows, because the caller buffers and charges them.
+ */
 export function bindRecursion(node: CommonTableExpr, body: SelectStmt, scope: Scope): CommonTable {
   const name = node.ctename!;
   if (body.op !== "SETOP_UNION" || countReads(body, name) > 1 || !body.rarg!.fromClause?.some((at) => joins(at, name)))
@@ -38,7 +46,7 @@ export function bindRecursion(node: CommonTableExpr, body: SelectStmt, scope: Sc
     throw new SqlError("0A000", "FOR UPDATE/SHARE in a recursive query is not implemented");
   const start = scope.binder.plan(body.larg!, scope);
   const { columns, expressions } = resultOf(start);
-  /** Each round has a frame of its own. */
+  /** The input rows of each iteration of the recursion, keyed by a frame created for that iteration. */
   const rounds = new WeakMap<Frame, readonly Row[]>();
   scope.commonTables.set(name, {
     columns: renamed(`WITH query "${name}"`, columns, node.aliascolnames),

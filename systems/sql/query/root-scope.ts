@@ -1,4 +1,4 @@
-/** Starts the binding of a statement. */
+/** Creates the root scope and the binder for one statement. */
 import { LimitError } from "../errors.ts";
 import { bindNode } from "../expressions/bind.ts";
 import { MAX_EXPRESSION_NODES } from "../expressions/expression.ts";
@@ -7,10 +7,13 @@ import { type Binder, type Catalog, Scope } from "../expressions/scope.ts";
 import type { SqlType } from "../types/index.ts";
 import { planSelect } from "./select.ts";
 
-/** The most levels of expressions, joins and queries inside each other. */
+/** Maximum nesting depth of expressions, joins and subqueries in one statement. */
 const MAX_NESTING = 300;
 
-/** The outermost level of a statement. Without `declared`, as in DDL, it has no parameters. */
+/**
+ * Creates the outermost scope of a statement. `declared` holds the client's parameter types. If it is null, as for DDL,
+ * the statement may not have parameters.
+ */
 export function rootScope(catalog: Catalog, declared: readonly (SqlType | null)[] | null = null): Scope {
   let depth = 0;
   let nodes = 0;

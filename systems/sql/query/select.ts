@@ -1,6 +1,6 @@
 /**
- * Plans a SELECT. It binds the clauses in Postgres's order, which decides the types of parameters and which error comes
- * first.
+ * Plans a SELECT. The clauses are bound in the same order as in Postgres, because that order determines the types of
+ * parameters and which error is reported first.
  */
 import type { SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -58,7 +58,7 @@ function bindSource(node: SelectStmt, scope: Scope): { group: Group; list: Selec
   };
 }
 
-/** Repeats each frame for the values of the select list's set-returning calls. */
+/** Yields one copy of each frame per row that the set-returning calls in the select list produce for it. */
 async function* expanded(frames: Batches<Frame>, { relation, calls }: NonNullable<Scope["sets"]>): Batches<Frame> {
   for await (const batch of frames)
     for (const frame of batch)
@@ -111,8 +111,8 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
   const isSorted = order.length > 0 && (readsAll || !source.isOrdered);
   const needsOneRow = extreme !== null && source.isOrdered;
   const hasKeys = isSorted || distinctKeys !== null;
-  // Postgres expands sets after ORDER BY and DISTINCT ON if no key needs them. Where that gives the same rows, they are
-  // expanded first, so that the sort can stop at the limit.
+  // Postgres expands set-returning calls after ORDER BY and DISTINCT ON if no key reads them. Where the order of these
+  // steps does not affect the result, expand first, so that the sort can keep only the rows within the limit.
   const isOrderVisible = distinctKeys !== null || sortKeys.some(({ volatility }) => volatility === "volatile");
   const expandsLast = sets !== null && order.length > 0 && isOrderVisible && !keys.some((key) => readsSet(key, scope));
   const sortsAll = locks.length > 0 || distinctKeys !== null || expandsLast;
@@ -140,7 +140,8 @@ export function planSelect(node: SelectStmt, parent: Scope): Query {
     }
   }
 
-  // A volatile output must show the value by which its row was sorted.
+  // A volatile output that is also a sort or DISTINCT key reuses the key's value, so that the row shows the value by
+  // which it was sorted.
   const kept = (output: Expression): Expression => {
     const at = hasKeys && output.volatility === "volatile" ? keys.indexOf(output) : -1;
     return at < 0 ? output : { ...output, evaluate: (frame) => frame.keys![at]! };

@@ -1,4 +1,7 @@
-/** VALUES and UNION ALL. Each becomes the only relation of its query level. UNION adds DISTINCT to that level. */
+/**
+ * Binds VALUES and UNION ALL, each of which becomes the only relation of its query level. A plain UNION is UNION ALL
+ * with DISTINCT applied at that level.
+ */
 import type { Node, SelectStmt } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { bindExpression } from "../expressions/bind.ts";

@@ -1,13 +1,13 @@
-/** ORDER BY and DISTINCT. */
+/** Executes ORDER BY and DISTINCT. */
 import type { Batches, Execution, Row } from "../execution.ts";
 import { type Expression, evaluateAll, type Frame } from "../expressions/expression.ts";
 import type { SortKey } from "../expressions/scope.ts";
 import { batchesOf, keyOfRow, type Memory, mapFrames, sizeOfFrame, sizeOfRow } from "./batches.ts";
 
-/** How many items are sorted or merged between two checkpoints. */
+/** Maximum number of items that are sorted or merged between two checks for cancellation. */
 const RUN_LENGTH = 4096;
 
-/** Compares rows whose first values are those of the keys. */
+/** Returns a comparator for rows whose leading values are the evaluated sort `keys`. */
 export function comparatorOf(keys: readonly SortKey[]): (a: Row, b: Row) => number {
   return (a, b) => {
     for (let index = 0; index < keys.length; index++) {
@@ -47,7 +47,10 @@ export function withKeys(frames: Batches<Frame>, expressions: readonly Expressio
   });
 }
 
-/** Sorts frames by their keys. It keeps no more of them than it needs to find the first `limit`. */
+/**
+ * Sorts frames by their evaluated keys. Only the first `limit` results are guaranteed: to bound memory, frames that
+ * cannot be among them are discarded periodically.
+ */
 export async function* sorted(
   frames: Batches<Frame>,
   keys: readonly SortKey[],
@@ -69,7 +72,10 @@ export async function* sorted(
   yield* batchesOf(await sort(kept, compare, execution), execution);
 }
 
-/** Keeps the first frame for each value of the keys from `start` on. */
+/**
+ * Removes duplicates: keeps the first frame for each distinct value of `frame.keys`, considering only the keys from the
+ * index `start` on.
+ */
 export function distinct(
   frames: Batches<Frame>,
   expressions: readonly Expression[],

@@ -1,4 +1,4 @@
-/** The rows that an UPDATE or DELETE applies to. */
+/** Plans how an UPDATE or DELETE finds the rows that it applies to. */
 import type { Node, RangeVar } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
@@ -12,11 +12,17 @@ import { leavesOf, planGroup, recheck, withRecord } from "./joins.ts";
 export type Target = {
   readonly table: Table;
   readonly outline: Outline;
-  /** For SET and RETURNING. */
+  /** The scope in which SET and RETURNING are bound. */
   readonly scope: Scope;
-  /** The first record of each frame is a row of the table in the snapshot. A join may give a row several times. */
+  /**
+   * Yields a frame for each match in the statement's snapshot. The frame's first record is the row of the target table.
+   * A join may yield the same target row several times.
+   */
   matches(execution: Execution): Batches<Frame>;
-  /** The frame with a newer version of the table's row, or null if that does not match. */
+  /**
+   * Returns `frame` with the target row replaced by its newer version `found`, or null if that version no longer
+   * satisfies the conditions.
+   */
   recheck(frame: Frame, found: Found): Promise<Frame | null>;
 };
 
@@ -26,7 +32,10 @@ type Clauses = {
   readonly where?: Node | undefined;
 };
 
-/** `parent` is the statement's outermost level. */
+/**
+ * Binds the target table and the FROM (or USING) and WHERE clauses of an UPDATE or DELETE. `parent` is the statement's
+ * root scope.
+ */
 export function planTarget(parent: Scope, { relation, from = [], where }: Clauses): Target {
   const scope = parent.child();
   const joined = bindFrom(from, scope, fromTable(relation, scope));

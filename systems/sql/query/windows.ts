@@ -1,4 +1,7 @@
-/** Window functions with the default frame: from the start of the partition to the last peer of the current row. */
+/**
+ * Executes window functions. Only the default window frame is supported: from the start of the partition to the last
+ * peer of the current row.
+ */
 import type { Batches, Row } from "../execution.ts";
 import { evaluateAll, type Frame } from "../expressions/expression.ts";
 import type { WindowCall } from "../expressions/scope.ts";
@@ -16,7 +19,10 @@ function* runsOf(entries: readonly Entry[], compare: (a: Row, b: Row) => number)
   }
 }
 
-/** Sorts the entries for one call, and appends its value to each. */
+/**
+ * Evaluates one window call: sorts the entries by its partition and order keys, and appends its result to each entry's
+ * `frame.windows`.
+ */
 async function compute(entries: Entry[], call: WindowCall, { execution }: Memory): Promise<void> {
   const { name, partition, order, aggregate, inputs, filter } = call;
   const keys = [...partition, ...order];

@@ -1,4 +1,4 @@
-/** WITH queries. Each runs at most once, and only as far as it is read. */
+/** Binds WITH queries. Each runs at most once, and a SELECT runs only as far as its rows are read. */
 import type { CommonTableExpr, Node, SelectStmt, WithClause } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Batches, Execution, Row, Statement } from "../execution.ts";
@@ -11,7 +11,10 @@ import { batchesOf, batchesOfCursor, collect, rowsOf, sizeOfRow } from "./batche
 import { MAX_RELATIONS, renamed } from "./from.ts";
 import { bindRecursion, countReads } from "./recursion.ts";
 
-/** Lets several readers share one stream. */
+/**
+ * Buffers the batches of `source` as they are first read, so that several readers can each iterate over the whole
+ * stream.
+ */
 function shared(source: Batches<Row>, execution: Execution): Batches<Row> {
   const iterator = source[Symbol.asyncIterator]();
   const steps: Promise<IteratorResult<readonly Row[]>>[] = [];
@@ -39,7 +42,10 @@ function bindQuery(body: SelectStmt, scope: Scope): CommonTable {
   return { columns, outerReferences, rows: (frame) => rowsOf(query, expressions, frame) };
 }
 
-/** A statement that changes data runs to its end as soon as it is read. */
+/**
+ * Wraps a data-modifying statement as a WITH query. The statement runs once, and to completion, when its rows are first
+ * read.
+ */
 function changing(statement: Statement, scope: Scope): CommonTable {
   const run = cached(scope, [], ({ execution }) => collect(batchesOfCursor(statement.run(execution)), execution));
   return {
@@ -52,7 +58,8 @@ function changing(statement: Statement, scope: Scope): CommonTable {
 }
 
 /**
- * Adds the queries to the scope, and returns those that change data. `planWrite` is given only for the outermost level.
+ * Binds the queries of a WITH clause, adds them to `scope`, and returns the data-modifying ones. `planWrite` is given
+ * only at the top level of a statement, the only place where those are allowed.
  */
 export function bindWith(
   clause: WithClause | undefined,
@@ -75,7 +82,7 @@ export function bindWith(
       const { failure } = scope.binder;
       const isRecursive = clause!.recursive && countReads(body, name) > 0;
       const source = isRecursive ? bindRecursion(node, body.SelectStmt, scope) : bindQuery(body.SelectStmt, scope);
-      // It may never be read.
+      // Discard the constant-folding errors from binding this WITH query, because the query may never be read.
       scope.binder.failure = failure;
       const rows = cached(scope, source.outerReferences, (frame) => shared(source.rows(frame), frame.execution));
       table = { ...source, rows };

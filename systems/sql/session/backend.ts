@@ -1,4 +1,7 @@
-/** One session, in the steps of Postgres's protocol. Except for `cancel` and `terminate`, a call must wait for the one before it. */
+/**
+ * The server side of one SQL session, with methods for the steps of Postgres's protocol. Calls must not overlap, except
+ * for `cancel` and `terminate`.
+ */
 import type { Channel, Timer } from "../../../sim/host.ts";
 import { Cancellation, TransactionRetryError } from "../../transactions/index.ts";
 import { FIRST_ID } from "../catalog/database.ts";
@@ -18,10 +21,10 @@ import { requireQuery, type Statement } from "./statements.ts";
 
 export class Backend {
   readonly context: Context;
-  /** The text that the position of an error refers to. */
+  /** The SQL text being processed. The position in an error refers to this text. */
   sql = "";
   readonly #records: Channel<StatementRecord>;
-  /** Of the statement that is running. */
+  /** The cancellation signal of the running statement, or null if none is running. */
   #signal: Cancellation | null = null;
   #idleTimer: Timer | null = null;
   #ending: SqlError | null = null;
@@ -44,7 +47,7 @@ export class Backend {
     this.cancel(reason);
   }
 
-  /** Rolls back, and releases all locks. */
+  /** Ends the session: rolls back its transaction, and releases all its locks. */
   close(): void {
     const { context } = this;
     this.wake();
@@ -53,7 +56,10 @@ export class Backend {
     context.locker.close();
   }
 
-  /** Runs the statements of a Query message, as one transaction unless they say otherwise. */
+  /**
+   * Runs the statements of a simple Query message. They form one implicit transaction, unless they contain transaction
+   * control statements.
+   */
   async runScript(sql: string, sink: Sink): Promise<void> {
     const { context } = this;
     context.portals.deallocate("");
@@ -71,7 +77,7 @@ export class Backend {
               sink,
               signal,
             );
-        // The client learns of a failed commit in place of the last tag.
+        // Commit before sending the last command tag, so that a failed commit is reported in place of that tag.
         if (statement === statements.at(-1)) await this.sync();
         sink.end(tag!);
       } finally {
@@ -83,7 +89,10 @@ export class Backend {
     sink.end("");
   }
 
-  /** An OID of 0 leaves the type of that parameter to be inferred. */
+  /**
+   * Handles a Parse message: prepares `sql` under `name`. `oids` are the declared parameter types, and 0 means that the
+   * type is inferred.
+   */
   async prepare(name: string, sql: string, oids: readonly number[]): Promise<void> {
     const { portals } = this.context;
     if (name === "") portals.deallocate(name);
@@ -98,14 +107,20 @@ export class Backend {
     }
   }
 
-  /** Throws unless the statement exists and may run. */
+  /**
+   * Returns the prepared statement `name`. Throws if it does not exist, or cannot run because the transaction has
+   * failed or the session has ended.
+   */
   prepared(name: string): Prepared {
     const prepared = this.context.portals.prepared(name);
     this.#enter(prepared.statement);
     return prepared;
   }
 
-  /** Resolves with the command tag, or with null if the portal is suspended. */
+  /**
+   * Runs a portal for at most `rowsMax` rows. Resolves with the command tag, or with null if the portal is suspended at
+   * that limit.
+   */
   async execute(name: string, rowsMax: number, sink: Sink): Promise<string | null> {
     const portal = this.context.portals.portal(name);
     if (portal.prepared.statement === null) return "";
@@ -122,7 +137,7 @@ export class Backend {
     }
   }
 
-  /** Commits an implicit transaction. */
+  /** Commits the current transaction if it is implicit, as a Sync message requires. */
   async sync(): Promise<void> {
     const { block } = this.context;
     if (block === null || block.isExplicit) return;
@@ -135,7 +150,10 @@ export class Backend {
     }
   }
 
-  /** Aborts the transaction after any error. Returns the error for the client. */
+  /**
+   * Handles any error of a statement: marks an explicit transaction as failed, or rolls back an implicit one. Returns
+   * the error to send to the client.
+   */
   fail(thrown: unknown): SqlError {
     const { context } = this;
     const error = reportFailure(context.shared.host, thrown, this.sql);
@@ -144,7 +162,10 @@ export class Backend {
     return error;
   }
 
-  /** The session waits for its client. Returns the status for ReadyForQuery. */
+  /**
+   * Called when the session starts to wait for its client. Starts the idle-in-transaction timer, and returns the status
+   * for ReadyForQuery: idle, in a transaction, or in a failed transaction.
+   */
   rest(): "I" | "T" | "E" {
     const { context } = this;
     context.isScript = false;
@@ -155,7 +176,7 @@ export class Backend {
     return context.block.isFailed ? "E" : "T";
   }
 
-  /** The client has sent something. */
+  /** Called when the client sends a message. Stops the idle-in-transaction timer. */
   wake(): void {
     this.#idleTimer?.cancel();
     this.#idleTimer = null;
@@ -249,7 +270,10 @@ export class Backend {
   }
 }
 
-/** An enumeration is inferred from its place in the statement. */
+/**
+ * Returns the type that a client declared for a parameter, or null if the type is to be inferred. The OID of a
+ * user-defined enum also gives null: its type is inferred from the parameter's use.
+ */
 function declaredType(oid: number): SqlType | null {
   if (oid === 0 || oid >= FIRST_ID || oid === TYPES.unknown.oid) return null;
   const type = typeByOid(oid);

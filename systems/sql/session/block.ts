@@ -25,9 +25,9 @@ const ISOLATIONS: { readonly [level: string]: Isolation } = {
 export class Block {
   readonly number: number;
   readonly startUs: bigint;
-  /** It lasts until COMMIT or ROLLBACK. */
+  /** True if the transaction was started with BEGIN, and so lasts until COMMIT or ROLLBACK. */
   isExplicit = false;
-  /** Only the end of the block or ROLLBACK TO can follow. */
+  /** True after an error in the transaction. Only COMMIT, ROLLBACK and ROLLBACK TO are then accepted. */
   isFailed = false;
   level: string;
   isReadOnly: boolean;
@@ -36,7 +36,10 @@ export class Block {
   readonly #marks: Mark[] = [];
   #started: Started | null = null;
   #undos = 0;
-  /** The store has ended the transaction, so no savepoint can save it. */
+  /**
+   * The error after which the store's transaction was aborted as a whole, or null. A rollback to a savepoint cannot
+   * recover from it.
+   */
   #loss: SqlError | null = null;
 
   constructor(context: Context) {
@@ -49,12 +52,12 @@ export class Block {
     this.isReadOnly = settings.get("default_transaction_read_only") === "on";
   }
 
-  /** The `transaction` of the records on "sql.access". */
+  /** The transaction id in the records on the channel "sql.access". It changes with each rollback to a savepoint. */
   get accessId(): string {
     return `${this.number}.${this.#undos}`;
   }
 
-  /** The store's transaction begins at its first use, which fixes the level. */
+  /** Returns the store's transaction, and begins it on first use. From then on, the isolation level cannot change. */
   start(): Started {
     if (this.#loss !== null) throw this.#loss;
     if (this.#started !== null) return this.#started;
@@ -94,7 +97,11 @@ export class Block {
     this.isFailed = false;
   }
 
-  /** As in Postgres, the locks since the last savepoint are released at once, which lets a deadlock end. */
+  /**
+   * Marks the transaction as failed. As in Postgres, it rolls back to the last savepoint at once, which releases the
+   * locks taken since and so resolves a deadlock. If there is no savepoint, or if `isLost`, the whole transaction is
+   * rolled back.
+   */
   fail(error: SqlError, isLost: boolean): void {
     this.isFailed = true;
     const mark = this.#marks.at(-1);

@@ -25,17 +25,17 @@ export type Outcome = { readonly tag: string; readonly rows?: readonly Row[] };
 
 export type Command = {
   readonly columns?: readonly ResultColumn[];
-  /** It is allowed in a failed transaction. */
+  /** True if the command may run in a failed transaction, as COMMIT, ROLLBACK and ROLLBACK TO may. */
   readonly isExit?: boolean;
   run(context: Context, signal?: Cancellation): Outcome | Promise<Outcome>;
 };
 
-/** The bits of these fields of an interval. */
+/** The parser's field mask for INTERVAL … HOUR TO MINUTE, as text. */
 const HOUR_TO_MINUTE = "3072";
 
 const ACCESS_SHARE = 1;
 
-/** Null for any other statement. */
+/** Returns the session command that `node` represents, or null if it is another kind of statement. */
 export function commandOf(node: Node): Command | null {
   if ("TransactionStmt" in node) return transactionCommand(node.TransactionStmt);
   if ("VariableShowStmt" in node) return showCommand(node.VariableShowStmt);
@@ -100,7 +100,10 @@ async function end(context: Context, verb: "COMMIT" | "ROLLBACK", isChained: boo
   return { tag };
 }
 
-/** Each mode is named after its parameter. */
+/**
+ * Applies transaction modes such as ISOLATION LEVEL. The parser names each mode after its run-time parameter. The
+ * prefix "default_" sets the session's default instead.
+ */
 function setModes(context: Context, modes: readonly Node[], prefix: "" | "default_", isLocal = false): void {
   for (const mode of modes) {
     if ("DefElem" in mode) context.set(prefix + mode.DefElem.defname, textOf(mode.DefElem.arg!), isLocal);
@@ -176,7 +179,10 @@ function deallocate({ portals }: Context, { name }: DeallocateStmt): Outcome {
   return { tag: "DEALLOCATE" };
 }
 
-/** It keeps the tables from being dropped, emptied or altered until the transaction ends. */
+/**
+ * Implements LOCK TABLE in ACCESS SHARE mode, which prevents the tables from being dropped, truncated or altered until
+ * the transaction ends.
+ */
 async function lock(context: Context, node: LockStmt, signal: Cancellation): Promise<Outcome> {
   refuseOtherFields("LOCK TABLE", node, ["relations", "mode"], { nowait: "LOCK TABLE with NOWAIT" });
   if (node.mode !== ACCESS_SHARE) throw new UnsupportedError("LOCK TABLE in a mode other than ACCESS SHARE");

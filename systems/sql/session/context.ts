@@ -14,7 +14,7 @@ import { Portals } from "./portals.ts";
 import { type Assignments, Settings } from "./settings.ts";
 import type { Statements } from "./statements.ts";
 
-/** What the sessions of a front end share. */
+/** The state shared by all sessions of one SQL front end. */
 export type Shared = {
   readonly host: Host;
   readonly db: TransactionClient;
@@ -28,42 +28,63 @@ export type Shared = {
 };
 
 export type ConnectOptions = {
-  /** Default: "postgres". Neither name selects anything. */
+  /**
+   * The session's user name. Default: "postgres". Like `database`, it is only reported back to the client, and affects
+   * neither permissions nor the visible data.
+   */
   readonly user?: string;
   readonly database?: string;
-  /** The client's "host:port". */
+  /** The client's address as "host:port", for the records that the session publishes. */
   readonly client?: string;
-  /** Pairs of a parameter's name and its value. */
+  /** Initial values of run-time parameters, as pairs of name and value. */
   readonly settings?: Assignments;
   readonly onNotice?: (severity: "NOTICE" | "WARNING", notice: SqlError) => void;
 };
 
-/** After `onFatal` the session cannot go on, and must be closed. */
+/**
+ * The options of a session's backend. `onFatal` is called when the session cannot continue, and the caller must then
+ * close it.
+ */
 export type BackendOptions = ConnectOptions & { readonly onFatal: (reason: SqlError) => void };
 
-/** Plans are shared by sessions, so a function finds its session here. */
+/**
+ * An execution with its session's context. Plans are shared between sessions, so a SQL function finds its session
+ * through the execution.
+ */
 export type SessionExecution = Execution & { readonly context: Context };
 
 const PUBLIC: readonly string[] = ["public"];
 const ID_MAX = 0x7fff_ffff;
 const CHECKPOINTS_PER_TURN = 16;
-/** What a turn costs on a clock that stands still during work, as a simulated one does. Timeouts need time to pass. */
+/**
+ * How long a statement sleeps when it yields, if the clock has not advanced since its last yield. A simulated clock
+ * stands still during computation, and timeouts could otherwise never expire.
+ */
 const TURN_US = 100;
 
 export class Context {
   readonly shared: Shared;
   readonly options: BackendOptions;
-  /** Postgres's process id. It is random, so that the sessions of different front ends differ. */
+  /**
+   * The session's id, reported as Postgres's backend process id. It is random, so that sessions on different front ends
+   * are unlikely to share an id.
+   */
   readonly id: number;
   readonly settings: Settings;
   readonly portals: Portals;
   readonly locker: Locker;
   block: Block | null = null;
-  /** A Query message with several statements is running. */
+  /** True while a Query message with several statements is running. */
   isScript = false;
-  /** Counts the changes of session-level advisory locks, which no rollback undoes. */
+  /**
+   * Counts the session's calls that take or release a session-level advisory lock. A rollback does not undo those
+   * calls, so a statement that made one must not be restarted.
+   */
   advisoryChanges = 0;
-  /** The latest value from each sequence, by its id, and the id of the sequence that was used last. */
+  /**
+   * The value that this session last drew from each sequence, by sequence id, for `currval`. `lastSequence` is the id
+   * of the sequence used last, for `lastval`.
+   */
   readonly drawn: Map<number, bigint> = new Map();
   lastSequence = 0;
   #checkpoints = 0;
@@ -84,7 +105,7 @@ export class Context {
     this.locker = shared.db.session({ onLockLost, recoversLocks: true });
   }
 
-  /** The current transaction, or a new implicit one. */
+  /** Returns the session's current transaction, and starts an implicit one if there is none. */
   open(): Block {
     this.block ??= new Block(this);
     return this.block;
@@ -111,7 +132,7 @@ export class Context {
     return this.settings.get("search_path").includes("public") ? PUBLIC : [];
   }
 
-  /** For a statement that starts now. */
+  /** Returns the environment of SQL functions for a statement that starts now. */
   environment(): Environment {
     const { clock, random } = this.shared.host;
     const { user = "postgres", database = user } = this.options;
@@ -142,7 +163,10 @@ export class Context {
     return value;
   }
 
-  /** Throws if the statement is cancelled. From time to time it lets sockets, timers and other sessions run. */
+  /**
+   * Throws if the statement is cancelled. Every CHECKPOINTS_PER_TURN calls it also yields, so that sockets, timers and
+   * other sessions can run.
+   */
   checkpoint(signal: Cancellation): Promise<void> | undefined {
     signal.check();
     if (++this.#checkpoints % CHECKPOINTS_PER_TURN !== 0) return undefined;
@@ -159,7 +183,7 @@ export class Context {
       this.options.onNotice?.(severity, new SqlError(code, message));
   }
 
-  /** Null for a custom parameter that has not been set. */
+  /** Returns the current value of a run-time parameter, or null for a custom parameter that has not been set. */
   setting(given: string): string | null {
     const { name } = parameterOf(given);
     if (name === "transaction_isolation") return this.open().level;
@@ -167,7 +191,7 @@ export class Context {
     return this.settings.find(name);
   }
 
-  /** Null restores the default. */
+  /** Sets a run-time parameter, only for the current transaction if `isLocal`. A null `text` restores the default. */
   set(given: string, text: string | null, isLocal: boolean): void {
     const { name, initial, read } = parameterOf(given);
     const block = this.open();

@@ -1,4 +1,4 @@
-/** A SQL front end without sockets. It keeps only caches: all data is in the store. */
+/** A SQL front end without a network server. It holds only caches, and all data is in the transactional store. */
 import type { Host } from "../../../sim/host.ts";
 import type { TransactionClient } from "../../transactions/index.ts";
 import { Database } from "../catalog/database.ts";
@@ -12,22 +12,25 @@ import { type Assignments, Settings } from "./settings.ts";
 import { type Parse, Statements } from "./statements.ts";
 
 export type SqlEngineOptions = {
-  /** From `loadParser` in `seedbed/sql/node`. */
+  /** The SQL parser, which `loadParser` in `seedbed/sql/node` returns. */
   readonly parse: Parse;
   readonly limits?: Partial<SqlLimits>;
-  /** The defaults of every session, as pairs of a parameter's name and its value. */
+  /** Default values of run-time parameters for every session, as pairs of name and value. */
   readonly settings?: Assignments;
 };
 
 export type SqlEngine = {
   readonly limits: SqlLimits;
-  /** Throws SqlError for an invalid setting, and if there are too many sessions. */
+  /** Opens a session. Throws SqlError if a setting is invalid, or if there are too many sessions. */
   connect(options?: ConnectOptions): Session;
-  /** Like `connect`, for `serveSql`. */
+  /** Opens a session like `connect`, but returns the protocol-level backend that `serveSql` uses. */
   open(options: BackendOptions): Backend;
 };
 
-/** `db` must have the encoding "latin1". Throws RangeError for an invalid limit, and SqlError for an invalid setting. */
+/**
+ * Creates a SQL front end on the transactional store `db`, which must use the encoding "latin1". Throws RangeError for
+ * an invalid limit, and SqlError for an invalid setting.
+ */
 export function sqlEngine(host: Host, db: TransactionClient, options: SqlEngineOptions): SqlEngine {
   const { parse, settings = [] } = options;
   const limits = sqlLimitsOf(options.limits);

@@ -1,4 +1,4 @@
-/** Turns whatever a statement has thrown into the error that its client gets. */
+/** Converts any error thrown by a statement into the SqlError that its client receives. */
 import type { Host } from "../../../sim/host.ts";
 import {
   AmbiguousCommitError,
@@ -15,7 +15,7 @@ const LOCK_FAILURES = {
   timeout: ["55P03", "canceling statement due to lock timeout"],
 } as const;
 
-/** Null for an error that only a bug can cause. */
+/** Returns the SqlError that corresponds to a thrown error, or null for an unexpected error, which indicates a bug. */
 export function sqlErrorOf(error: unknown): SqlError | null {
   if (error instanceof SqlError) return error;
   if (error instanceof TransactionRetryError) {
@@ -35,7 +35,10 @@ export function sqlErrorOf(error: unknown): SqlError | null {
   return null;
 }
 
-/** Also publishes a refusal, and logs a bug. */
+/**
+ * Returns the SqlError to send to the client for `thrown`. It also publishes unsupported features and exceeded limits
+ * on "sql.refused", and logs and publishes unexpected errors on "sql.internal".
+ */
 export function reportFailure(host: Host, thrown: unknown, sql: string): SqlError {
   const error = sqlErrorOf(thrown);
   if (error instanceof UnsupportedError)

@@ -12,11 +12,14 @@ type Call = (values: Value[], execution: SessionExecution) => Value | Promise<Va
 const define = (name: string, signature: string, call: Call, isStrict = true): Routines =>
   routine(name, signature, call as Parameters<typeof routine>[2], { isStrict });
 
-/** The value of the type void. */
+/** The value that a SQL function of the type void returns. */
 const VOID = "";
 const SLEEP_US_MAX = 1e15;
 
-/** One bigint and two integers are different keys. */
+/**
+ * Defines both overloads of an advisory lock function: for one bigint key, and for two integer keys. The two key spaces
+ * do not overlap.
+ */
 function advisory(name: string, result: string, call: (key: string, execution: SessionExecution) => ReturnType<Call>) {
   return ["int8", "int4 int4"].flatMap((parameters) =>
     define(name, `${parameters} -> ${result}`, (values, execution) => call(`sql/a${values.join()}`, execution)),
@@ -67,7 +70,7 @@ const setConfig: Call = ([name, value, isLocal], { context }) => {
   return context.setting(name as string);
 };
 
-/** It finds only the sessions of this front end. */
+/** Implements pg_cancel_backend. It can cancel only sessions of this front end. */
 const cancelBackend: Call = ([id], { context }) => {
   const session = context.shared.sessions.get(id as number);
   if (session === undefined) context.notice("WARNING", "01000", `PID ${id} is not a PostgreSQL backend process`);
@@ -75,7 +78,10 @@ const cancelBackend: Call = ([id], { context }) => {
   return session !== undefined;
 };
 
-/** Whether a session of this front end is queued for a lock. */
+/**
+ * Implements seedbed_is_waiting: true if the given session is waiting for a lock, and null if this front end has no
+ * such session.
+ */
 const isWaiting: Call = ([id], { context }) =>
   context.shared.sessions.get(id as number)?.context.locker.isWaiting ?? null;
 

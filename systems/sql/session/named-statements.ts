@@ -1,6 +1,6 @@
 /**
- * PREPARE, EXECUTE and cursors. They share their names with the protocol's prepared statements and portals, and run only
- * in a Query message.
+ * Implements PREPARE, EXECUTE and cursors. They share their namespaces with the protocol's prepared statements and
+ * portals, and can run only in a simple Query message.
  */
 import type { DeclareCursorStmt, ExecuteStmt, FetchStmt, Node, TypeName } from "libpg-query";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -14,11 +14,11 @@ import { catalogOf, type Declared } from "./planning.ts";
 import type { Portal, Prepared } from "./portals.ts";
 import type { Sink } from "./run.ts";
 
-/** The steps of the session that runs the statement. */
+/** The parts of the session that PREPARE, EXECUTE and the cursor statements use. */
 export type Steps = {
   readonly context: Context;
   readonly sink: Sink;
-  /** Of a statement inside it. */
+  /** Prepares the statement nested in a PREPARE or a DECLARE CURSOR. */
   prepare(node: Node, declared: Declared): Promise<Prepared>;
   run(portal: Portal): Promise<string | null>;
   execute(name: string, rowsMax: number, sink: Sink): Promise<string | null>;
@@ -31,10 +31,10 @@ export const NAMED_STATEMENTS: readonly string[] = [
   "FetchStmt",
   "ClosePortalStmt",
 ];
-/** The bits of BINARY, SCROLL and WITH HOLD. */
+/** Mask of the unsupported cursor options BINARY, SCROLL and WITH HOLD. */
 const OTHER_CURSORS = 0x23;
 
-/** Resolves with the command tag. */
+/** Runs PREPARE, EXECUTE, DECLARE CURSOR, FETCH or CLOSE. Resolves with the command tag. */
 export async function runNamed(node: Node, steps: Steps): Promise<string | null> {
   const { portals } = steps.context;
   if ("ExecuteStmt" in node) return steps.run(portalOf(node.ExecuteStmt, steps.context));
@@ -83,7 +83,7 @@ async function declare({ portalname, options = 0, query }: DeclareCursorStmt, st
   const prepared = await steps.prepare(query!, null);
   if (!prepared.compiled!.plan.isReadOnly) throw new UnsupportedError("a cursor that locks or changes rows");
   context.portals.bind(portalname!, { prepared, parameters: [], isBinary: [], run: null }, 0);
-  // It takes its snapshot now.
+  // Execute the portal for zero rows, so that the cursor takes its snapshot now rather than at the first FETCH.
   await steps.execute(portalname!, 0, { rows() {}, end() {} });
   return "DECLARE CURSOR";
 }

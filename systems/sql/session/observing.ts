@@ -1,4 +1,4 @@
-/** Describes a statement that has ended, for the channel "sql.statement". */
+/** Builds the record of a finished statement for the channel "sql.statement". */
 import type { Row } from "../execution.ts";
 import type { StatementRecord } from "../records.ts";
 import type { SqlType } from "../types/index.ts";

@@ -1,15 +1,15 @@
-/** The run-time parameters that SET and SHOW know, and the values that each accepts. */
+/** The run-time parameters that SET and SHOW support, and the values that each accepts. */
 import { bytesOfText } from "../../kit/byte-string.ts";
 import { LimitError, SqlError, UnsupportedError } from "../errors.ts";
 import { readZone } from "../types/zones.ts";
 
 export type Parameter = {
-  /** As SHOW spells it. */
+  /** The parameter's canonical name, as SHOW prints it. */
   readonly name: string;
   readonly initial: string;
-  /** The server sends ParameterStatus for every change. */
+  /** True if the server sends the client a ParameterStatus message whenever this parameter changes. */
   readonly isReported?: boolean;
-  /** Returns the value as SHOW prints it. Absent if the parameter cannot be changed. */
+  /** Validates a new value, and returns it in the form that SHOW prints. Absent if the parameter cannot be changed. */
   readonly read?: (text: string, name: string) => string;
 };
 
@@ -32,7 +32,10 @@ const oneOf =
   (text, name) =>
     values.find((value) => value === text.toLowerCase()) ?? invalid(text, name);
 
-/** Postgres has other values. Without `shown`, the value is kept as it was written. */
+/**
+ * Returns a validator that accepts only values matching `pattern`, and reports others as unsupported, because Postgres
+ * may accept them. An accepted value is normalised to `shown`, if that is given.
+ */
 const only =
   (pattern: RegExp, shown?: string): Read =>
   (text, name) => {
@@ -48,7 +51,10 @@ const readBoolean: Read = (text, name) => {
   throw new SqlError("22023", `parameter "${name}" requires a Boolean value`);
 };
 
-/** NaN for a malformed duration. */
+/**
+ * Parses a duration such as "5s" into milliseconds, which are also the default unit. Returns NaN if the text is
+ * malformed.
+ */
 export function millisecondsOf(text: string): number {
   const [, number, unit = "ms"] =
     /^\s*([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)\s*(us|ms|s|min|h|d)?\s*$/.exec(text) ?? [];
@@ -67,7 +73,9 @@ const duration =
   };
 
 const readIsolation = oneOf(["read uncommitted", "read committed", "repeatable read", "serializable"]);
-/** SQL_ASCII means that text is not converted. */
+/**
+ * Accepts the client encodings UTF8 and SQL_ASCII. SQL_ASCII is possible because it means that text is not converted.
+ */
 const readEncoding: Read = (text, name) =>
   /^sql_?ascii$/i.test(text) ? "SQL_ASCII" : only(/^'?(utf[-_]?8|unicode)'?$/i, "UTF8")(text, name);
 const readDateStyle = only(/^(iso|mdy|us|iso, *(mdy|us)|(mdy|us), *iso)$/i, "ISO, MDY");
@@ -99,14 +107,15 @@ export const PARAMETERS: readonly Parameter[] = [
   plain("deadlock_timeout", "1s", duration(1)),
   plain("client_min_messages", "notice", oneOf(MESSAGE_LEVELS)),
   plain("search_path", '"$user", public', only(/^(("\$user", *)?(public|"public")|""|)$/)),
-  // pg_dump and its scripts set these. There are no policies, functions, XML values or shared scans to which they apply.
+  // These parameters have no effect, and are accepted because pg_dump and its scripts set them. This database has no
+  // row policies, user functions, XML values or synchronised scans.
   ...["row_security", "check_function_bodies", "synchronize_seqscans"].map((name) => plain(name, "on", readBoolean)),
   plain("xmloption", "content", oneOf(["content", "document"])),
   plain("default_tablespace", "", only(/^(pg_default)?$/)),
   plain("default_table_access_method", "heap", only(/^heap$/)),
   plain("synchronous_commit", "on", only(TRUE, "on")),
   plain("bytea_output", "hex", only(/^hex$/i, "hex")),
-  // Every positive value selects the shortest exact form.
+  // The accepted values 1 to 3 all print a float in the shortest form that reads back exactly.
   plain("extra_float_digits", "1", only(/^[1-3]$/)),
   fixed("server_version", "15.0", true),
   fixed("server_encoding", "UTF8", true),
@@ -125,7 +134,10 @@ export const PARAMETERS: readonly Parameter[] = [
 
 const BY_NAME: ReadonlyMap<string, Parameter> = new Map(PARAMETERS.map((each) => [each.name.toLowerCase(), each]));
 
-/** A name with a dot belongs to the application, and takes any text. */
+/**
+ * Returns the definition of a run-time parameter, and throws if it is unsupported. A name with a dot is a custom
+ * parameter of the application, and accepts any text.
+ */
 export function parameterOf(name: string): Parameter {
   const known = BY_NAME.get(name.toLowerCase());
   if (known !== undefined) return known;

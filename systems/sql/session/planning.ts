@@ -10,7 +10,10 @@ import { sessionFunctionOf } from "./functions.ts";
 import { sequenceFunctionOf, sequenceTableOf } from "./sequences.ts";
 import type { Compiled, Statement } from "./statements.ts";
 
-/** The types of the first parameters, with null for one to infer. Null if the statement may have no parameters. */
+/**
+ * The declared types of a statement's first parameters, with null for a type to infer. Null as a whole if the statement
+ * may not have parameters.
+ */
 export type Declared = readonly (SqlType | null)[] | null;
 
 export const routineOf: Catalog["routine"] = (name, types) =>
@@ -20,7 +23,9 @@ export function catalogOf(tables: OpenTables, zoneUs: number): Catalog {
   return catalogIn({ tables }, zoneUs);
 }
 
-/** It must not be used once `source` is empty. */
+/**
+ * Returns a catalogue that looks names up in `source.tables`. It must not be used after `source.tables` is set to null.
+ */
 function catalogIn(source: { tables: OpenTables | null }, zoneUs: number): Catalog {
   return {
     zoneUs,
@@ -31,7 +36,10 @@ function catalogIn(source: { tables: OpenTables | null }, zoneUs: number): Catal
   };
 }
 
-/** A plan is cached and refers to its catalogue, which must not keep the transaction and its locks in memory. */
+/**
+ * Plans a statement, and then detaches the plan's catalogue from `tables`. Plans are cached, and must not keep a
+ * transaction and its locks in memory.
+ */
 function planDetached({ node }: Statement, tables: OpenTables, types: Declared, zoneUs: number): Compiled["plan"] {
   const source: { tables: OpenTables | null } = { tables };
   const plan = planStatement(node, catalogIn(source, zoneUs), types);
@@ -39,7 +47,10 @@ function planDetached({ node }: Statement, tables: OpenTables, types: Declared, 
   return plan;
 }
 
-/** Returns a promise only if the transaction lacks a lock, or the statement names an enumeration. */
+/**
+ * Locks the tables that a statement uses, and reads the enum types that it names. Returns undefined instead of a
+ * promise if all locks are already held and it names no enum.
+ */
 export function openTables(statement: Statement, tables: OpenTables, waiting: Waiting): Promise<void> | undefined {
   if (statement.uses === null) {
     const { relations, enums } = namesIn(statement.node);
@@ -60,7 +71,10 @@ export function isValid(compiled: Compiled, statement: Statement, tables: OpenTa
   return statement.enums!.every((name, i) => tables.enumeration(name) === compiled.enums![i]);
 }
 
-/** The statement's tables must be open. */
+/**
+ * Returns the statement's cached plan if it is still valid, and otherwise plans it again. The statement's tables must
+ * be locked.
+ */
 export function compile(statement: Statement, tables: OpenTables, types: Declared, zoneUs: number): Compiled {
   const declared = types?.map((type) => type?.oid ?? 0).join() ?? "none";
   const known = statement.compiled;

@@ -1,4 +1,7 @@
-/** The prepared statements and portals of one session. The name "" is replaced by each new use. */
+/**
+ * The prepared statements and portals of one session. The unnamed statement and the unnamed portal, which have the name
+ * "", are replaced by each new use.
+ */
 import { LimitError, SqlError } from "../errors.ts";
 import type { ResultColumn, Row } from "../execution.ts";
 import type { SqlLimits } from "../limits.ts";
@@ -7,20 +10,20 @@ import type { Run } from "./run.ts";
 import type { Compiled, Statement } from "./statements.ts";
 
 export type Prepared = {
-  /** Null for an empty query. */
+  /** The parsed statement, or null for an empty query string. */
   readonly statement: Statement | null;
   readonly parameterTypes: readonly SqlType[];
   readonly columns: readonly ResultColumn[] | null;
-  /** Null unless it is a query or a write. */
+  /** The statement's plan. Null for statements that have no plan: DDL, session commands and the empty query. */
   compiled: Compiled | null;
 };
 
 export type Portal = {
   readonly prepared: Prepared;
   readonly parameters: Row;
-  /** For each column; false if absent. */
+  /** For each result column, true if it is sent in binary format. A missing entry means text. */
   readonly isBinary: readonly boolean[];
-  /** Null until its first Execute. */
+  /** The portal's execution state, or null before its first Execute message. */
   run: Run | null;
 };
 
@@ -31,7 +34,7 @@ export function checkParameterCount({ parameterTypes: { length } }: Prepared, na
 }
 
 export class Portals {
-  /** How many portals have been bound. */
+  /** The number of portals bound so far in this session. It gives each portal its sequence number. */
   bound = 0;
   readonly #limits: SqlLimits;
   readonly #prepared: Map<string, { readonly prepared: Prepared; readonly size: number }> = new Map();
@@ -66,7 +69,10 @@ export class Portals {
     for (const name of this.#prepared.keys()) if (name !== "") this.deallocate(name);
   }
 
-  /** `bytes` is the size of its parameters. */
+  /**
+   * Stores `portal` under `name`. `bytes` is the size of its parameter values, which counts towards the session's
+   * limit.
+   */
   bind(name: string, portal: Portal, bytes: number): void {
     if (name === "") this.close(name);
     if (this.#portals.has(name)) throw new SqlError("42P03", `cursor "${name}" already exists`);
@@ -81,18 +87,21 @@ export class Portals {
     return found.portal;
   }
 
-  /** A cursor holds nothing but memory, so it is only forgotten. */
+  /** Removes a portal. Its cursor holds only memory, so it needs no cleanup. */
   close(name: string): void {
     this.#size -= this.#portals.get(name)?.size ?? 0;
     this.#portals.delete(name);
   }
 
-  /** Closes those that were bound after `bound` had this value. */
+  /** Closes the portals that were bound after the counter `this.bound` had the value `bound`. */
   closeAfter(bound: number): void {
     for (const [name, { number }] of this.#portals) if (number > bound) this.close(name);
   }
 
-  /** Returns what it has counted. The unnamed statement and portal are always allowed. */
+  /**
+   * Counts a new statement or portal against the session's limits, and returns the size that it counted. The unnamed
+   * statement and portal are exempt, and count as 0.
+   */
   #hold(name: string, size: number, held: ReadonlyMap<string, unknown>, countMax: number, what: string): number {
     if (name === "") return 0;
     const { preparedBytesMax } = this.#limits;

@@ -1,4 +1,4 @@
-/** One run of a portal: starts its statement, and hands out its rows in as many parts as the client asks for. */
+/** One execution of a portal: starts its statement, and returns its rows in as many fetches as the client makes. */
 import type { RowAccess } from "../../../checkers/lost-updates/record.ts";
 import { Cancellation, TransactionRetryError, type Waiting } from "../../transactions/index.ts";
 import { runDdl } from "../ddl/index.ts";
@@ -15,30 +15,35 @@ import type { Statement } from "./statements.ts";
 
 /** Receives the results of statements. */
 export type Sink = {
-  /** Called before the rows, once the statement has started. */
+  /** Receives the result columns after the statement has started, and before any rows. */
   columns?(columns: readonly ResultColumn[]): void;
-  /** The statement waits for the promise. */
+  /**
+   * Receives a batch of result rows. If it returns a promise, the statement waits for it, which provides backpressure.
+   */
   rows(rows: readonly Row[], columns: readonly ResultColumn[], isBinary: readonly boolean[]): Promise<void> | void;
-  /** Absent without a socket. */
+  /** The channel for COPY data. Absent if the session has no socket. */
   readonly copy?: CopyChannel;
-  /** The tag of an empty query is "". */
+  /** Receives the command tag when a statement completes. The tag of an empty query is "". */
   end(tag: string): void;
 };
 
-/** How often a statement at READ COMMITTED is started before the loss of its snapshot is reported. */
+/**
+ * Maximum number of attempts of a statement at READ COMMITTED, which is restarted after a conflict. The last conflict
+ * is reported to the client.
+ */
 const ATTEMPTS_MAX = 20;
 const RECORDED_ROWS = 5;
 
 export class Run {
   readonly signal: Cancellation;
-  /** The first rows, for the record of the statement. */
+  /** The first few result rows, kept for the record on the channel "sql.statement". */
   firstRows: readonly Row[] = [];
   readonly #context: Context;
   readonly #portal: Portal;
   #isStarted = false;
   #isCopying = false;
   #cursor: Cursor | null = null;
-  /** Rows that were computed and not yet handed out. */
+  /** Rows that have been computed but not yet passed to the sink. */
   #rows: readonly Row[] = [];
   #tag = "";
 
@@ -48,7 +53,10 @@ export class Run {
     this.signal = signal;
   }
 
-  /** Resolves with the command tag, or with null if it has stopped after `rowsMax` rows. */
+  /**
+   * Passes at most `rowsMax` rows to `sink`, starting the statement on the first call. Resolves with the command tag,
+   * or with null if it stopped at `rowsMax`.
+   */
   async fetch(rowsMax: number, sink: Sink): Promise<string | null> {
     const { prepared, isBinary } = this.#portal;
     const isFirst = !this.#isStarted;
@@ -103,7 +111,7 @@ export class Run {
         if (plan.writeCommand !== null) context.requireWritable(plan.writeCommand);
         this.#cursor = plan.run(execution);
         if (columns !== null) sink.columns?.(columns);
-        // A restart does not describe them again.
+        // If the statement is restarted, do not send the column descriptions a second time.
         columns = null;
         this.#take(await this.#cursor.next());
         if (rowsMax !== Infinity && plan.writeCommand !== null) await this.#finish(execution);
@@ -141,7 +149,10 @@ export class Run {
     return prepared.compiled!.plan;
   }
 
-  /** A write must not stay half done in a suspended portal. */
+  /**
+   * Runs the statement to completion, and buffers its remaining rows, so that a suspended portal never holds a
+   * partially executed write.
+   */
   async #finish(execution: SessionExecution): Promise<void> {
     const all: Row[] = [];
     for (; this.#cursor !== null; this.#take(await this.#cursor.next())) {

@@ -1,4 +1,7 @@
-/** The search path is the schema public, or it is empty, as pg_dump and its scripts make it. */
+/**
+ * Support for an empty search_path, which pg_dump and its scripts set. The only other supported search path is the
+ * schema public.
+ */
 import type { Node, RangeVar } from "libpg-query";
 import { sequenceLiteralOf } from "../catalog/sequence-names.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -6,7 +9,7 @@ import { namesOf, nodesOf } from "../syntax.ts";
 import { systemTableOf } from "../system-tables/tables.ts";
 import { enumNameOf } from "../types/index.ts";
 
-/** The fields in which statements name objects. */
+/** The fields of parse nodes that can hold the name of a database object. */
 type Parts = RangeVar & {
   readonly [field in
     | "ctename"
@@ -20,10 +23,16 @@ type Parts = RangeVar & {
     | "arg"]?: unknown;
 };
 
-/** The kinds of objects whose names have more parts than a schema and a name. */
+/**
+ * The number of parts in a schema-qualified name, for the kinds of object that have more than two, such as
+ * schema.table.column.
+ */
 const PARTS: { readonly [kind: string]: number } = { OBJECT_COLUMN: 3, OBJECT_TABCONSTRAINT: 3 };
 
-/** Everything else takes a name without a schema to be in public, so an empty path must keep such names out. */
+/**
+ * Throws if the statement names an object without a schema. Called while search_path is empty, because all other code
+ * assumes that an unqualified name is in the schema public.
+ */
 export function requireSchemas(statement: Node): void {
   const nodes = nodesOf(statement) as Parts[];
   const queries = new Set(nodes.map(({ ctename }) => ctename));

@@ -1,4 +1,4 @@
-/** nextval and the other functions of sequences, and a sequence as a table with one row. */
+/** Implements nextval, currval, lastval and setval, and the reading of a sequence as a table with one row. */
 import type { RangeVar } from "libpg-query";
 import { nameOf, type OpenTables, TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { parseName } from "../catalog/sequence-names.ts";
@@ -29,7 +29,10 @@ function undrawn(what: string): never {
   throw new SqlError("55000", `${what} is not yet defined in this session`);
 }
 
-/** Unlike in Postgres it changes the definition, since other front ends must give up the values that they hold. */
+/**
+ * Implements setval. Unlike in Postgres, it changes the sequence's definition, because other front ends must discard
+ * the values that they have reserved.
+ */
 const setval: Call = async (values, execution) => {
   const [name, value, isCalled = true] = values as [string, bigint, boolean?];
   execution.context.requireWritable("setval()");
@@ -48,7 +51,10 @@ const setval: Call = async (values, execution) => {
 const define = (name: string, signature: string, call: Call) =>
   routine(name, `${signature} -> int8`, call as Parameters<typeof routine>[2]);
 
-/** The sequence is given as text, or as a regclass, which prints its name. */
+/**
+ * Defines two overloads of a sequence function: the sequence is given as text, or as a regclass, which is converted to
+ * its name.
+ */
 const named = (name: string, rest: string, call: Call) => [
   ...define(name, `text ${rest}`, call),
   ...define(name, `regclass ${rest}`, (values, execution) =>

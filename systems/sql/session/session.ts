@@ -1,4 +1,4 @@
-/** A session for use without a socket. */
+/** A SQL session that a program uses directly, without a socket. */
 import { SqlError } from "../errors.ts";
 import type { ResultColumn, Row } from "../execution.ts";
 import type { Backend } from "./backend.ts";
@@ -6,7 +6,7 @@ import { checkParameterCount } from "./portals.ts";
 import type { Sink } from "./run.ts";
 
 export type QueryResult = {
-  /** Null if the statement returns no rows. */
+  /** The result columns, or null for a statement without a result set, such as an INSERT without RETURNING. */
   readonly columns: readonly ResultColumn[] | null;
   readonly rows: readonly Row[];
   readonly tag: string;
@@ -14,11 +14,11 @@ export type QueryResult = {
 
 export type Session = {
   /**
-   * Runs one statement with parameters in their text form, or any number of statements without. Resolves with the result
-   * of the last, or rejects with SqlError. Calls run in their order.
+   * Runs one statement with parameters in text format, or any number of statements without parameters. Resolves with
+   * the result of the last statement, or rejects with SqlError. Concurrent calls run one after another, in call order.
    */
   query(sql: string, parameters?: readonly (string | null)[]): Promise<QueryResult>;
-  /** Fails the running statement with 57014. A commit is never cancelled. */
+  /** Cancels the running statement, which fails with the SQLSTATE 57014. A commit is never cancelled. */
   cancel(): void;
   /** Ends the running statement, rolls back, and releases all locks. */
   close(): Promise<void>;

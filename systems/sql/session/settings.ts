@@ -1,4 +1,7 @@
-/** The values of one session's parameters. Changes are transactional, so a state is never modified. */
+/**
+ * The values of one session's run-time parameters. Changes are transactional, so each change creates a new immutable
+ * state, which a rollback can discard.
+ */
 import { LimitError, SqlError } from "../errors.ts";
 import { offsetOfZone } from "../types/zones.ts";
 import { millisecondsOf, PARAMETERS, parameterOf } from "./parameters.ts";
@@ -6,18 +9,21 @@ import { millisecondsOf, PARAMETERS, parameterOf } from "./parameters.ts";
 export type Assignments = readonly (readonly [name: string, value: string])[];
 type Values = ReadonlyMap<string, string>;
 
-/** `lasting` is what a commit leaves: it lacks the values of SET LOCAL. */
+/**
+ * `current` holds the parameter values in effect. `lasting` holds the values that remain after a commit, which exclude
+ * those of SET LOCAL.
+ */
 export type SettingsState = { readonly current: Values; readonly lasting: Values };
 
 const CUSTOM_MAX = 256;
 
 export class Settings {
   state: SettingsState;
-  /** What RESET restores: the values at the start of the session. */
+  /** The parameter values at the start of the session, which RESET restores. */
   readonly #defaults: Values;
   #reported: Values = new Map();
 
-  /** Throws SqlError for an invalid assignment. */
+  /** Starts from the built-in defaults, and applies `assignments`. Throws SqlError for an invalid assignment. */
   constructor(assignments: Assignments, connectionsMax: number, user = "postgres") {
     const initial = new Map(PARAMETERS.map(({ name, initial }) => [name, initial]));
     initial.set("max_connections", String(connectionsMax));
@@ -28,29 +34,35 @@ export class Settings {
     this.#defaults = this.state.current;
   }
 
-  /** The value of a parameter that exists, by its exact name. */
+  /** Returns the current value of a parameter. `name` must be the canonical name of an existing parameter. */
   get(name: string): string {
     return this.state.current.get(name)!;
   }
 
-  /** Null for a custom parameter that has not been set. */
+  /**
+   * Returns the current value of a parameter, ignoring the case of `name`. Returns null for a custom parameter that has
+   * not been set.
+   */
   find(name: string): string | null {
     return this.state.current.get(parameterOf(name).name) ?? null;
   }
 
   durationUs(name: string): number {
     const text = this.get(name);
-    // Every statement reads these, mostly with their default values.
+    // Fast path for the default values, because every statement reads the timeout parameters.
     return text === "0" ? 0 : text === "1s" ? 1_000_000 : 1_000 * millisecondsOf(text);
   }
 
-  /** How far the time zone is ahead of UTC. */
+  /** Returns the offset of the session's time zone in microseconds, positive east of UTC. */
   zoneUs(): number {
     const name = this.get("TimeZone");
     return name === "UTC" ? 0 : offsetOfZone(name)!;
   }
 
-  /** Null restores the default. */
+  /**
+   * Sets a run-time parameter, only for the current transaction if `isLocal`. A null `text` restores the session's
+   * initial value.
+   */
   set(given: string, text: string | null, isLocal: boolean): void {
     const { name, read } = parameterOf(given);
     if (read === undefined) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
@@ -72,7 +84,10 @@ export class Settings {
     if (current !== lasting) this.state = { current: lasting, lasting };
   }
 
-  /** The reported parameters that have changed since the last call. */
+  /**
+   * Returns the parameters that must be reported to the client and have changed since the previous call, with their new
+   * values.
+   */
   takeChanges(): Assignments {
     const before = this.#reported;
     const { current } = this.state;

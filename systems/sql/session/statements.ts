@@ -1,4 +1,7 @@
-/** Parses statements within the limits, and remembers recent ones for all sessions of a front end. */
+/**
+ * Parses SQL text, enforces the limits on its size and depth, and caches recent statements for all sessions of a front
+ * end.
+ */
 import type { Node, ParamRef, RawStmt } from "libpg-query";
 import { bytesOfText, textOfBytes } from "../../kit/byte-string.ts";
 import { utf8Length } from "../../kit/text.ts";
@@ -13,10 +16,13 @@ import { kindOf } from "../syntax.ts";
 import type { SqlType } from "../types/index.ts";
 import { type Command, commandOf } from "./commands.ts";
 
-/** Postgres's parser. Throws SqlError. */
+/** Parses SQL text into Postgres parse trees, one per statement. Throws SqlError for invalid SQL. */
 export type Parse = (sql: string) => readonly RawStmt[];
 
-/** A plan is valid while the names in its statement refer to the same tables and types, and in one time zone. */
+/**
+ * A plan with the tables, enum types and time zone for which it was made. The plan is valid only while those are
+ * unchanged.
+ */
 export type Compiled = {
   readonly plan: Plan;
   readonly tables: readonly (Table | null)[];
@@ -27,30 +33,39 @@ export type Compiled = {
 
 export type Statement = {
   readonly sql: string;
-  /** The whole text, which may have other statements. */
+  /** The complete SQL text that the client sent, which may contain other statements too. */
   readonly source: string;
   readonly node: Node;
-  /** A statement with neither of these is a query, a write, or unsupported. */
+  /**
+   * The session command, such as BEGIN or SET, or null. If `ddlTag` is null too, the statement is a query, a write, or
+   * unsupported.
+   */
   readonly command: Command | null;
   readonly ddlTag: string | null;
-  /** The tables to lock, once they are known. */
+  /** The table locks that the statement needs. Null until they are first computed. */
   uses: readonly TableUse[] | null;
-  /** The enumerations that it names, once `uses` is known. */
+  /** The enum types that the statement names. Set together with `uses`. */
   enums?: readonly RelationName[];
-  /** The latest plan that any session has made. */
+  /** The most recent plan for this statement, made by any session, or null if there is none yet. */
   compiled: Compiled | null;
 };
 
-/** The protocol counts them in 16 bits. */
+/** Maximum number of parameters in a statement. The Postgres protocol counts them in 16 bits. */
 const PARAMETERS_MAX = 65_535;
-/** Characters of all remembered texts, and of one. */
+/**
+ * Maximum total length in characters of the SQL texts in the statement cache. A text longer than CACHED_LENGTH_MAX is
+ * not cached.
+ */
 const CACHE_LENGTH_MAX = 1 << 17;
 const CACHED_LENGTH_MAX = 1 << 13;
 
 const QUERIES: readonly string[] = ["SelectStmt", "InsertStmt", "UpdateStmt", "DeleteStmt", "CopyStmt", "ExplainStmt"];
 const KEYWORDS = /(CREATE|ALTER|DROP) (OR REPLACE )?(MATERIALIZED |FOREIGN |EVENT )?\w+|\w+/;
 
-/** Refuses any other statement by its first words. */
+/**
+ * Throws UnsupportedError unless the statement is a SELECT, INSERT, UPDATE, DELETE, COPY or EXPLAIN. The error names
+ * the statement by its first keywords.
+ */
 export function requireQuery({ node, sql }: Statement): void {
   if (QUERIES.includes(kindOf(node))) return;
   const [words] = KEYWORDS.exec(sql.replace(/(--.*|\/\*[\s\S]*?(\*\/|$)|\s)+/g, " ").toUpperCase()) ?? [kindOf(node)];
@@ -103,7 +118,10 @@ export class Statements {
   }
 }
 
-/** Everything that reads the tree later is recursive. */
+/**
+ * Throws if a parse tree is too deep, or has too high a parameter number. The depth is limited because all later
+ * processing of the tree is recursive.
+ */
 function checkTree(tree: object, depthLeft: number): void {
   if (depthLeft === 0) throw new LimitError("the statement is nested too deeply", "54001");
   const left = Array.isArray(tree) ? depthLeft : depthLeft - 1;

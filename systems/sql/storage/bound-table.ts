@@ -1,4 +1,7 @@
-/** A table with its stored expressions bound: what is needed to check its rows and to compute their index entries. */
+/**
+ * Binds a table's stored expressions, in order to check its rows against constraints and to compute their index
+ * entries.
+ */
 import type { IndexElem, Node } from "libpg-query";
 import type { Bytes } from "../../kit/byte-string.ts";
 import { compareText } from "../../kit/text.ts";
@@ -23,16 +26,19 @@ export type BoundIndex = {
 export type BoundTable = {
   readonly table: Table;
   readonly indexes: readonly BoundIndex[];
-  /** In the order of their names, in which Postgres tests them. */
+  /** The table's CHECK constraints, sorted by name, which is the order in which Postgres tests them. */
   readonly checks: readonly { readonly name: string; readonly condition: Expression }[];
 };
 
-/** `isUnique` is false for values with a null, even in a unique index. */
+/** An entry of an index. `isUnique` is false if any indexed value is null, even in a unique index. */
 export type Entry = { readonly key: Bytes; readonly isUnique: boolean };
 
 const DETAIL_VALUE_MAX = 64;
 
-/** The direction of a key changes no result: an index is read in both. */
+/**
+ * Returns the keys of an index definition, each a column name or an expression. ASC and DESC are ignored, because an
+ * index can be scanned in either direction.
+ */
 export function keysOf(elements: readonly Node[]): (string | Node)[] {
   return elements.map((element) => {
     const key = (element as { IndexElem: IndexElem }).IndexElem;
@@ -45,7 +51,10 @@ export function keysOf(elements: readonly Node[]): (string | Node)[] {
   });
 }
 
-/** `scope` is a new level, to which the table is added. */
+/**
+ * Binds the index keys, index predicates and CHECK constraints of a table. `scope` must be a new scope, and the table
+ * is added to it.
+ */
 export function bindTable(table: Table, scope: Scope): BoundTable {
   const relation = scope.addTable(table);
   const indexes = table.indexes.map((index) => ({
@@ -63,11 +72,15 @@ export function bindTable(table: Table, scope: Scope): BoundTable {
   return { table, indexes, checks };
 }
 
-/** Null if the index is partial and leaves the row out. Index expressions are immutable, so they never wait. */
+/**
+ * Computes the index entry for a row. Returns null if the index is partial and excludes the row. It is synchronous,
+ * because index expressions are immutable and so never wait.
+ */
 export function entryOf(execution: Execution, bound: BoundIndex, row: Row, rowSuffix: Bytes): Entry | null {
   const { index, keys, predicate } = bound;
   const { environment } = execution;
-  // Earlier versions took casts between timestamp and timestamptz for immutable, and their entries are in UTC.
+  // Evaluate index expressions in UTC. Earlier releases treated casts between timestamp and timestamptz as immutable,
+  // and stored such index entries in UTC.
   const inUtc = !environment.zoneUs ? execution : { ...execution, environment: { ...environment, zoneUs: 0 } };
   const frame = { execution: inUtc, outer: null, records: [{ key: "", row }] };
   if (predicate !== null && predicate.evaluate(frame) !== true) return null;
@@ -112,13 +125,16 @@ export function textOf(type: SqlType, value: Value): string {
   return value === null ? "null" : type.format(value);
 }
 
-/** Such as `Key (a, b)=(1, 2)`. */
+/** Describes a row's index key for an error message, such as `Key (a, b)=(1, 2)`. */
 export function describeKey(execution: Execution, { index, keys }: BoundIndex, row: Row): string {
   const values = keys.map((key) => textOf(key.type, key.evaluate(frameOf(execution, row)) as Value));
   return `Key (${index.keys.map(labelOf).join(", ")})=(${values.join(", ")})`;
 }
 
-/** A column as Postgres quotes it, unless it is a keyword, or the outline of an expression. */
+/**
+ * Returns an index key's text for error messages: a column name, quoted as in Postgres except that keywords are not
+ * quoted, or a simplified form of an expression.
+ */
 function labelOf(key: string | Node): string {
   if (typeof key === "string") return /^[a-z_][a-z0-9_]*$/.test(key) ? key : `"${key.replaceAll('"', '""')}"`;
   if ("String" in key) return labelOf(key.String.sval!);

@@ -8,12 +8,18 @@ import { rootScope } from "../query/root-scope.ts";
 import { type BoundIndex, bindTable, describeKey, entryOf } from "./bound-table.ts";
 import { scanTable } from "./scan.ts";
 
-/** Index expressions and checks use neither other tables nor the functions of a session. */
+/**
+ * Returns a catalogue that contains only `table` and its enum types. That suffices for index expressions and CHECK
+ * constraints, which use neither other tables nor session functions.
+ */
 export function catalogOfTable(table: Table): Catalog {
   return { table: () => table, virtualTable: () => null, type: (name) => enumIn(table, name), routine: () => null };
 }
 
-/** One line for each kind of problem that an index has. It takes no locks, and its memory use is constant. */
+/**
+ * Checks every index against its table, and returns one message per index and kind of problem. It takes no locks, and
+ * its memory use does not depend on the number of rows.
+ */
 export async function checkIndexes(execution: Execution): Promise<string[]> {
   const problems: string[] = [];
   for (const table of await listTables(execution)) {
@@ -25,7 +31,10 @@ export async function checkIndexes(execution: Execution): Promise<string[]> {
   return problems;
 }
 
-/** If each row has its own entry, any further entry shows in the count. */
+/**
+ * Looks up the expected index entry of each row. Extra entries are detected by comparing the number of entries found
+ * that way with the index's total.
+ */
 async function checkIndex(execution: Execution, table: Table, bound: BoundIndex): Promise<string[]> {
   const { reader } = execution;
   const { isClustered, prefix } = bound.index;

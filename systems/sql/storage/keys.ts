@@ -1,11 +1,11 @@
 /**
- * The keys of the SQL layer in the transactional store. Ids have four bytes.
+ * The layout of the SQL layer's keys in the transactional store. Ids have four bytes.
  *
- *     sql/c <id>                         the counter of a sequence; id 0 counts the ids
+ *     sql/c <id>                         the counter of a sequence; counter 0 allocates ids
  *     sql/d <table> <primary key>        a row; without a primary key: 03 <row id>
- *     sql/d <index> <values>             an entry of a unique index without nulls; its value is the end of the row's key
- *     sql/d <index> <values> <row's key> any other entry, with the same value
- *     sql/m <table> <row id>             the key of a row whose primary key has changed
+ *     sql/d <index> <values>             a unique index's entry without nulls; its value is the row's key suffix
+ *     sql/d <index> <values> <row's key> any other index entry, with the same value
+ *     sql/m <table> <row id>             the current key of a row whose primary key has changed
  *     sql/n <schema> 00 <name>           the definition of a relation or a type; its lock is the table lock
  *     sql/s <schema>                     a schema other than public
  */
@@ -17,10 +17,13 @@ export const RELATIONS = "sql/n";
 export const SCHEMAS = "sql/s";
 export const DATA = "sql/d";
 
-/** The first byte of a value in a key. Nulls sort last. */
+/** The first byte of a non-null value in a key. It is lower than ABSENT, the byte for null, so that nulls sort last. */
 export const PRESENT = "\x01";
 export const ABSENT = "\x02";
-/** It differs from both, since the rows of a table whose primary key was dropped keep their keys. */
+/**
+ * The first byte of a row key that holds a row id instead of a primary key. It differs from PRESENT and ABSENT, because
+ * existing rows keep their keys when a table's primary key is dropped.
+ */
 export const HIDDEN = "\x03";
 
 export function bytesOfId(id: number): Bytes {
@@ -47,7 +50,10 @@ export function schemaKey(schema: string): Bytes {
   return SCHEMAS + bytesOfText(schema);
 }
 
-/** One value of a key. The parts of a key are concatenated, and what follows a part starts below FF. */
+/**
+ * Encodes one value as a part of a key. Parts are concatenated, and whatever follows a part starts with a byte below
+ * 0xFF, so appending 0xFF gives an upper bound.
+ */
 export function keyPart(type: SqlType, value: Value): Bytes {
   return value === null ? ABSENT : PRESENT + type.key(value);
 }

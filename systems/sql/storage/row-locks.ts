@@ -10,9 +10,15 @@ import { decodeRow, rowIdOf, type StoredRow } from "./rows.ts";
 export type RowLock = {
   readonly mode: LockMode;
   readonly wait?: Waiting["wait"];
-  /** For an UPDATE or DELETE. Only such a lock makes the insertion of a duplicate wait. */
+  /**
+   * True if the lock is for an UPDATE or DELETE. Only such a lock makes another transaction's insertion of the same key
+   * wait.
+   */
   readonly isWrite?: boolean;
-  /** The row was read with the writes of the running statement. Otherwise a row that it has written counts as gone. */
+  /**
+   * True if the row was read with the running statement's own writes visible. If false, a row that the statement has
+   * already written is treated as gone.
+   */
   readonly seesStatement?: boolean;
 };
 
@@ -24,17 +30,20 @@ export function keepsSnapshot({ transaction }: Execution): boolean {
   return transaction.isolation !== "read-committed";
 }
 
-/** As in Postgres, a request for a row does not queue behind waiters if it is compatible with the holders. */
+/**
+ * Locks row keys with the statement's timeouts. As in Postgres, a request that is compatible with the current holders
+ * does not queue behind other waiters.
+ */
 export function lockKeys(execution: Execution, keys: readonly Bytes[], lock: RowLock): Promise<(Locked | null)[]> {
   const { mode, wait = "wait", isWrite = false } = lock;
   const { signal, timeoutUs, deadlockUs } = execution.waiting;
-  // Fields after a spread are slow, and this runs for each row.
+  // List the options explicitly: an object spread followed by more fields is slow, and this runs for each row.
   return execution.transaction.lock(keys, mode, { signal, timeoutUs, deadlockUs, wait, isWrite, isOvertaking: true });
 }
 
 /**
- * Locks all keys in one request, or none if one is held or not `isWanted`. It never waits: holding later keys while
- * waiting for an earlier one would add deadlocks.
+ * Locks all keys in one request. Returns null and keeps no lock if any key is unavailable or fails `isWanted`. It never
+ * waits, because holding later keys while waiting for an earlier one would cause additional deadlocks.
  */
 export async function lockAtOnce(
   execution: Execution,
@@ -48,7 +57,10 @@ export async function lockAtOnce(
   return null;
 }
 
-/** SELECT … FOR UPDATE and the like, on rows from `scanTable`, in their order. The results are those of `lockRow`. */
+/**
+ * Locks rows from `scanTable` in order, for SELECT … FOR UPDATE and similar clauses. Returns the result of `lockRow`
+ * for each row.
+ */
 export async function lockRows(
   execution: Execution,
   table: Table,
@@ -67,9 +79,9 @@ export async function lockRows(
 }
 
 /**
- * Returns `found` itself if the row is unchanged, and null if it is gone or was skipped. If it has changed, it returns
- * the newest version under read committed, and fails with 40001 at the other levels. `granted` is the row's lock, if the
- * caller has taken it already.
+ * Locks a row that was read earlier. Returns `found` itself if the row is unchanged, and null if it was deleted or
+ * skipped. If the row has changed, returns its latest version under read committed, and throws 40001 at the other
+ * isolation levels. `granted` is the row's lock, if the caller has already taken it.
  */
 export async function lockRow(
   execution: Execution,
@@ -91,7 +103,8 @@ export async function lockRow(
       if (isConflict) throw concurrentUpdate();
       return decodeRow(table, key, value);
     }
-    // The key is free or belongs to another row, so its lock would only hold up an insertion.
+    // The row is no longer under this key, so release the lock, which would only block an insertion. Then follow the
+    // row to its new key, if it has one.
     locked.release();
     key = await execution.transaction.latest().get(movesPrefix(table.id) + id);
     if (isConflict) throw concurrentUpdate(key === null && lock.isWrite ? "delete" : "update");
@@ -100,7 +113,7 @@ export async function lockRow(
   return null;
 }
 
-/** Null if the row is skipped. */
+/** Takes the lock on a row's key according to the wait policy of `lock`. Returns null if SKIP LOCKED skips the row. */
 async function acquire(
   execution: Execution,
   table: Table,
@@ -113,7 +126,7 @@ async function acquire(
     const [locked] = await lockKeys(execution, [key], { ...lock, wait: "skip" });
     if (locked) return locked;
     if (keepsSnapshot(execution)) {
-      // A row that has changed already fails without a wait for its present holder.
+      // If the row has already changed since the snapshot, fail at once instead of waiting for the current lock holder.
       const newest = await execution.transaction.latest().get(key);
       const isSame = lock.mode === "key-share" ? keepsKey(table, found, newest) : newest === found.stored;
       if (!isSame) throw concurrentUpdate();

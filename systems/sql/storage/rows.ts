@@ -1,8 +1,8 @@
 /**
- * Stored rows: a version byte, a byte that says whether the primary key has ever changed, the row id, and then for each
- * attribute its length plus one (0 for null; seven bits a byte, low ones first) and its bytes.
+ * The encoding of stored rows: a version byte, a byte that is 1 if the primary key has ever changed, and the 12-byte
+ * row id. Each attribute follows as a varint of its length plus one (0 for null, low bits first), and then its bytes.
  *
- * Updates keep the id, which distinguishes an updated row from one that was deleted and inserted again.
+ * Updates keep the row id, which distinguishes an updated row from one that was deleted and inserted again.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { unknownFormat } from "../catalog/definition.ts";
@@ -14,7 +14,7 @@ export type StoredRow = Found & { readonly stored: Bytes };
 
 const VERSION = "\x01";
 const HEADER_BYTES = 14;
-/** After this many reads of single values, a scanned row is decoded as a whole. */
+/** After this many reads of single columns, a scanned row is decoded completely and cached. */
 const SINGLE_READS_MAX = 3;
 const SINGLE_BYTES_MAX = 64;
 
@@ -75,7 +75,10 @@ export class ScannedRow implements StoredRow {
     this.#table = table;
   }
 
-  /** A copy: V8 compares the slice that a scan returns several times as slowly. */
+  /**
+   * Returns a copy of the row's key, because V8 compares the sliced string that a scan returns several times more
+   * slowly.
+   */
   get key(): Bytes {
     return (this.#key ??= this.#slice[0] + this.#slice.slice(1));
   }

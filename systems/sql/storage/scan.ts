@@ -7,28 +7,40 @@ import type { Execution } from "../execution.ts";
 import { ABSENT } from "./keys.ts";
 import { decodeRow, ScannedRow, type StoredRow } from "./rows.ts";
 
-/** `part` comes from `keyPart`. */
+/** One end of an index range. `part` is a value encoded by `keyPart`. */
 export type Bound = { readonly part: Bytes; readonly isInclusive: boolean };
 
 export type Access = {
   readonly index: Index;
-  /** Values of the leading columns, each as its concatenated `keyPart`s, without nulls. They ascend. */
+  /**
+   * The key prefixes to scan, in ascending order. Each concatenates the `keyPart`s of non-null values for the index's
+   * leading columns.
+   */
   readonly prefixes: readonly Bytes[];
-  /** The number of columns in each prefix. */
+  /** The number of index columns that each of `prefixes` covers. */
   readonly length: number;
-  /** On the next column. A bound excludes nulls. */
+  /**
+   * `low` and `high` bound the first index column after the prefix. If either is given, rows with a null in that column
+   * are excluded.
+   */
   readonly low?: Bound | null;
   readonly high?: Bound | null;
   readonly isBackward?: boolean;
-  /** How many rows the caller expects to need. */
+  /** The number of rows that the caller expects to read. It only sets the size of the first page of the scan. */
   readonly limitHint?: number | undefined;
 };
 
-/** One byte below the store's limit, so that a bound that is cut to that limit selects the same keys. */
+/**
+ * Maximum length of an index key. It is one byte below the store's limit, so that a scan bound truncated to the store's
+ * limit still selects the same keys.
+ */
 export const KEY_BYTES_MAX: number = TRANSACTION_LIMITS.keyBytes - 1;
 const LOOKUPS_MAX = 256;
 
-/** In the order of the index, or else of the primary key. */
+/**
+ * Yields batches of a table's rows in the order of the index in `access`. If `access` is null, yields all rows in the
+ * order of their stored keys.
+ */
 export async function* scanTable(
   execution: Execution,
   table: Table,
@@ -45,7 +57,7 @@ export async function* scanTable(
       );
       continue;
     }
-    // Entries are small and their rows may be large.
+    // Fetch the rows in smaller batches, because a page holds many small index entries, and their rows may be large.
     for (let at = 0; at < page.length; at += LOOKUPS_MAX) {
       await execution.checkpoint();
       const keys = page.slice(at, at + LOOKUPS_MAX).map(({ value }) => table.prefix + value);

@@ -1,4 +1,7 @@
-/** The SQL text of defaults, constraints and indexes, as pg_get_expr and its relatives give it. */
+/**
+ * Generates the SQL text of defaults, constraints and indexes, as pg_get_expr, pg_get_constraintdef and pg_get_indexdef
+ * return it.
+ */
 import type { Node } from "libpg-query";
 import { isSerial } from "../catalog/definition.ts";
 import type { Column, Index, Table } from "../catalog/table.ts";
@@ -12,14 +15,20 @@ import { literal, quoted } from "./identifiers.ts";
 import { findReference, qualified, shownName, typeName } from "./object-names.ts";
 import type { Constraint, Snapshot } from "./snapshot.ts";
 
-/** What a pg_node_tree holds, as JSON: the default of a column, a condition, or the expressions of an index. */
+/**
+ * The content of a pg_node_tree value, stored as JSON: a reference to a column's default, a condition, or the key
+ * expressions of an index.
+ */
 export type Tree = { readonly attribute: number } | { readonly condition: Node } | { readonly keys: readonly Node[] };
 
 export function treeOf(tree: Tree): string {
   return JSON.stringify(tree);
 }
 
-/** Postgres keeps DEFAULT NULL only where a modifier makes it more than a constant. */
+/**
+ * True if the system catalogue shows a default for this column. As in Postgres, DEFAULT NULL counts only if the column
+ * has a type modifier, which turns the constant into a cast.
+ */
 export function hasDefault(column: Column): boolean {
   const node = column.default;
   if (node === null) return isSerial(column);
@@ -51,7 +60,7 @@ function conditionText(snapshot: Snapshot, table: Table, condition: Node, isPret
   return printed(snapshot, bindCondition(condition, scopeOf(snapshot, table), "check constraints"), isPretty);
 }
 
-/** Null if the column has none. */
+/** Returns the SQL text of a column's default, or null if the column has none. */
 export function defaultText(snapshot: Snapshot, table: Table, column: Column, isPretty = false): string | null {
   if (!hasDefault(column)) return null;
   if (column.default === null)

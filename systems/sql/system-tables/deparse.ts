@@ -1,6 +1,6 @@
 /**
- * Prints a bound expression as Postgres's ruleutils.c does, with the casts that binding has added. Tools compare these
- * texts with their models, and pg_dump writes them into a dump.
+ * Prints a bound expression as SQL, as Postgres's ruleutils.c does, including the implicit casts that binding added.
+ * Schema tools compare this text with their own models, and pg_dump writes it into a dump.
  */
 import { UnsupportedError } from "../errors.ts";
 import type { Expression } from "../expressions/expression.ts";
@@ -9,10 +9,10 @@ import { type SqlType, TYPES } from "../types/index.ts";
 import { literal, quoted } from "./identifiers.ts";
 
 export type Style = {
-  /** Leaves out the parentheses that Postgres finds needless. */
+  /** If true, omits the parentheses that Postgres's pretty-printing considers unnecessary. */
   readonly isPretty: boolean;
   typeName(type: SqlType, modifier: number): string;
-  /** The text of a regclass or a relative that was written as `name`. */
+  /** Returns the canonical text of a regclass or similar value that was written as `name`. */
   objectName(type: SqlType, name: string): string;
 };
 
@@ -40,7 +40,10 @@ function isSimple(child: Expression, parent: Expression): boolean {
   return !QUANTIFIED.test(inner);
 }
 
-/** `hasType` is false where a cast follows anyway. */
+/**
+ * Returns a constant as SQL text, with a `::type` suffix where Postgres prints one. Pass false for `hasType` if the
+ * caller appends a cast itself.
+ */
 function constantText({ type, constant = null }: Expression, style: Style, hasType = true): string {
   const text = constant === null ? null : type.format(constant);
   if (text !== null && type === TYPES.bool) return String(constant);
@@ -64,7 +67,8 @@ export function deparse(root: Expression, style: Style): string {
   function cast(node: Expression): string {
     let inner = node.uncast ?? node.operands[0]!;
     const suffix = `::${style.typeName(node.type, node.modifier)}`;
-    // A cast to varchar(5) is bound as two.
+    // A cast to a type such as varchar(5) is bound as two casts, one for the type and one for the length. Print them as
+    // one.
     if (inner.type === node.type && inner.modifier < 0 && labelOf(inner) === "cast")
       inner = inner.uncast ?? inner.operands[0]!;
     if (labelOf(inner) !== "constant") return wrapped(operand(inner, node)) + suffix;

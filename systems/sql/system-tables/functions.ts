@@ -13,7 +13,10 @@ import { DATABASE_OWNER } from "./pg-catalog.ts";
 import { type Routines, routine, routineLookup } from "./routines.ts";
 import { OWNER_OID, type Snapshot, snapshotOf } from "./snapshot.ts";
 
-/** What an owner may do with each kind of object, and what everybody may. */
+/**
+ * The default privileges for each kind of object, in Postgres's ACL letters: first the owner's, then those of PUBLIC,
+ * if any.
+ */
 const PRIVILEGES: { readonly [kind: string]: readonly [string, string?] } = {
   r: ["arwdDxt"],
   s: ["rwU"],
@@ -25,7 +28,10 @@ const PRIVILEGES: { readonly [kind: string]: readonly [string, string?] } = {
 const stable = (name: string, signature: string, call: SessionRoutine["call"], isStrict = true): Routines =>
   routine(name, signature, call, { volatility: "stable", isStrict });
 
-/** A function that reads the definitions. The parameters in brackets are optional, together. */
+/**
+ * Defines a SQL function that reads the catalogue snapshot. Parameters in square brackets in `signature` are optional,
+ * and must be given or omitted together.
+ */
 function reading(
   name: string,
   signature: string,
@@ -75,7 +81,10 @@ function expressionText(snapshot: Snapshot, tree: string, oid: number, isPretty 
   return relation?.kind === "r" ? treeText(snapshot, relation.table, JSON.parse(tree) as Tree, isPretty) : null;
 }
 
-/** OIDs are unique across the catalogues, so `catalogue` only filters. */
+/**
+ * Returns the COMMENT on an object, or on its column if `attribute` is not 0. OIDs are unique across all catalogues, so
+ * `catalogue` only filters the result.
+ */
 function description(snapshot: Snapshot, oid: number, attribute: number, catalogue?: string): Value | undefined {
   const all = snapshot.once(
     "comments",
@@ -91,7 +100,7 @@ function roleName(oid: Value, user: string): string {
   return oid === OWNER_OID ? user : oid === DATABASE_OWNER.oid ? DATABASE_OWNER.rolname : `unknown (OID=${oid})`;
 }
 
-/** The type aclitem[] is text[] here. */
+/** Implements acldefault. It returns text[], which takes the place of Postgres's aclitem[]. */
 const defaultPrivileges: SessionRoutine["call"] = ([kind, owner], { environment }) => {
   const [own, others] = PRIVILEGES[kind as string] ?? [];
   if (own === undefined) throw new UnsupportedError(`the privileges of objects of the kind ${kind}`);
@@ -146,7 +155,8 @@ export const catalogueFunctionOf: ReturnType<typeof routineLookup> = routineLook
   reading("col_description", "oid int4 -> text", (snapshot, oid: number, attribute: number) =>
     description(snapshot, oid, attribute, "pg_class"),
   ),
-  // As Postgres for an OID that names no such object.
+  // These functions return null, as Postgres does for an unknown OID: comments on shared objects, statistics objects
+  // and triggers do not exist here.
   stable("shobj_description", "oid name -> text", () => null),
   stable("pg_get_statisticsobjdef_columns", "oid -> text", () => null),
   reading("pg_get_triggerdef", "oid [bool] -> text", () => null),

@@ -1,6 +1,6 @@
 /** Quotes and unquotes the names in SQL text. */
 
-/** The keywords of Postgres 15 that cannot be every kind of name. */
+/** The keywords of Postgres 15 that are at least partly reserved, and so are quoted when printed as identifiers. */
 const KEYWORDS: readonly string[] = `
   all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both case cast
   char character check coalesce collate collation column concurrently constraint create cross current_catalog

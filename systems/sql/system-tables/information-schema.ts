@@ -1,4 +1,7 @@
-/** The rows of information_schema. A column that a row leaves out is null, or the database if it names a catalog. */
+/**
+ * Produces the rows of the information_schema views. A column that a row omits is null, except that a `*_catalog`
+ * column defaults to the database's name.
+ */
 import type { RelationName } from "../catalog/definition.ts";
 import type { Column, Table } from "../catalog/table.ts";
 import { TYPES, typeByOid } from "../types/index.ts";
@@ -10,7 +13,7 @@ import type { Constraint, Fields, Snapshot, Sources } from "./snapshot.ts";
 const KINDS = { p: "PRIMARY KEY", u: "UNIQUE", c: "CHECK", f: "FOREIGN KEY" };
 const BINARY_DIGITS: { readonly [type: string]: number } = { int2: 16, int4: 32, int8: 64, float4: 24, float8: 53 };
 const TEXT_BYTES_MAX = 1 << 30;
-/** Postgres adds the size of a length header to most modifiers. */
+/** Size of Postgres's length header (VARHDRSZ), which it adds to most type modifiers. */
 const HEADER = 4;
 
 const yesOrNo = (isTrue: boolean): string => (isTrue ? "YES" : "NO");
@@ -58,7 +61,10 @@ function columnRow(snapshot: Snapshot, table: Table, column: Column): Fields {
   };
 }
 
-/** The standard sees NOT NULL as a check. */
+/**
+ * Returns a CHECK constraint for each NOT NULL column, because the SQL standard's information schema lists NOT NULL
+ * that way.
+ */
 function notNulls({ tables, schemas }: Snapshot): (RelationName & { table: Table; kind: "c"; column: string })[] {
   return tables.flatMap((table) =>
     table.columns

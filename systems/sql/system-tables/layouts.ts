@@ -1,6 +1,6 @@
 /**
- * The names, OIDs and columns of the system relations. A column is `name:type`; without a type it is an oid in
- * pg_catalog and a name in information_schema. A list that ends in "…" has only some of Postgres's columns.
+ * The names, OIDs and columns of the system relations. A column is written `name:type`. The type defaults to `oid` in
+ * pg_catalog, and to `name` in information_schema. A list that ends in "…" has only some of Postgres's columns.
  */
 import { type SqlType, typeByName } from "../types/index.ts";
 
@@ -50,7 +50,10 @@ pg_statio_all_tables 12165 relid schemaname:name relname:name …
 pg_tables 12033 schemaname:name tablename:name tableowner:name tablespace:name hasindexes:bool hasrules:bool
   hastriggers:bool rowsecurity:bool`;
 
-/** Of objects that users cannot create here. These are empty: built-in functions, operators and casts are not listed. */
+/**
+ * The pg_catalog relations for kinds of object that users cannot create here. They are always empty: even built-in
+ * functions, operators and casts are not listed.
+ */
 const PG_CATALOG_EMPTY = `
 pg_amop 2602 oid amopfamily …
 pg_amproc 2603 oid amprocfamily …
@@ -97,7 +100,7 @@ pg_ts_parser 3601 oid prsname:name prsnamespace prsstart:regproc prstoken:regpro
 pg_ts_template 3764 oid tmplname:name tmplnamespace tmplinit:regproc tmpllexize:regproc
 pg_views 12028 schemaname:name viewname:name viewowner:name definition:text`;
 
-/** `x_*` stands for x_catalog, x_schema and x_name. */
+/** The layouts of the information_schema views. `x_*` stands for the three columns x_catalog, x_schema and x_name. */
 const INFORMATION_SCHEMA = `
 check_constraints 13301 constraint_* check_clause:varchar
 columns 13302 table_* column_name ordinal_position:int4 column_default:varchar is_nullable:varchar data_type:varchar
@@ -138,7 +141,9 @@ export const LAYOUTS: readonly Layout[] = [
   ...layoutsOf("information_schema", "name", INFORMATION_SCHEMA),
 ];
 
-/** The OID of a table of pg_catalog, by which pg_depend and pg_description name the kind of an object. */
+/**
+ * Returns the OID of a pg_catalog table. pg_depend and pg_description use this OID to identify the kind of an object.
+ */
 export function classOid(name: string): number {
   return LAYOUTS.find((layout) => layout.name === name)!.oid;
 }

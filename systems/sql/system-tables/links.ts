@@ -1,4 +1,4 @@
-/** How objects refer to columns and to each other: the rows of pg_depend and pg_description. */
+/** Produces the rows of pg_depend and pg_description, and finds the columns that constraints and indexes refer to. */
 import type { Node } from "libpg-query";
 import { isSerial } from "../catalog/definition.ts";
 import { sequenceNameOf } from "../catalog/sequence-names.ts";
@@ -15,7 +15,7 @@ export function attributesOf(table: Table, names: readonly (string | Node)[]): n
   return names.map((name) => table.columns[positionOf(table, name)]?.attribute ?? 0);
 }
 
-/** The columns of its own table that a constraint is about. */
+/** Returns the names of the columns that a constraint covers in its own table. */
 export function constrainedColumns(constraint: Constraint): readonly string[] {
   if (constraint.kind === "c") return columnsIn(constraint.check.condition);
   return constraint.kind === "f" ? constraint.key.childColumns : (constraint.index.keys as string[]);
@@ -29,7 +29,10 @@ export function defaultsOf({ tables, derivedOid }: Snapshot): { oid: number; tab
   );
 }
 
-/** What pg_dump needs to order its statements, and clients to find the sequence of a column. */
+/**
+ * Returns the rows of pg_depend. They include the dependencies that pg_dump needs to order its statements, and that
+ * clients use to find a column's sequence.
+ */
 export function dependencies(snapshot: Snapshot): Fields[] {
   type Address = readonly [catalogue: string, oid: number, attribute?: number];
   const rows: Fields[] = [];

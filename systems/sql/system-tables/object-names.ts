@@ -1,4 +1,4 @@
-/** The names of relations, types and schemas in text: the input and output of regclass, regtype and regnamespace. */
+/** Parses and prints the names of relations, types and schemas, for the types regclass, regtype and regnamespace. */
 import type { RelationName } from "../catalog/definition.ts";
 import { isSystemName } from "../catalog/open-tables.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -10,7 +10,7 @@ import { LAYOUTS } from "./layouts.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const PART = /\s*("(?:[^"]|"")+"|[^\s."]+)\s*(?:\.(?!$)|$)/gy;
-/** The SQL names of types, other than those that format_type prints. */
+/** Alternative SQL names of types, in addition to the names that format_type prints. */
 const ALIASES: ReadonlyMap<string, SqlType> = new Map([
   ["int", TYPES.int4],
   ["decimal", TYPES.numeric],
@@ -26,12 +26,15 @@ export function qualified({ schema, name }: RelationName): string {
   return `${quoted(schema)}.${quoted(name)}`;
 }
 
-/** With its schema only if the search path would not find it. */
+/** Returns an object's quoted name, qualified by its schema only if that schema is not on the search path. */
 export function shownName(snapshot: Snapshot, object: RelationName): string {
   return isVisible(snapshot, object) ? quoted(object.name) : qualified(object);
 }
 
-/** As format_type. A modifier of -1 differs from none: `character` would mean character(1). */
+/**
+ * Returns a type's name as format_type prints it. A modifier of -1 differs from null: with -1, bpchar is printed as
+ * "bpchar", because `character` would mean character(1).
+ */
 export function typeName(snapshot: Snapshot, type: SqlType, modifier: number | null): string {
   if (type.element !== null && type.name[0] === "_") return `${typeName(snapshot, type.element, modifier)}[]`;
   if (type.enumeration) return shownName(snapshot, type.enumeration);
@@ -46,7 +49,7 @@ function partsOf(text: string): string[] {
   return matches.map(([, part]) => TYPES.name.parse(unquoted(part!)) as string);
 }
 
-/** The names that `text` can stand for, in the order of the search. */
+/** Returns the schema-qualified names that `text` may refer to, in search-path order. */
 function candidates({ path, execution }: Snapshot, text: string): RelationName[] {
   const [name, schema, database, more] = partsOf(text).reverse();
   if (more !== undefined) throw new SqlError("42601", `improper qualified name (too many dotted names): ${text}`);
@@ -93,7 +96,10 @@ function nameOfOid(snapshot: Snapshot, type: SqlType, oid: number): string | und
   return name && quoted(name);
 }
 
-/** The value of `type` for a name. Null if there is no such object. */
+/**
+ * Looks up an object by name, and returns it as a value of `type`: regclass, regtype or regnamespace. Returns null if
+ * there is no such object.
+ */
 export function findReference(snapshot: Snapshot, type: SqlType, text: string): string | null {
   return snapshot.once(`${type.name} ${text}`, () => {
     if (![regclass, regtype, regnamespace].includes(type)) throw new UnsupportedError(type.name);
@@ -103,14 +109,14 @@ export function findReference(snapshot: Snapshot, type: SqlType, text: string): 
   });
 }
 
-/** As a cast to `type`, of an OID or a name. */
+/** Casts an OID or a name to `type`, such as regclass. Throws if no object has that name. */
 export function referenceTo(snapshot: Snapshot, type: SqlType, given: string | number): string {
   if (typeof given === "number") return reference(given, given === 0 ? "-" : nameOfOid(snapshot, type, given));
   if (/^(\d+|-)$/.test(given))
     return referenceTo(snapshot, type, given === "-" ? 0 : (TYPES.oid.parse(given) as number));
   const found = findReference(snapshot, type, given);
   if (found !== null) return found;
-  // Postgres may have a type of this name.
+  // Report an unknown type name as unsupported rather than missing, because Postgres may have that type.
   if (type === regtype) throw new UnsupportedError(`type ${given}`);
   const parts = partsOf(given);
   const schema = parts.at(type === regclass ? -2 : -1);

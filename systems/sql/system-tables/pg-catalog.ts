@@ -1,4 +1,7 @@
-/** The rows of pg_catalog. A column that a row leaves out is false, 0 or "" if it is a bool, a number or a "char", and else null. */
+/**
+ * Produces the rows of the pg_catalog tables. A column that a row omits defaults to false for bool, 0 for int2, int4
+ * and oid, "" for "char", and null otherwise.
+ */
 import type { Node } from "libpg-query";
 import type { Column, Table } from "../catalog/table.ts";
 import { namesOfKeys } from "../ddl/names.ts";
@@ -24,10 +27,13 @@ const ACCESS_METHODS = { r: 2, i: 403, S: 0 };
 const DEFAULT_TABLESPACE = 1_663;
 const UTF8 = 6;
 
-/** Postgres enforces foreign keys with triggers, and clients look for the keys only if it says that there are some. */
+/**
+ * True if the catalogue must report that the table has triggers. Postgres enforces foreign keys with triggers, so
+ * clients look for foreign keys only if this flag is set.
+ */
 const hasTriggers = ({ foreignKeys, referencedBy }: Table): boolean => foreignKeys.length + referencedBy.length > 0;
 
-/** How Postgres would store the type. */
+/** Returns the storage attributes that Postgres would report for a type in pg_type and pg_attribute. */
 function storageOf(type: SqlType): { byval: boolean; align: string; storage: string; collation: number } {
   const { length, element } = type;
   const base = element ?? type;
@@ -73,7 +79,7 @@ function classRow({ schemas }: Snapshot, relation: Relation): Fields {
     owner: OWNER_OID,
     am: ACCESS_METHODS[kind],
     filenode: oid,
-    // It says that they have not been counted.
+    // A `reltuples` of -1 means that the rows have never been counted.
     tuples: -1,
     hasindex: table && table.indexes.length > 0,
     persistence: "p",

@@ -1,11 +1,11 @@
-/** How the functions that need the session or the catalogue are declared. */
+/** Helpers for declaring the SQL functions that need the session or the catalogue. */
 import type { Catalog, SessionRoutine } from "../expressions/scope.ts";
 import { chooseOverload } from "../functions/index.ts";
 import { typeByName } from "../types/index.ts";
 
 export type Routines = readonly (SessionRoutine & { readonly name: string })[];
 
-/** A signature is "text int4 -> text". */
+/** Declares one overload of a SQL function. `signature` looks like "text int4 -> text". */
 export function routine(
   name: string,
   signature: string,

@@ -1,4 +1,7 @@
-/** The users' objects as one statement sees them, each with an OID. */
+/**
+ * A snapshot of the catalogue as one statement sees it, with an OID for each object. The system tables are computed
+ * from it.
+ */
 import { arrayOfBytes, bytesOfText } from "../../kit/byte-string.ts";
 import { crc32 } from "../../kit/checksum.ts";
 import type { Check, ForeignKey, RelationName, Sequence } from "../catalog/definition.ts";
@@ -30,7 +33,7 @@ export type NamedType = Named & { readonly type: SqlType };
 
 export type Snapshot = {
   readonly execution: Execution;
-  /** The schemas in which a name without one is found, after pg_catalog. */
+  /** The search path: the schemas in which an unqualified name is looked up, after pg_catalog. */
   readonly path: readonly string[];
   readonly schemas: ReadonlyMap<string, number>;
   readonly tables: readonly Table[];
@@ -40,17 +43,23 @@ export type Snapshot = {
   readonly constraints: ReadonlyMap<number, Constraint>;
   readonly types: ReadonlyMap<number, NamedType>;
   relationNamed(name: RelationName): Relation | undefined;
-  /** For an object that has no id in the store. It is the same in every statement, unless two hashes collide. */
+  /**
+   * Returns an OID for an object that has no id in the store, by hashing `identity`. The OID is the same in every
+   * statement, unless two hashes collide.
+   */
   derivedOid(identity: string): number;
-  /** Computes something once for the statement. */
+  /** Returns the result of `compute`, cached under `key` for the rest of the statement. */
   once<Result>(key: string, compute: () => Result): Result;
 };
 
-/** A row of a system relation, and the functions that list them. */
+/** One row of a system relation, as a map from column names to values. */
 export type Fields = { readonly [column: string]: Value | undefined };
 export type Sources = { readonly [relation: string]: (snapshot: Snapshot) => readonly Fields[] };
 
-/** Whoever asks owns everything. */
+/**
+ * The OID of the role that owns all objects. There are no real roles, so it always stands for the current session's
+ * user.
+ */
 export const OWNER_OID = 10;
 const SCHEMA_OIDS = { pg_catalog: 11, public: 2_200, information_schema: 13_207 };
 

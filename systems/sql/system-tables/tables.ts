@@ -1,4 +1,7 @@
-/** The relations of pg_catalog and information_schema. Their rows are computed from the definitions, once for a statement. */
+/**
+ * The relations of pg_catalog and information_schema. Their rows are computed from the stored definitions, once per
+ * statement.
+ */
 import type { RangeVar } from "libpg-query";
 import type { Row } from "../execution.ts";
 import type { VirtualTable } from "../expressions/scope.ts";

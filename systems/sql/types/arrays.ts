@@ -1,4 +1,4 @@
-/** One-dimensional arrays whose first index is 1. */
+/** SQL array types. Only one-dimensional arrays whose first index is 1 are supported. */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { malformedBinary, viewOf } from "./binary.ts";
@@ -10,7 +10,7 @@ function otherShape(): UnsupportedError {
   return new UnsupportedError("arrays with several dimensions or explicit bounds");
 }
 
-/** The texts of an array literal's elements. */
+/** Splits an array literal such as `{a,"b c",NULL}` into the unquoted texts of its elements, with null for NULL. */
 function splitLiteral(input: string): (string | null)[] {
   const text = trim(input);
   if (/^(\[|\{\s*\{)/.test(text)) throw otherShape();

@@ -1,4 +1,4 @@
-/** Building blocks of binary forms and keys. */
+/** Helpers for the binary wire format of SQL values, and for their order-preserving key encoding. */
 import { type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
 import { readAscii } from "../../kit/text.ts";
 import { SqlError } from "../errors.ts";
@@ -10,7 +10,7 @@ export function malformedBinary(): SqlError {
   return new SqlError("22P03", "incorrect binary data format");
 }
 
-/** A view of bytes that must have the given length. */
+/** Returns a DataView of `bytes`. Throws SqlError unless there are exactly `length` bytes. */
 export function viewOf(bytes: Uint8Array, length: number): DataView {
   if (bytes.length < length) throw new SqlError("08P01", "insufficient data left in message");
   if (bytes.length > length) throw malformedBinary();
@@ -27,7 +27,7 @@ export function written(length: number, write: (view: DataView) => void): Uint8A
 export function textOfWire(bytes: Uint8Array): string {
   const message = 'invalid byte sequence for encoding "UTF8"';
   if (bytes.includes(0)) throw new SqlError("22021", `${message}: 0x00`);
-  // Most are short names and numbers, for which the call of the decoder costs more than its work.
+  // Fast path: most texts are short ASCII names and numbers, for which the overhead of calling TextDecoder dominates.
   const ascii = readAscii(bytes, 0, bytes.length);
   if (ascii !== null) return ascii;
   try {
@@ -41,7 +41,10 @@ export function wireOfText(text: string): Uint8Array {
   return ENCODER.encode(text);
 }
 
-/** The key of an integer of any width: a byte for sign and length, then the significant bytes. */
+/**
+ * Encodes an integer of any width as an order-preserving key: one byte for the sign and the length, followed by the
+ * significant bytes.
+ */
 export function integerKey(value: number | bigint): Bytes {
   const flip = value < 0 ? 255 : 0;
   let key = "";
@@ -55,7 +58,7 @@ export function integerKey(value: number | bigint): Bytes {
   return String.fromCharCode(value < 0 ? 128 - key.length : 128 + key.length) + key;
 }
 
-/** Reverses the order of keys. */
+/** Inverts every bit of a key, so that the results sort in reverse order. */
 export function invertedKey(key: Bytes): Bytes {
   const bytes = new Uint8Array(key.length);
   for (let i = 0; i < key.length; i++) bytes[i] = key.charCodeAt(i) ^ 255;

@@ -7,12 +7,15 @@ export const HOUR_US = 3_600_000_000n;
 export const DAY_US = 86_400_000_000n;
 
 const ERA_DAYS = 146_097;
-/** From 1 March of year 0 to 1970. */
+/** Number of days from 1 March of year 0 to 1 January 1970. */
 const EPOCH_DAYS = 719_468;
 
 export type Civil = { readonly year: number; readonly month: number; readonly day: number };
 
-/** The month may lie outside 1 to 12. Years start in March here, so that the leap day is the last. */
+/**
+ * Returns the number of days since 1970 for a calendar date. The month may lie outside 1 to 12. The calculation starts
+ * years in March, so that the leap day is a year's last day.
+ */
 export function daysOf(year: number, month: number, day: number): number {
   const months = year * 12 + month - 3;
   const years = Math.floor(months / 12);
@@ -44,7 +47,7 @@ export function padded(value: number | bigint, width: number = 2): string {
   return String(value).padStart(width, "0");
 }
 
-/** A duration that is not negative, as "01:02:03.5". */
+/** Formats a non-negative duration in microseconds as hours, minutes and seconds, such as "01:02:03.5". */
 export function formatClock(us: bigint): string {
   const fraction = `.${padded(us % SECOND_US, 6)}`.replace(/\.?0*$/, "");
   return `${padded(us / HOUR_US)}:${padded((us / MINUTE_US) % 60n)}:${padded((us / SECOND_US) % 60n)}${fraction}`;

@@ -10,7 +10,7 @@ import { withoutPadding } from "./strings.ts";
 import { dateOfTimestamp, instantOf, localOf, timestampOfDate } from "./timestamps.ts";
 import { isSameType, type Jsonb, type SqlType, unchanged, type Value } from "./type.ts";
 
-/** Never gets null. */
+/** Converts a value to another SQL type. It is never called with null. */
 export type Cast = (value: Value, zoneUs?: number) => Value;
 type CastContext = "implicit" | "assignment" | "explicit";
 
@@ -112,7 +112,10 @@ export function eachElement(cast: Cast | null): Cast | null {
   return (values, zoneUs) => (values as readonly Value[]).map((value) => (value === null ? null : cast(value, zoneUs)));
 }
 
-/** Null if the context allows no such cast. It is `unchanged` if both types have the same values. */
+/**
+ * Returns the cast between two types, or null if `context` does not allow one. Returns the identity function
+ * `unchanged` if values need no conversion.
+ */
 export function castOf(from: SqlType, to: SqlType, context: CastContext): Cast | null {
   if (isSameType(from, to)) return unchanged;
   if (from === TYPES.unknown) return to.parse as Cast;
@@ -123,7 +126,10 @@ export function castOf(from: SqlType, to: SqlType, context: CastContext): Cast |
   return isThroughText ? (value, zoneUs) => to.parse(from.format(value, zoneUs), zoneUs) : null;
 }
 
-/** Whether Postgres marks a cast as stable, not immutable, since it reads settings such as the time zone. */
+/**
+ * True if Postgres marks the cast as stable rather than immutable, because it depends on settings such as the time
+ * zone.
+ */
 export function isStableCast(from: SqlType, to: SqlType): boolean {
   if (from.element !== null && to.element !== null) return isStableCast(from.element, to.element);
   if (from.category === "D" && to.category === "D") return (from === TYPES.timestamptz) !== (to === TYPES.timestamptz);
@@ -134,7 +140,10 @@ export function isImplicit(from: SqlType, to: SqlType): boolean {
   return castOf(from, to, "implicit") !== null;
 }
 
-/** The type that Postgres chooses for several values, or the first two of different categories. */
+/**
+ * Returns the common type that Postgres chooses for values of these types. If they are of different categories, returns
+ * the first conflicting pair instead.
+ */
 export function chooseCommonType(types: readonly SqlType[]): SqlType | [SqlType, SqlType] {
   let chosen: SqlType | null = null;
   for (const type of types) {
@@ -146,7 +155,10 @@ export function chooseCommonType(types: readonly SqlType[]): SqlType | [SqlType,
   return chosen ?? TYPES.text;
 }
 
-/** A type to which all the given ones cast implicitly. `what` names the construct, such as "CASE". */
+/**
+ * Returns a type to which all of `types` cast implicitly, or throws if there is none. `what` names the construct for
+ * the error message, such as "CASE".
+ */
 export function commonType(what: string, types: readonly SqlType[]): SqlType {
   const chosen = chooseCommonType(types);
   if (Array.isArray(chosen)) {

@@ -5,7 +5,10 @@ import { int2, oid } from "./numbers.ts";
 import { TEXT_LIKE } from "./strings.ts";
 import { defineType, type SqlType, type Value } from "./type.ts";
 
-/** A value of regclass and its relatives: an OID, and the name that it had when the statement looked it up. */
+/**
+ * Creates a value of regclass or a similar type: a string that holds an OID, a space, and the object's name at the time
+ * of the lookup.
+ */
 export function reference(id: number, name: string = id === 0 ? "-" : String(id)): string {
   return `${id} ${name}`;
 }
@@ -14,7 +17,10 @@ export function oidOfReference(value: Value): number {
   return Number.parseInt(value as string, 10);
 }
 
-/** A name needs the catalogue, so expressions/coerce.ts converts to these types. */
+/**
+ * Throws for input of regclass and similar types. Resolving a name needs the catalogue, so only expressions/coerce.ts
+ * can convert to these types.
+ */
 export function refuseLookup(): never {
   throw new UnsupportedError("regclass and its relatives in arrays and as declared parameters");
 }
@@ -35,7 +41,7 @@ function defineReference(name: string, id: number, arrayOid: number): SqlType {
   });
 }
 
-/** An array whose first index is 0. */
+/** Defines int2vector or oidvector: an array type whose first index is 0, and whose text is separated by spaces. */
 function defineVector(element: SqlType, id: number): SqlType {
   const name = `${element.name}vector`;
   return {
@@ -61,7 +67,7 @@ export const VECTORS: readonly SqlType[] = [defineVector(int2, 22), defineVector
 export const CATALOGUE_TYPES: readonly SqlType[] = [
   ...REFERENCES.flatMap((type) => [type, defineArray(type)]),
   ...VECTORS,
-  // Its values are the JSON that pg_get_expr reads.
+  // The values of pg_node_tree are JSON texts, which pg_get_expr reads.
   defineType({
     ...TEXT_LIKE,
     name: "pg_node_tree",

@@ -18,7 +18,7 @@ export function magnitude(value: bigint): bigint {
   return value < 0n ? -value : value;
 }
 
-/** "nearest" rounds halves away from zero. */
+/** A rounding mode. "nearest" rounds halves away from zero. */
 export type Rounding = "nearest" | "truncate" | "floor" | "ceiling";
 
 export function divide(dividend: bigint, divisor: bigint, rounding: Rounding): bigint {
@@ -30,13 +30,15 @@ export function divide(dividend: bigint, divisor: bigint, rounding: Rounding): b
   return isAway ? quotient + (isNegative ? -1n : 1n) : quotient;
 }
 
-/** NaN and the infinities, in the spellings that numeric and the floats accept. */
+/**
+ * Parses NaN or an infinity, in the spellings that numeric and the float types accept. Returns null for any other text.
+ */
 export function parseSpecial(text: string): number | null {
   if (/^nan$/i.test(text)) return Number.NaN;
   return /^[+-]?inf(inity)?$/i.test(text) ? (text[0] === "-" ? -Infinity : Infinity) : null;
 }
 
-/** NaN equals itself and is above everything else. */
+/** Compares two floats as Postgres does: NaN equals itself, and is greater than every other value. */
 export function compareFloats(a: number, b: number): number {
   return a < b ? -1 : a > b ? 1 : Number(Number.isNaN(a)) - Number(Number.isNaN(b));
 }
@@ -61,7 +63,10 @@ export class Decimal {
     this.special = special;
   }
 
-  /** The result of an operation with an operand that is not finite: NaN, an infinity or zero. */
+  /**
+   * Converts NaN, an infinity or zero to a Decimal. These are the possible results of an operation with a non-finite
+   * operand.
+   */
   static ofSpecial(value: number): Decimal {
     return new Decimal(0n, 0, value === 0 ? null : value);
   }
@@ -83,7 +88,7 @@ export class Decimal {
     return scale < 0 ? new Decimal(unscaled * powerOfTen(-scale)) : new Decimal(unscaled, scale);
   }
 
-  /** -1, 0 or 1 for a finite value, and otherwise the value itself. */
+  /** The sign of a finite value: -1, 0 or 1. For NaN or an infinity, that value itself. */
   get sign(): number {
     return this.special ?? compareOrdered(this.unscaled, 0n);
   }
@@ -117,7 +122,7 @@ export class Decimal {
     return product.scale > SCALE_MAX ? product.round(SCALE_MAX) : product;
   }
 
-  /** The quotient has at least 16 significant digits. */
+  /** Divides by `other`. As in Postgres, the result's scale is chosen to give at least 16 significant digits. */
   dividedBy(other: Decimal): Decimal {
     if (other.sign === 0 && !Number.isNaN(this.sign)) throw divisionByZero();
     if (this.#isAnySpecial(other)) return Decimal.ofSpecial(this.sign / other.sign);
@@ -133,7 +138,7 @@ export class Decimal {
     return new Decimal(this.#at(scale) % other.#at(scale), scale);
   }
 
-  /** A negative scale rounds to tens, hundreds and so on. */
+  /** Rounds to `wanted` digits after the decimal point. A negative number rounds to tens, hundreds and so on. */
   round(wanted: number, rounding: Rounding = "nearest"): Decimal {
     if (this.special !== null || wanted === this.scale) return this;
     const scale = Math.min(Math.max(wanted, -WHOLE_DIGITS_MAX - 1), SCALE_MAX);
@@ -142,7 +147,10 @@ export class Decimal {
     return scale < 0 ? new Decimal(rounded * powerOfTen(-scale)) : new Decimal(rounded, scale);
   }
 
-  /** Postgres's representation: digits in base 10,000, of which the first has the exponent `weight`. */
+  /**
+   * Returns the magnitude in Postgres's representation: `digits` in base 10,000, where `weight` is the exponent of the
+   * first digit.
+   */
   groups(): { weight: number; digits: number[] } {
     if (this.unscaled === 0n) return { weight: 0, digits: [] };
     const fractionGroups = Math.ceil(this.scale / 4);

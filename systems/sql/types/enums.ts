@@ -1,4 +1,7 @@
-/** Enumerations. A value is its label. Rows and keys hold the label's order instead, so that it can be renamed. */
+/**
+ * SQL enum types. In memory, a value is its label. Stored rows and keys hold the label's sort order instead, so that a
+ * label can be renamed without rewriting them.
+ */
 import type { TypeName } from "libpg-query";
 import type { EnumDefinition, RelationName } from "../catalog/definition.ts";
 import { SqlError } from "../errors.ts";
@@ -48,14 +51,20 @@ export function hasLabels(type: SqlType): boolean {
   return (type.element ?? type).category === "E";
 }
 
-/** The type of a parameter takes any label, since one may be added after the statement is prepared. */
+/**
+ * Returns a variant of an enum type (or an array of it) that accepts any label. Parameters use it, because a label may
+ * be added after the statement is prepared.
+ */
 export function withAnyLabel(type: SqlType): SqlType {
   if (!hasLabels(type)) return type;
   if (type.element !== null) return defineArray(withAnyLabel(type.element));
   return { ...type, parse: unchanged, decode: textOfWire };
 }
 
-/** Null unless the node is the name of a type that is not built in. */
+/**
+ * If `node` is a type name that is not built in, and so may name an enum, returns that name with its schema. Otherwise
+ * returns null.
+ */
 export function enumNameOf(node: object): RelationName | null {
   if (!("typemod" in node)) return null;
   const [name, schema, database] = namesOf((node as TypeName).names).reverse() as [string, string?, string?];

@@ -1,4 +1,4 @@
-/** real and double precision. */
+/** The SQL types real (float4) and double precision (float8). */
 import { type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
 import { SqlError } from "../errors.ts";
 import { invertedKey, viewOf, written } from "./binary.ts";
@@ -7,13 +7,16 @@ import { defineType, invalidInput, type SqlType, trim, unchanged } from "./type.
 
 type Narrow = (value: number) => number;
 
-/** Rounds halves to the even neighbour, as C's rint does. */
+/** Rounds to the nearest integer, and halves to the even neighbour, as C's rint does. */
 export function roundToEven(value: number): number {
   const rounded = Math.round(value);
   return rounded - value === 0.5 && rounded % 2 !== 0 ? rounded - 1 : rounded;
 }
 
-/** A finite value with so many significant digits, as "-1.5e+3". Halves go to the even neighbour, as in C's printf. */
+/**
+ * Formats a finite value in exponential notation with at most `count` significant digits, such as "-1.5e+3". Halves
+ * round to the even neighbour, as in C's printf.
+ */
 export function withDigits(value: number, count: number): string {
   const [digits, exponent] = value.toExponential(100).split("e") as [string, string];
   const end = count + (value < 0 ? 2 : 1);
@@ -22,7 +25,10 @@ export function withDigits(value: number, count: number): string {
   return rounded.replace(/\.0*e|(\.\d*[1-9])0*e/, "$1e");
 }
 
-/** The fewest digits that are nearer to the value than to its neighbours. JavaScript also accepts a tie. */
+/**
+ * Returns the shortest decimal text that is strictly nearer to `value` than to the adjacent floats. JavaScript's own
+ * formatting also accepts a text exactly halfway between two floats.
+ */
 function shortest(value: number, narrow: Narrow, exactMax: number): string {
   const isLarge = Math.abs(value) > exactMax;
   if (narrow === unchanged && !isLarge) return value.toExponential();
@@ -91,13 +97,17 @@ export const float8: SqlType = defineType<number>({
   parse: (text) => parseFloatAs(text, "double precision", unchanged),
   format: (value) => formatFloat(value, unchanged, Number.MAX_SAFE_INTEGER, 15),
   decode: (bytes) => viewOf(bytes, 8).getFloat64(0),
-  // The bits of a NaN depend on the processor, and stored rows must not.
+  // Write a fixed bit pattern for NaN, because its bits depend on the processor, and stored rows must be the same
+  // everywhere.
   encode: (value) => written(8, (view) => (Number.isNaN(value) ? view.setInt16(0, 0x7ff8) : view.setFloat64(0, value))),
   compare: compareFloats,
   key: floatKey,
 });
 
-/** Throws if an operation on finite values overflowed, or gave a zero that only an underflow explains. */
+/**
+ * Returns the result of a float operation, or throws on overflow or underflow: an infinite result unless
+ * `mayBeInfinite`, or a zero result unless `mayBeZero`.
+ */
 export function checkFloat(result: number, mayBeInfinite: boolean, mayBeZero: boolean): number {
   if (Math.abs(result) === Infinity && !mayBeInfinite) throw new SqlError("22003", "value out of range: overflow");
   if (result === 0 && !mayBeZero) throw new SqlError("22003", "value out of range: underflow");

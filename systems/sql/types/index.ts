@@ -1,4 +1,4 @@
-/** SQL types and their values: what the rest of the SQL layer uses. */
+/** Exports the SQL types and their values to the rest of the SQL layer. */
 export { textOfWire } from "./binary.ts";
 export { castOf, commonType, isStableCast } from "./casts.ts";
 export { Decimal } from "./decimal.ts";

@@ -1,4 +1,4 @@
-/** interval: months, days and microseconds, in the output style "postgres". */
+/** The SQL type interval. A value has months, days and microseconds, and is printed in the IntervalStyle "postgres". */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { integerKey, viewOf, written } from "./binary.ts";
 import { DAY_US, formatClock, HOUR_US, MINUTE_US, SECOND_US } from "./calendar.ts";
@@ -15,7 +15,10 @@ export function intervalOf(months: number, days: number, us: bigint): Interval {
 
 type Unit = { readonly months?: number; readonly days?: number; readonly us?: bigint };
 
-/** The first spelling is the unit's name. */
+/**
+ * The units of an interval, each with its space-separated spellings and its size. The first spelling is the unit's
+ * canonical name.
+ */
 const UNITS: readonly (readonly [spellings: string, size: Unit])[] = [
   ["microsecond microseconds us usec usecs usecond useconds", { us: 1n }],
   ["millisecond milliseconds ms msec msecs msecond mseconds", { us: 1000n }],
@@ -33,7 +36,10 @@ export function unitOf(spelling: string): (Unit & { readonly name: string }) | n
   return found === undefined ? null : { ...found[1], name: found[0].split(" ")[0]! };
 }
 
-/** A fraction spills into the smaller fields, with 30 days in a month; that of a year is rounded to months. */
+/**
+ * Converts a decimal number of `unit`s to an interval. A fraction carries over into the smaller fields, with 30 days
+ * per month. A fraction of a year is rounded to whole months.
+ */
 function amountOf(number: string, unit: Unit): Interval {
   const [whole, digits = ""] = number.split(".") as [string, string?];
   const count = /\d/.test(whole) ? BigInt(whole) : 0n;
@@ -49,13 +55,19 @@ function amountOf(number: string, unit: Unit): Interval {
 const ISO_8601 =
   /^P(?=.)(?:(-?\d+)Y)?(?:(-?\d+)M)?(?:(-?\d+)W)?(?:(-?\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?)?$/;
 const ISO_UNITS: readonly string[] = ["year", "month", "week", "day", "hour", "minute", "second"];
-/** A time of day, or a number with a unit, which only the last number may lack. */
+/**
+ * Matches one field of an interval's text: a time such as "1:30:00", or a number with a unit. Only the last number may
+ * omit its unit.
+ */
 const FIELD =
   /([+-]?)(\d+):([0-5]?\d)(?::([0-5]?\d(?:\.\d+)?))?(?: +|$)|([+-]?\d+(?:\.\d+)?|\.\d+) *(?:([a-z]+)(?: +|$)|$)/gy;
 
 type Field = [number: string, spelling: string, isClock?: boolean];
 
-/** Null for another form. */
+/**
+ * Splits an interval's text into numbers and units. It accepts ISO 8601 and Postgres's own format, and returns null for
+ * any other.
+ */
 function fieldsOf(text: string): Field[] | null {
   const iso = ISO_8601.exec(text);
   if (iso !== null) return ISO_UNITS.map((unit, index) => [iso[index + 1] ?? "0", unit]);
@@ -79,7 +91,8 @@ function parseInterval(input: string): Interval {
   if (fields === undefined || names.has(undefined) || names.size < fields.length) {
     throw new UnsupportedError("this form of interval input");
   }
-  // A time of day, like a fraction of a second, sets the smaller units too.
+  // A time such as "1:30:00", or fractional seconds, also sets milliseconds and microseconds, so giving those units too
+  // is an error.
   const hasFraction = fields.some(
     ({ number, unit, isClock }) => isClock || (unit!.name === "second" && Number(number) % 1 !== 0),
   );
@@ -94,12 +107,13 @@ function parseInterval(input: string): Interval {
     if ([count, years, months, days].some((value) => (value | 0) !== value) || BigInt.asIntN(64, us) !== us)
       throw new SqlError("22015", `interval field value out of range: "${input}"`);
   };
-  // Postgres reads its own format from the right, and every partial sum must fit.
+  // As in Postgres, fields are added from right to left (except in ISO 8601), and every partial sum must be in range.
   for (const { number, unit, isClock } of text!.startsWith("P") ? fields : fields.toReversed()) {
     const amount = amountOf(number, unit!);
     const count = unit!.us === undefined ? Math.trunc(Number(number)) : 0;
     const wholeYears = unit!.name === "year" ? count : 0;
-    // A time of day replaces what fractions of days have spilled.
+    // As in Postgres, a time such as "1:30:00" overwrites the microseconds that fractional days have contributed so
+    // far.
     if (isClock && unit!.name === "second") us = 0n;
     years += wholeYears;
     months += amount.months - wholeYears * 12;

@@ -1,4 +1,7 @@
-/** Reads JSON text. JSON.parse would lose the digits of numbers, and the text of members, which the json type keeps. */
+/**
+ * A JSON parser. JSON.parse is not enough: it loses the exact digits of numbers, and the original text of members,
+ * which the json type preserves.
+ */
 import { compareText, utf8Length } from "../../kit/text.ts";
 import { LimitError, SqlError } from "../errors.ts";
 import { Decimal } from "./decimal.ts";
@@ -10,7 +13,10 @@ export function checkDepth(depth: number): void {
   if (depth > DEPTH_MAX) throw new LimitError(`JSON is nested deeper than the limit of ${DEPTH_MAX} levels`, "54001");
 }
 
-/** Of equal keys, the last one counts. */
+/**
+ * Builds a jsonb object with its keys in jsonb's order: shorter keys first. If a key occurs twice, the last value is
+ * kept.
+ */
 export function objectOf(entries: Iterable<readonly [string, Json]>): ReadonlyMap<string, Json> {
   return new Map([...entries].sort(([a], [b]) => utf8Length(a) - utf8Length(b) || compareText(a, b)));
 }
@@ -20,14 +26,23 @@ function invalid(): SqlError {
 }
 
 class Reader {
-  /** The keys and texts of the outermost value's members. An array's keys are empty. */
+  /**
+   * The key and source text of each member of the outermost object or array, collected when only checking syntax. Array
+   * elements have the key "".
+   */
   readonly members: [key: string, text: string][] = [];
   readonly #text: string;
-  /** Only check the syntax: the json type accepts any escape and any number. */
+  /**
+   * If true, only the syntax is checked, and numbers are not converted. The json type needs this, because it accepts
+   * any escape and any number.
+   */
   readonly #isChecking: boolean;
   readonly #checksEscapes: boolean;
   #at = 0;
-  /** The digits of the numbers, which an exponent can make far longer than their text. */
+  /**
+   * The sum of the absolute exponents of the numbers so far. It is limited, because an exponent can make a number far
+   * longer than its text.
+   */
   #digits = 0;
 
   constructor(text: string, isChecking: boolean, checksEscapes = !isChecking) {
@@ -112,13 +127,18 @@ export function parseJson(text: string): Json {
   return new Reader(text, false).document();
 }
 
-/** The json type keeps escapes that are not text, but its operators refuse a document that has one anywhere. */
+/**
+ * Throws if a json document contains `\u0000` or an unpaired surrogate, and otherwise returns it. The json type stores
+ * such escapes, but its operators reject a document that has one anywhere.
+ */
 export function checkEscapes(text: string): string {
   if (text.includes("\\u")) new Reader(text, true, true).document();
   return text;
 }
 
-/** Checks the syntax. Returns the keys and texts of an object's or array's members. */
+/**
+ * Validates the syntax of a JSON text. Returns the key and source text of each member of the outermost object or array.
+ */
 export function membersOf(text: string): readonly (readonly [key: string, text: string])[] {
   const reader = new Reader(text, true);
   reader.document();

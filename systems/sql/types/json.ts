@@ -1,4 +1,4 @@
-/** json, which keeps its text, and jsonb, which keeps a tree. */
+/** The SQL types json, whose values keep their original text, and jsonb, whose values are parsed trees. */
 import { arrayOfBytes, type Bytes, bytesOfText, compareBytes, textOfBytes } from "../../kit/byte-string.ts";
 import { SqlError } from "../errors.ts";
 import { integerKey, textOfWire } from "./binary.ts";
@@ -20,7 +20,7 @@ export function kindOfJson(value: Json): string {
   return value === null ? "null" : isJsonArray(value) ? "array" : value instanceof Decimal ? "number" : typeof value;
 }
 
-/** Roughly the bytes of a tree. Throws if it is nested too deeply. */
+/** Estimates the size of a JSON tree in bytes. Throws if the tree is too large or nested too deeply. */
 export function sizeOfJson(value: Json, depth: number = 1): number {
   if (typeof value === "string") return 4 + value.length;
   if (value instanceof Decimal) return 4 + value.scale + (value.unscaled.toString(16).length >> 1);
@@ -34,7 +34,7 @@ export function sizeOfJson(value: Json, depth: number = 1): number {
   return size;
 }
 
-/** A computed tree as a value, if it is within the limits. */
+/** Wraps a computed JSON tree as a jsonb value. Throws if the tree exceeds the limits on size or depth. */
 export function jsonbOf(root: Json): Jsonb {
   sizeOfJson(root);
   return { root };
@@ -55,7 +55,10 @@ function keyOfJson(value: Json): Bytes {
   return `\x07${integerKey(value.size)}${Array.from(value, ([key, member]) => textKey(key) + keyOfJson(member)).join("")}`;
 }
 
-/** In Postgres, an outermost empty array sorts before all scalars. */
+/**
+ * Returns the order-preserving key of a jsonb value. As in Postgres, an empty array at the top level sorts before all
+ * scalars.
+ */
 function jsonbKey({ root }: Jsonb): Bytes {
   return isJsonArray(root) && root.length === 0 ? "\0" : keyOfJson(root);
 }

@@ -1,4 +1,7 @@
-/** Type names and constants in parse trees, and type modifiers such as the 10 of varchar(10), coded as in Postgres. */
+/**
+ * Resolves type names and literals in parse trees, and handles type modifiers such as the 10 in varchar(10), which are
+ * encoded as in Postgres.
+ */
 import type { A_Const, Node, TypeName } from "libpg-query";
 import type { RelationName } from "../catalog/definition.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -11,11 +14,11 @@ import { lengthOfText, sliceText, withoutPadding } from "./strings.ts";
 import { BINARY_EPOCH_US, isInfinite } from "./timestamps.ts";
 import type { SqlType, Value } from "./type.ts";
 
-/** Postgres adds the size of a length header to most modifiers. */
+/** Size of Postgres's length header (VARHDRSZ), which it adds to most type modifiers. */
 const HEADER = 4;
 const LENGTH_MAX = 10_485_760;
 
-/** The type and value of a literal. Quoted text and NULL have the type unknown. */
+/** Returns the type and value of a SQL literal. Quoted text and NULL have the type `unknown`. */
 export function constantOf(node: A_Const): { type: SqlType; value: Value } {
   if (node.isnull === true) return { type: TYPES.unknown, value: null };
   if (node.sval !== undefined) return { type: TYPES.unknown, value: node.sval.sval ?? "" };
@@ -40,7 +43,8 @@ export function typeOfName(
     .replace(/^pg_catalog\./, "");
   const own = enumNameOf(node);
   const type = own === null ? typeByName(name) : findEnum(own);
-  // Without a schema, it may be a type that only Postgres has.
+  // Report an unknown type as missing only if its name has a user schema. An unqualified name may be a Postgres type
+  // that is unsupported here.
   if (type === null && own !== null && own.name !== name && own.schema !== "information_schema")
     throw new SqlError("42704", `type "${name}" does not exist`);
   if (type === null) throw new UnsupportedError(`type ${name}`);
@@ -79,7 +83,7 @@ function precisionAndScale(modifier: number): [number, number] {
   return [(modifier - HEADER) >> 16, (((modifier - HEADER) & 0x7ff) ^ 1024) - 1024];
 }
 
-/** As Postgres's format_type: "character varying(10)". */
+/** Formats a type with its modifier as Postgres's format_type does, such as "character varying(10)". */
 export function formatType(type: SqlType, modifier: number): string {
   if (modifier < 0) return type.displayName;
   if (type.element !== null) return `${formatType(type.element, modifier)}[]`;
@@ -87,7 +91,10 @@ export function formatType(type: SqlType, modifier: number): string {
   return `${type.displayName}(${type === TYPES.numeric ? precisionAndScale(modifier).join(",") : modifier - HEADER})`;
 }
 
-/** Makes a value fit a modifier, or throws. Only an explicit cast cuts a text short. Null if all values fit. */
+/**
+ * Returns a function that makes a value fit a type modifier by rounding, padding or truncating, and throws if it
+ * cannot. Only an explicit cast truncates more than trailing spaces. Returns null if there is no modifier.
+ */
 export function fitterOf(type: SqlType, modifier: number, isExplicit: boolean): Cast | null {
   if (modifier < 0) return null;
   if (type.element !== null) return eachElement(fitterOf(type.element, modifier, isExplicit));

@@ -1,4 +1,4 @@
-/** boolean, the integer types, oid and numeric. */
+/** The SQL types boolean, smallint, integer, bigint, oid and numeric. */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { SqlError } from "../errors.ts";
 import { integerKey, invertedKey, malformedBinary, viewOf, written } from "./binary.ts";
@@ -31,7 +31,7 @@ export const bool: SqlType = defineType<boolean>({
 function parseInteger(input: string, type: string, min: bigint, max: bigint): bigint {
   const match = /^[ \t-\r]*([+-]?\d+)[ \t-\r]*(.?)/s.exec(input);
   if (match === null) throw invalidInput(type, input);
-  // Number() takes linear time for any number of digits; BigInt() does not.
+  // Check the magnitude with Number() first: it takes linear time for any number of digits, and BigInt() does not.
   const value = Math.abs(Number(match[1])) < 1e19 ? BigInt(match[1]!) : null;
   if (value === null || value < min || value > max) {
     throw new SqlError("22003", `value "${input}" is out of range for type ${type}`);
@@ -40,7 +40,7 @@ function parseInteger(input: string, type: string, min: bigint, max: bigint): bi
   return value;
 }
 
-/** Several times as fast as `Number`. */
+/** Parses a stored decimal integer. It is several times as fast as `Number`. */
 function loadInteger(digits: Bytes): number {
   const isNegative = digits[0] === "-";
   let value = 0;
@@ -102,7 +102,10 @@ export const oid: SqlType = defineType<number>({
   encode: int4.encode,
 });
 
-/** These convert an integer to a type, or throw if it is out of the type's range. */
+/**
+ * Converts an integer to a smallint, or throws if it is out of range. `toInt4` and `toInt8` do the same for their
+ * types.
+ */
 export function toInt2(value: number | bigint): number {
   if (!(value >= -0x8000 && value <= 0x7fff)) throw new SqlError("22003", "smallint out of range");
   return Number(value) | 0;
@@ -118,7 +121,7 @@ export function toInt8(value: number | bigint): bigint {
   return BigInt(value);
 }
 
-/** The sign field of numeric's binary form. */
+/** The value of the sign field for a negative number in the binary format of numeric. */
 const NEGATIVE = 0x4000;
 const SPECIAL_SIGNS: ReadonlyMap<number, number> = new Map([
   [0xc000, Number.NaN],
@@ -149,7 +152,7 @@ function encodeNumeric(value: Decimal): Uint8Array {
   const { weight, digits } = value.groups();
   const special = [...SPECIAL_SIGNS].find(([, meaning]) => Object.is(meaning, value.special));
   const sign = special?.[0] ?? (value.sign < 0 ? NEGATIVE : 0);
-  // Postgres sends the scale 32 for the infinities.
+  // In the binary format of numeric, Postgres sends the scale 32 for an infinite value.
   const fields = [digits.length, weight, sign, Math.abs(value.sign) === Infinity ? 32 : value.scale, ...digits];
   return Uint8Array.from(fields.flatMap((field) => [field >> 8, field]));
 }

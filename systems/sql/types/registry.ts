@@ -1,4 +1,4 @@
-/** All types, by name and by OID. */
+/** The registry of built-in SQL types, by name and by OID. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { defineArray } from "./arrays.ts";
 import { CATALOGUE_TYPES } from "./catalogue.ts";
@@ -42,7 +42,7 @@ export const TYPES: { readonly [name in NumberName | TextName | TimeName | Other
   unknown,
 };
 
-/** The array types too. */
+/** The types in TYPES, together with their array types. */
 export const ALL_TYPES: readonly SqlType[] = Object.values(TYPES).flatMap((type) =>
   type.arrayOid === 0 ? [type] : [type, defineArray(type)],
 );
@@ -70,7 +70,7 @@ export function requireComparable(type: SqlType, use: "ordering" | "equality"): 
   throw new SqlError("42883", `could not identify an ${use} operator for type ${type.displayName}`);
 }
 
-/** Roughly the bytes that a value takes in memory. */
+/** Estimates the bytes of memory that a SQL value uses. */
 export function sizeOfValue(value: Value): number {
   if (typeof value === "string") return 16 + value.length;
   if (value === null || typeof value !== "object") return 16;

@@ -1,4 +1,4 @@
-/** The text types, bytea and uuid. */
+/** The SQL text types, bytea and uuid. */
 import {
   arrayOfBytes,
   type Bytes,
@@ -14,19 +14,22 @@ import { type Definition, defineType, invalidInput, type SqlType, trim, unchange
 
 const NAME_BYTES_MAX = 63;
 
-/** A text holds no zero byte, so one can end its key. */
+/**
+ * Encodes a text as an order-preserving key: its UTF-8 bytes and a terminating zero byte, which a SQL text never
+ * contains.
+ */
 export function textKey(value: string): Bytes {
   return bytesOfText(value) + "\0";
 }
 
-/** The number of code points. */
+/** Returns the length of a text in Unicode code points. */
 export function lengthOfText(value: string): number {
   let length = 0;
   for (let at = 0; at < value.length; at += value.codePointAt(at)! > 0xffff ? 2 : 1) length++;
   return length;
 }
 
-/** Like `slice`, but counts code points. The positions are not negative. */
+/** Like `String.prototype.slice`, but counts Unicode code points. `start` and `end` must not be negative. */
 export function sliceText(value: string, start: number, end: number = Infinity): string {
   const offsetOf = (position: number): number => {
     let at = 0;
@@ -90,7 +93,7 @@ function parseChar(input: string): string {
   return input.slice(0, 1);
 }
 
-/** The one-byte type of the system catalogues. */
+/** Postgres's one-byte type "char", which the system catalogues use. */
 export const char: SqlType = defineType<string>({
   ...TEXT_LIKE,
   name: "char",
@@ -104,7 +107,7 @@ export const char: SqlType = defineType<string>({
   encode: (value) => Uint8Array.of(value.charCodeAt(0)),
 });
 
-/** The type of a quoted literal, of NULL and of a parameter, until the context decides. */
+/** The type of a quoted literal, of NULL and of a parameter, until the context determines its real type. */
 export const unknown: SqlType = defineType({
   ...TEXT_LIKE,
   name: "unknown",
@@ -114,7 +117,7 @@ export const unknown: SqlType = defineType({
   category: "X",
 });
 
-/** The result of functions such as pg_sleep. Its value is the empty string. */
+/** The type void, which functions such as pg_sleep return. Its only value is the empty string. */
 export const voidType: SqlType = defineType({
   ...TEXT_LIKE,
   name: "void",

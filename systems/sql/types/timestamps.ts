@@ -1,4 +1,7 @@
-/** date, timestamp and timestamptz. The last is an instant, which is shown in a zone with a fixed offset. */
+/**
+ * The SQL types date, timestamp and timestamptz. A timestamptz is an instant, and is displayed in a time zone with a
+ * fixed offset.
+ */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { integerKey, viewOf } from "./binary.ts";
 import { civilOf, DAY_US, dayOfTimestamp, daysInMonth, daysOf, formatClock, padded, timeOfDay } from "./calendar.ts";
@@ -6,14 +9,17 @@ import { roundToEven } from "./floats.ts";
 import { INT8_MAX, int4, int8 } from "./numbers.ts";
 import { compareOrdered, type Definition, defineType, invalidInput, type SqlType, trim } from "./type.ts";
 
-/** Binary forms count from the year 2000. */
+/** Days from 1970-01-01 to 2000-01-01, which is the epoch of Postgres's binary format for dates and timestamps. */
 const BINARY_EPOCH_DAYS = 10_957;
 export const BINARY_EPOCH_US: bigint = BigInt(BINARY_EPOCH_DAYS) * DAY_US;
 const FIRST_DAY = daysOf(-4713, 11, 24);
 const DATE_END = daysOf(5_874_898, 1, 1);
 const FIRST_US = BigInt(FIRST_DAY) * DAY_US;
 const END_US = BigInt(daysOf(294_277, 1, 1)) * DAY_US;
-/** The timestamp 'infinity'; its negation is '-infinity'. It lies beyond all dates. Infinite dates are JavaScript's. */
+/**
+ * The value that represents the timestamp 'infinity', which is later than every date. Its negation is '-infinity'.
+ * Infinite dates use JavaScript's Infinity instead.
+ */
 const INFINITE_US = 1n << 70n;
 
 export function isInfinite(us: bigint): boolean {
@@ -30,7 +36,7 @@ export function checkDate(days: number): number {
   return days;
 }
 
-/** A date's midnight, which may lie beyond the range of timestamps. */
+/** Returns the timestamp of a date's midnight, without checking that it is within the range of timestamps. */
 export function midnightOf(days: number): bigint {
   return Number.isFinite(days) ? BigInt(days) * DAY_US : days > 0 ? INFINITE_US : -INFINITE_US;
 }
@@ -43,7 +49,7 @@ export function dateOfTimestamp(us: bigint): number {
   return isInfinite(us) ? Number(us) * Infinity : dayOfTimestamp(us);
 }
 
-/** The local time of an instant. */
+/** Converts an instant to local time, in a zone that is `zoneUs` microseconds ahead of UTC. */
 export function localOf(us: bigint, zoneUs = 0): bigint {
   return zoneUs === 0 || isInfinite(us) ? us : us + BigInt(zoneUs);
 }
@@ -52,7 +58,7 @@ export function instantOf(localUs: bigint, zoneUs = 0): bigint {
   return zoneUs === 0 || isInfinite(localUs) ? localUs : checkTimestamp(localUs - BigInt(zoneUs));
 }
 
-/** Such as "+02" or "-03:30". */
+/** Formats an offset from UTC, such as "+02" or "-03:30". */
 export function formatOffset(zoneUs: number): string {
   if (zoneUs === 0) return "+00";
   return (zoneUs < 0 ? "-" : "+") + formatClock(BigInt(Math.abs(zoneUs))).replace(/(:00)+$/, "");
@@ -70,7 +76,10 @@ const NAMED_DAYS: ReadonlyMap<string, number> = new Map([
 ]);
 const INPUT_LENGTH_MAX = 256;
 
-/** The offset is `zoneUs` unless the text has one. */
+/**
+ * Parses an ISO 8601 date or timestamp into days since 1970, the time of day and the UTC offset. The offset is `zoneUs`
+ * unless the text states one.
+ */
 function parseMoment(input: string, type: string, zoneUs = 0): { days: number; us: number; offsetUs: number } {
   const text = trim(input);
   if (text.length > INPUT_LENGTH_MAX) throw invalidInput(type, input, "22007");

@@ -1,15 +1,21 @@
-/** Time zones with a fixed offset. Others would need a database of rules, which changes with Node's version. */
+/**
+ * Time zones with a fixed offset. Other zones are unsupported, because they need a database of rules, which changes
+ * with the version of Node.
+ */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { interval } from "./interval.ts";
 import { formatOffset } from "./timestamps.ts";
 import type { Interval } from "./type.ts";
 
 const UTC = /^(etc\/)?(utc|gmt)$/i;
-/** In POSIX's form, such as "UTC+3" or "<-03>+03", the offset counts westwards. */
+/** Matches a POSIX time zone, such as "UTC+3" or "<-03>+03". In this form a positive offset is west of UTC. */
 const POSIX = /^(?:[a-z]{3,}|<[-+\w:]+>|etc\/gmt(?=[-+](?:\d|1[0-2])$)|)([-+]?)(\d\d?)(?::([0-5]\d)(?::([0-5]\d))?)?$/i;
 const OFFSET_US_MAX = 16 * 3_600_000_000 - 1;
 
-/** How far the zone is ahead of UTC. Null if it has no fixed offset, or is unknown. */
+/**
+ * Returns a time zone's offset in microseconds, positive east of UTC. Returns null if the zone is unknown or has no
+ * fixed offset.
+ */
 export function offsetOfZone(name: string): number | null {
   if (UTC.test(name)) return 0;
   const [, sign, hours, minutes = 0, seconds = 0] = POSIX.exec(name) ?? [];
@@ -22,7 +28,10 @@ export function offsetOfInterval(value: Interval): number {
   throw new SqlError("22023", `interval time zone "${interval.format(value)}" must not include months or days`);
 }
 
-/** A value of the setting TimeZone, as SHOW prints it. A number of hours and an interval count eastwards. */
+/**
+ * Validates a value of the setting TimeZone, and returns it as SHOW prints it. For a number of hours or an interval, a
+ * positive value is east of UTC.
+ */
 export function readZone(text: string): string {
   const [, span] = /^interval *'(.*)'$/i.exec(text) ?? [];
   let name = text.toUpperCase().replace("ETC/", "Etc/");

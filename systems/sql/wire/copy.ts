@@ -1,4 +1,4 @@
-/** The protocol's copy-in and copy-out modes, in text format. */
+/** Implements the copy-in and copy-out modes of the Postgres protocol, in text format. */
 import { SqlError } from "../errors.ts";
 import type { CopyChannel } from "../execution.ts";
 import { protocolError } from "./input.ts";
@@ -20,9 +20,10 @@ export function copyChannelOf(link: Link, messageBytesMax: number): CopyChannel 
         if (message.type === "c") return;
         if (message.type === "d") yield message.rest();
         else if (message.type === "f") throw new SqlError("57014", `COPY from stdin failed: ${message.text()}`);
-        // Clients of the extended protocol send Flush and Sync before they know that the statement is a COPY.
+        // Ignore Flush and Sync: clients of the extended protocol send them before they know that the statement is a
+        // COPY.
         else if (message.type !== "H" && message.type !== "S") {
-          // The client may wait for a response to this message, so the connection cannot go on.
+          // Close the connection, because the client may be waiting for a response to this unexpected message.
           link.end(protocolError(`unexpected message type ${message.type.charCodeAt(0)} during COPY from stdin`));
           throw link.ending;
         }

@@ -1,10 +1,13 @@
-/** The start of a connection: requests for encryption, the start-up packet and authentication. */
+/** Handles the start of a Postgres connection: requests for encryption, the start-up packet and authentication. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { textOfWire } from "../types/index.ts";
 import { type Message, protocolError } from "./input.ts";
 import type { Link } from "./link.ts";
 
-/** Answers SCRAM's first message. `verify` returns the server's last message, or null for a wrong password. */
+/**
+ * Starts a SCRAM exchange with the client's first message, and returns the server's `challenge`. `verify` takes the
+ * client's final message, and returns the server's final message, or null if the password is wrong.
+ */
 export type Authenticator = (first: string) => { readonly challenge: string; verify(final: string): string | null };
 
 export type Greeting =
@@ -15,12 +18,15 @@ export const CANCEL = 80_877_102;
 export const SSL_REQUEST = 80_877_103;
 export const GSS_REQUEST = 80_877_104;
 const ENCRYPTIONS: readonly number[] = [SSL_REQUEST, GSS_REQUEST];
-/** As Postgres. It also applies to the messages of authentication. */
+/** Maximum size of a start-up packet, as in Postgres. It also limits the authentication messages. */
 const PACKET_BYTES_MAX = 10_000;
 const MECHANISM = "SCRAM-SHA-256";
 const REQUESTS = { ok: 0, sasl: 10, challenge: 11, final: 12 };
 
-/** Reads up to the start-up packet. TLS and GSSAPI are declined, each at most once. */
+/**
+ * Reads a new connection's packets until a start-up packet or a cancel request arrives. Requests for TLS and GSSAPI
+ * encryption are declined, each at most once.
+ */
 export async function greet(link: Link): Promise<Greeting> {
   const declined = new Set<number>();
   for (;;) {
@@ -54,7 +60,9 @@ function start({ output }: Link, packet: Message, major: number, minor: number):
   return { kind: "start", user, parameters };
 }
 
-/** The settings of a start-up packet, including those in `options`. */
+/**
+ * Returns the run-time parameters that a start-up packet sets, including those given as `-c name=value` in `options`.
+ */
 export function settingsOf(parameters: ReadonlyMap<string, string>): [name: string, value: string][] {
   const words = (parameters.get("options") ?? "").match(/(\\.|\S)+/gs) ?? [];
   const settings: [string, string][] = [];
@@ -67,7 +75,10 @@ export function settingsOf(parameters: ReadonlyMap<string, string>): [name: stri
   return [...settings, ...[...parameters].filter(([name]) => !["user", "database", "options"].includes(name))];
 }
 
-/** Without an authenticator, everyone is accepted. */
+/**
+ * Runs SCRAM authentication, and sends AuthenticationOk. Throws if the password is wrong. Without an authenticator,
+ * every client is accepted.
+ */
 export async function authenticate(link: Link, user: string, authenticator: Authenticator | undefined): Promise<void> {
   const { output } = link;
   const answer = async (): Promise<Message> => {

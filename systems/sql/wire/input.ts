@@ -7,14 +7,14 @@ export function protocolError(message: string): SqlError {
   return new SqlError("08P01", message);
 }
 
-/** The fields of one message. Reading past its end throws 08P01. */
+/** A reader for the fields of one client message. Reading past its end throws a protocol violation (08P01). */
 export class Message {
-  /** One letter, or "" for a start-up packet. */
+  /** The message's one-letter type code, or "" for a start-up packet. */
   readonly type: string;
   readonly #body: Uint8Array | LimitError;
   #at = 0;
 
-  /** A message that was too large has an error in place of its body, and throws it when it is read. */
+  /** For a message that exceeded the size limit, `body` is an error, which is thrown when any field is read. */
   constructor(type: string, body: Uint8Array | LimitError) {
     this.type = type;
     this.#body = body;
@@ -37,7 +37,7 @@ export class Message {
     return getU32(this.#take(4), this.#at - 4) | 0;
   }
 
-  /** A string that ends with a zero byte. Throws 22021 unless it is UTF-8. */
+  /** Reads a zero-terminated string. Throws 22021 if it is not valid UTF-8. */
   text(): string {
     const start = this.#at;
     const body = this.#take(0);
@@ -47,14 +47,14 @@ export class Message {
     return end === start ? "" : textOfWire(body.subarray(start, end));
   }
 
-  /** A count of 16 bits, and that many items. */
+  /** Reads a 16-bit count, and then that many items with `read`. */
   list<T>(read: () => T): T[] {
     const items: T[] = [];
     for (let left = this.u16(); left > 0; left--) items.push(read());
     return items;
   }
 
-  /** A length and that many bytes, or null. */
+  /** Reads a 32-bit length, and then that many bytes. Returns null for the length -1, which means SQL NULL. */
   value(): Uint8Array | null {
     const length = this.i32();
     return length === -1 ? null : this.bytes(length);
@@ -79,10 +79,10 @@ export class Message {
 
 /** Divides a stream into messages. The bytes of a message that is too large are dropped as they arrive. */
 export class MessageReader {
-  /** The bytes that have arrived and were not taken. */
+  /** Number of bytes that have been received but not yet returned in a message. */
   unread = 0;
   #chunks: Uint8Array[] = [];
-  /** Where the unread bytes start in the first chunk. */
+  /** Offset of the first unread byte in the first chunk. */
   #at = 0;
   #toDrop = 0;
 
@@ -94,7 +94,10 @@ export class MessageReader {
     this.unread += bytes.length - dropped;
   }
 
-  /** Null until the next message is complete. Start-up packets have no type. Throws 08P01 for an impossible length. */
+  /**
+   * Returns the next message, or null if it has not arrived completely. `hasType` is false for start-up packets, which
+   * have no type byte. Throws 08P01 for an invalid length.
+   */
   take(hasType: boolean, bytesMax: number): Message | null {
     const header = hasType ? 5 : 4;
     if (this.unread < header) return null;
@@ -114,7 +117,7 @@ export class MessageReader {
     return new Message(type, body);
   }
 
-  /** The first chunk, with at least `size` unread bytes. */
+  /** Returns the first chunk, after concatenating all chunks if it has fewer than `size` unread bytes. */
   #joined(size: number): Uint8Array {
     const first = this.#chunks[0]!;
     if (first.length - this.#at >= size) return first;

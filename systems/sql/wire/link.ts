@@ -4,17 +4,19 @@ import { SqlError } from "../errors.ts";
 import { type Message, MessageReader } from "./input.ts";
 import { Output } from "./output.ts";
 
-/** While a statement runs, the socket is not read beyond this. */
+/** While a statement runs, reading from the socket pauses once more than this many unprocessed bytes are buffered. */
 const UNREAD_BYTES_MAX = 1 << 20;
-/** Replies are written early once they have this size. */
+/**
+ * Buffered replies are written to the socket once they reach this size, without waiting for the end of the statement.
+ */
 export const BATCH_BYTES = 65_536;
 
 export class Link {
   readonly output: Output = new Output();
   readonly handlers: ConnectionHandlers;
-  /** Why the connection must end, once it must. */
+  /** The reason why the connection must be closed, or null while it may continue. */
   ending: SqlError | null = null;
-  /** Called when `ending` is set. */
+  /** Called once, with the reason, when the connection is marked as ending. */
   onEnding: (reason: SqlError) => void = () => {};
   readonly #connection: Connection;
   readonly #reader = new MessageReader();
@@ -44,7 +46,7 @@ export class Link {
     };
   }
 
-  /** Makes `next` and `drained` throw the reason. */
+  /** Marks the connection as ending, so that `next` and `drained` throw `reason`. Only the first call has an effect. */
   end(reason: SqlError): void {
     if (this.ending !== null) return;
     this.ending = reason;
@@ -52,7 +54,7 @@ export class Link {
     this.#wake?.();
   }
 
-  /** The next message. Replies are written before it is waited for. */
+  /** Resolves with the client's next message. It flushes buffered replies before it waits for input. */
   async next(hasType: boolean, bytesMax: number): Promise<Message> {
     if (this.output.length >= BATCH_BYTES) this.flush();
     if (this.#isFull) await this.drained();
@@ -69,7 +71,10 @@ export class Link {
     }
   }
 
-  /** As `next` for a message with a type, if that would neither wait nor write. Otherwise null. */
+  /**
+   * The synchronous fast path of `next`, for messages with a type byte. Returns null if `next` would have to wait,
+   * write or throw `ending`.
+   */
   poll(bytesMax: number): Message | null {
     const isClear = this.output.length < BATCH_BYTES && !this.#isFull && this.ending === null;
     return isClear ? this.#reader.take(true, bytesMax) : null;
@@ -79,7 +84,7 @@ export class Link {
     if (this.output.length > 0) this.#isFull = !this.#connection.write(this.output.take());
   }
 
-  /** Resolves once the socket takes more. */
+  /** Resolves once the socket can accept more data. Rejects if the connection is ending. */
   async drained(): Promise<void> {
     while (this.#isFull && this.ending === null) await this.#event();
     if (this.ending !== null) throw this.ending;

@@ -1,4 +1,4 @@
-/** Collects the server's messages, so that a batch of them takes one write. */
+/** Encodes the server's protocol messages into a buffer, so that a batch of them needs only one socket write. */
 import { setU32 } from "../../kit/bytes.ts";
 import { utf8Length, writeText } from "../../kit/text.ts";
 import type { ErrorFields, SqlError } from "../errors.ts";
@@ -7,7 +7,7 @@ import type { ResultColumn, Row } from "../execution.ts";
 export type Severity = "FATAL" | "ERROR" | "WARNING" | "NOTICE";
 
 const BYTES_FIRST = 1_024;
-/** A larger buffer is not kept after its write. */
+/** A buffer that has grown beyond this size is replaced by a small one once its contents are taken. */
 const BYTES_KEPT = 1 << 18;
 const FIELDS = {
   detail: "D",
@@ -23,10 +23,13 @@ const FIELDS = {
 export class Output {
   length = 0;
   #bytes = new Uint8Array(BYTES_FIRST);
-  /** Where the open message starts, or -1. */
+  /** Offset in the buffer of the message being written, or -1 if no message is open. */
   #start = -1;
 
-  /** The complete messages. The bytes are valid until the next message. */
+  /**
+   * Returns the bytes of all complete messages, and empties the buffer. The bytes are valid only until the next message
+   * is written.
+   */
   take(): Uint8Array {
     const bytes = this.#bytes.subarray(0, this.#start < 0 ? this.length : this.#start);
     if (this.#bytes.length > BYTES_KEPT) this.#bytes = new Uint8Array(BYTES_FIRST);
@@ -35,7 +38,7 @@ export class Output {
     return bytes;
   }
 
-  /** Opens a message. One that an error has left open is dropped. */
+  /** Starts a message of the given type. An unfinished previous message, left behind by an error, is discarded. */
   begin(type: string): this {
     if (this.#start >= 0) this.length = this.#start;
     this.#start = this.length;
@@ -65,7 +68,7 @@ export class Output {
     return this;
   }
 
-  /** Text without a terminator. */
+  /** Writes text as UTF-8, without a terminating zero byte. */
   raw(text: string): this {
     const room = text.length < BYTES_FIRST ? 3 * text.length : utf8Length(text);
     this.length = writeText(this.#reserve(room), this.length, text);
@@ -76,7 +79,7 @@ export class Output {
     return this.raw(text).letter("\0");
   }
 
-  /** RowDescription, or NoData. */
+  /** Writes a RowDescription message, or NoData if `columns` is null. */
   columns(columns: readonly ResultColumn[] | null, isBinary: readonly boolean[]): void {
     this.begin(columns === null ? "n" : "T");
     if (columns !== null) this.i16(columns.length);
@@ -102,7 +105,7 @@ export class Output {
     this.end();
   }
 
-  /** ErrorResponse or NoticeResponse. `sql` is the text that the error's position refers to. */
+  /** Writes an ErrorResponse or a NoticeResponse. `sql` is the text that the error's position refers to. */
   report(severity: Severity, { code, message, fields }: SqlError, sql: string): void {
     const field = (letter: string, text: string | undefined): void => {
       if (text !== undefined) this.letter(letter).text(text.replaceAll("\0", "\\0"));
@@ -131,7 +134,10 @@ export class Output {
   }
 }
 
-/** Clients expect a count of characters, from 1. */
+/**
+ * Converts an error's byte offset in `sql` to the 1-based character position that clients expect. Returns undefined if
+ * the error has no position.
+ */
 function positionOf({ position = -1 }: ErrorFields, sql: string): string | undefined {
   if (position < 0) return undefined;
   let characters = 1;

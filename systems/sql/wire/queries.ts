@@ -1,4 +1,4 @@
-/** The simple and the extended query protocol on an authenticated connection. */
+/** Serves Postgres's simple and extended query protocols on an authenticated connection. */
 import { SqlError, UnsupportedError } from "../errors.ts";
 import type { Backend } from "../session/backend.ts";
 import { checkParameterCount } from "../session/portals.ts";
@@ -11,18 +11,27 @@ import { BATCH_BYTES, type Link } from "./link.ts";
 type Client = { readonly link: Link; readonly session: Backend; readonly sink: Sink };
 type Handler = (client: Client, message: Message) => void | Promise<void>;
 
-/** After an error in one of these, messages are skipped up to the next Sync. */
+/**
+ * The handlers of the extended protocol's messages: Parse, Bind, Describe, Execute and Close. After an error in one,
+ * messages are skipped until the next Sync.
+ */
 const EXTENDED: { readonly [type: string]: Handler } = { P: parse, B: bind, D: describe, E: execute, C: close };
-/** These are answered with ReadyForQuery. */
+/** The handlers of Query, Sync and FunctionCall, the messages whose response ends with ReadyForQuery. */
 const COMPLETE: { readonly [type: string]: Handler } = {
   Q: query,
   S: ({ session }) => session.sync(),
   F: () => Promise.reject(new UnsupportedError("fast-path function calls")),
 };
-/** Flush, and the data of a COPY that has failed, which Postgres ignores too. */
+/**
+ * The message types that have no handler: Flush, and the CopyData, CopyDone and CopyFail left over from a failed COPY,
+ * which Postgres ignores too.
+ */
 const OTHERS = "Hdcf";
 
-/** Serves until the client says goodbye. Throws what ends the connection otherwise. */
+/**
+ * Serves queries until the client sends Terminate. If the connection ends for any other reason, rejects with that
+ * reason.
+ */
 export async function serveQueries(link: Link, session: Backend, messageBytesMax: number): Promise<void> {
   const { output } = link;
   const client = { link, session, sink: { ...sinkOf(link, session), copy: copyChannelOf(link, messageBytesMax) } };
@@ -109,7 +118,10 @@ function bind({ link, session }: Client, message: Message): void {
   link.output.begin("2").end();
 }
 
-/** Whether each value is binary. No code means text, and a single one applies to all. */
+/**
+ * Expands the format codes of a Bind message into one flag per value, true for binary. No codes means all text, and
+ * gives an empty array. A single code applies to all values.
+ */
 function formatsOf(codes: readonly number[], count: number, what: string): boolean[] {
   if (codes.length > 1 && codes.length !== count)
     throw protocolError(`bind message has ${codes.length} ${what} formats but ${count} ${what}s`);

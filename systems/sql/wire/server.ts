@@ -11,22 +11,31 @@ import { serveQueries } from "./queries.ts";
 
 export type SqlServerOptions = {
   readonly port: number;
-  /** Without one, every client is accepted. */
+  /** Checks each client's password. If omitted, every client is accepted. */
   readonly authenticator?: Authenticator | undefined;
 };
 
 export type SqlServer = {
   readonly address: Address;
-  /** Ends every session with 57P01. Resolves when their transactions have ended. */
+  /**
+   * Stops listening, and ends every session with the SQLSTATE 57P01 (administrator shutdown). Resolves when all their
+   * transactions have ended.
+   */
   close(): Promise<void>;
 };
 
-/** A client that has vanished must not hold its locks forever. */
+/** TCP keep-alive detects a client that has vanished, so that its session does not hold locks forever. */
 const KEEP_ALIVE: KeepAliveOptions = { idleUs: 60_000_000, intervalUs: 10_000_000, probesMax: 6 };
-/** Connections without a session, which cancel requests need when all sessions are taken. */
+/**
+ * Maximum number of connections that have no session yet. It is separate from the limit on sessions, so that cancel
+ * requests still work when all sessions are taken.
+ */
 export const HANDSHAKES_MAX = 1_024;
 
-/** Throws NetError if the port is taken. */
+/**
+ * Listens on `port`, and serves the Postgres wire protocol with sessions of `engine`. Throws NetError if the port is in
+ * use.
+ */
 export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }: SqlServerOptions): SqlServer {
   const { limits } = engine;
   const links = new Map<Link, Promise<void>>();

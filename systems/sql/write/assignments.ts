@@ -1,4 +1,4 @@
-/** Binds the values that a statement gives to columns: defaults, and the items of SET and VALUES. */
+/** Binds the values that a statement assigns to columns: defaults, and the items of SET and VALUES. */
 import type { Node, ResTarget } from "libpg-query";
 import { type Column, positionOf, type Table } from "../catalog/table.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -13,14 +13,17 @@ import { refuseOtherFields } from "../syntax.ts";
 import { TYPES } from "../types/index.ts";
 
 export type Assignments = {
-  /** Whether one of them is to a column that a foreign key could refer to. */
+  /** True if the SET clause assigns to a column that a foreign key could refer to. */
   readonly touchesKey: boolean;
   readonly assigned: Assigned;
-  /** The new values of the frame's first record. */
+  /** Returns the updated row for the frame's first record, which is the target row. */
   apply(frame: Frame): Row | Promise<Row>;
 };
 
-/** It can be evaluated on any frame. */
+/**
+ * Binds the default value of a column: its DEFAULT expression, the next value of its sequence, or null. The result
+ * reads no row, so it can be evaluated on any frame.
+ */
 export function bindDefault(column: Column, { binder }: Scope): Expression {
   const { sequence, type } = column;
   if (column.default !== null) {
@@ -45,7 +48,10 @@ function isCastParameter({ label, operands }: Expression): boolean {
   return label === "cast" && (operands[0]!.label.startsWith("$") || isCastParameter(operands[0]!));
 }
 
-/** Converts to the column's type. A constant or parameter that does not fit fails even a statement that writes no row. */
+/**
+ * Converts an expression to the type of `column`. If a constant or a parameter does not fit, the statement fails even
+ * when it writes no row.
+ */
 export function assignTo(column: Column, expression: Expression, scope: Scope): Expression {
   const assigned = assign(expression, column);
   scope.binder.failure ??= assigned.failure;
@@ -68,7 +74,7 @@ export function alwaysGenerated({ name }: Column, message: string): SqlError {
   });
 }
 
-/** The table is the first relation of `scope`. */
+/** Binds the items of a SET clause. `table` must be the first relation of `scope`. */
 export function bindAssignments(table: Table, nodes: readonly Node[], scope: Scope): Assignments {
   const sources = nodes.flatMap((node) => bindSources(node, scope));
   const given = nodes.map((node, at) => {
@@ -93,7 +99,10 @@ export function bindAssignments(table: Table, nodes: readonly Node[], scope: Sco
   };
 }
 
-/** In `(a, b) = (1, 2)`, each column has an item that holds the whole row, and the first binds it. Null is DEFAULT. */
+/**
+ * Binds the source of one SET item, with null for DEFAULT. For `(a, b) = (1, 2)`, the parser repeats the whole row in
+ * each column's item, so the first item returns all values and the others return none.
+ */
 function bindSources(node: Node, scope: Scope): (Expression | null)[] {
   const bind = (item: Node) => ("SetToDefault" in item ? null : bindExpression(item, scope, "UPDATE"));
   const source = (node as { ResTarget: ResTarget }).ResTarget.val!;

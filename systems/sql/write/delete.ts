@@ -1,4 +1,4 @@
-/** DELETE. */
+/** Plans DELETE statements. */
 import type { DeleteStmt } from "libpg-query";
 import type { Statement } from "../execution.ts";
 import type { Frame } from "../expressions/expression.ts";

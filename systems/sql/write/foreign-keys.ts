@@ -1,6 +1,7 @@
 /**
- * Enforces foreign keys at the end of a statement. A child locks its parent in "key-share", so a transaction that
- * deletes a parent or changes its key has waited for all children, and finds them among the newest committed rows.
+ * Enforces foreign keys at the end of a statement. A transaction that writes a child row locks the parent row in
+ * "key-share" mode. A transaction that deletes the parent or changes its key has therefore waited for all such writers,
+ * and finds every child among the latest committed rows.
  */
 import type { ForeignKey, ReferentialAction, RelationName } from "../catalog/definition.ts";
 import { TABLE_LOCKS } from "../catalog/open-tables.ts";
@@ -22,10 +23,16 @@ import {
 } from "./references.ts";
 import { BULK_ROWS_MIN, type Change, RowWriter } from "./row-writer.ts";
 
-/** A parent row that has lost its key: `after` is its new version, or null if it was deleted. */
+/**
+ * A parent row that was deleted, or whose referenced key has changed. `after` is its new version, or null if it was
+ * deleted.
+ */
 type Removal = { readonly before: Row; readonly after: Row | null };
 
-/** `changes` are of one table. Cascades are handled breadth first, as Postgres's triggers are. */
+/**
+ * Checks the foreign keys that `changes` affect, and runs their cascades. All changes must belong to one table.
+ * Cascades are processed breadth first, as Postgres's triggers are.
+ */
 export async function enforceForeignKeys(
   execution: Execution,
   changes: readonly Change[],
@@ -60,7 +67,10 @@ export async function enforceForeignKeys(
   }
 }
 
-/** A few changes go one by one, so that the first violation is the one that Postgres reports. */
+/**
+ * Splits changes into the batches in which they are checked. A small number are checked one by one, so that the first
+ * violation is the one that Postgres would report. A large number form one batch.
+ */
 function wavesOf(changes: readonly Change[]): (readonly Change[])[] {
   return changes.length < BULK_ROWS_MIN ? changes.map((change) => [change]) : [changes];
 }
@@ -89,13 +99,14 @@ async function requireParents(execution: Execution, key: ForeignKey, changes: re
   if (children.length === 0) return;
   let parent = await open(execution, key.parent, "read");
   if (!parent.indexes.some(({ name }) => name === key.index)) {
-    // The transaction has opened the parent before its index was created.
+    // The transaction cached the parent's definition before the referenced index was created, so read it again.
     execution.tables.forget();
     parent = await open(execution, key.parent, "read");
   }
   const reference = { key, child, parent: endOf(parent, key.parentColumns) };
   for (const { key: rowKey, row, stored } of await lockParents(execution, reference, children)) {
-    // A cascade of the same statement may have changed or deleted the row since.
+    // A missing parent is an error only if the child row still has that key: a cascade of the same statement may have
+    // changed or deleted the row.
     const reader = execution.transaction.latest();
     const isUnchanged = (await reader.get(rowKey)) === stored;
     if (isUnchanged || !(await matching(execution, reader, child, [row], child).next()).done) {
@@ -104,7 +115,7 @@ async function requireParents(execution: Execution, key: ForeignKey, changes: re
   }
 }
 
-/** Each child of a removed key, with its removal. */
+/** Yields each child row that refers to a removed parent key, paired with that removal. */
 async function* childrenOf(
   execution: Execution,
   { parent, child }: Reference,
@@ -117,7 +128,10 @@ async function* childrenOf(
   }
 }
 
-/** NO ACTION, unlike RESTRICT, accepts that another row has taken over the key. */
+/**
+ * Implements NO ACTION and RESTRICT: throws if a child row still refers to a removed key. NO ACTION, unlike RESTRICT,
+ * allows the reference if another parent row now has that key.
+ */
 async function refuseChildren(
   execution: Execution,
   reference: Reference,
@@ -154,7 +168,10 @@ async function followParents(
   }
 }
 
-/** The child's row with the key of this row of the parent, or with nulls. */
+/**
+ * Returns a copy of the child `row` whose foreign key columns hold the key of `parentRow`, or nulls if `parentRow` is
+ * null.
+ */
 function pointTo({ child, parent }: Reference, row: Row, parentRow: Row | null): Row {
   const changed = [...row];
   child.columns.forEach((position, at) => {

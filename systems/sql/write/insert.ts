@@ -1,4 +1,4 @@
-/** INSERT. */
+/** Plans INSERT statements. */
 import type { InsertStmt, Node, SelectStmt } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
@@ -14,10 +14,13 @@ import { bindOnConflict } from "./on-conflict.ts";
 import { BULK_ROWS_MIN } from "./row-writer.ts";
 import { after, bindReturning, bindWritten, inTurn, writeStatement } from "./statement.ts";
 
-/** A row that is still to be computed: an expression for each column of the table. */
+/**
+ * A row to insert that is not evaluated yet: an expression for each column of the table, and the frame to evaluate them
+ * on.
+ */
 type Pending = { readonly expressions: readonly Expression[]; readonly frame: Frame };
 
-/** Null stands for DEFAULT. */
+/** Maps the values that an INSERT lists to one expression per table column. A null in `given` stands for DEFAULT. */
 type Complete = (given: readonly (Expression | null)[]) => Expression[];
 
 const FIELDS = ["relation", "cols", "selectStmt", "onConflictClause", "returningClause", "withClause", "override"];
@@ -37,7 +40,8 @@ export function planInsert(node: InsertStmt, parent: Scope): Statement {
     const outer = frameOf(execution);
     for await (const batch of source.rows(execution)) {
       const computed: Row[] = [];
-      // Computed row by row, a small batch that fails uses up no more sequence values than in Postgres.
+      // Only large batches are evaluated in advance. A small batch is evaluated row by row, so that a failure consumes
+      // no more sequence values than in Postgres.
       if (batch.length >= BULK_ROWS_MIN) {
         const keep = (row: Row): number => computed.push(row);
         await inTurn(batch.length, (at) => after(evaluateAll(batch[at]!.expressions, batch[at]!.frame), keep));
@@ -59,7 +63,10 @@ export function planInsert(node: InsertStmt, parent: Scope): Statement {
   });
 }
 
-/** Converts the values that the statement gives, and adds the defaults of the other columns. */
+/**
+ * Returns a function that converts an INSERT's values to the types of their columns, and adds the defaults of the other
+ * columns.
+ */
 function completion({ cols, override, selectStmt }: InsertStmt, table: Table, scope: Scope): Complete {
   const positions = cols?.map((node) => targetColumn(table, node)) ?? [...table.columns.keys()];
   const twice = positions.find((position, at) => positions.indexOf(position) < at);

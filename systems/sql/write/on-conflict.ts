@@ -1,4 +1,7 @@
-/** INSERT … ON CONFLICT: finds the unique indexes that the clause means, and inserts, updates or skips each row. */
+/**
+ * Implements INSERT … ON CONFLICT: infers the arbiter indexes from the clause, and then inserts, updates or skips each
+ * row.
+ */
 import type { InferClause, Node, OnConflictClause } from "libpg-query";
 import { hasConstraint } from "../catalog/definition.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
@@ -15,10 +18,16 @@ import { refuseOtherFields } from "../syntax.ts";
 import { bindAssignments } from "./assignments.ts";
 import type { Holder, RowWriter } from "./row-writer.ts";
 
-/** Returns the row that it has inserted or updated, if any. */
+/**
+ * Inserts a row, or applies the ON CONFLICT action. Returns the inserted or updated row, or null if the row was
+ * skipped.
+ */
 export type Upsert = (execution: Execution, writer: RowWriter, row: Row) => Promise<StoredRow | null>;
 
-/** Returns undefined if the holder has lost the key in the meantime. */
+/**
+ * The ON CONFLICT action for a row whose unique key the existing row `holder` has. Returns the updated row, null if the
+ * row is skipped, or undefined if `holder` no longer has the key and the insert must be retried.
+ */
 type Action = (
   execution: Execution,
   writer: RowWriter,
@@ -38,7 +47,7 @@ export function bindOnConflict(node: OnConflictClause, bound: BoundTable, alias:
   const arbiters = node.infer === undefined ? unique : infer(node.infer, bound, unique, scope);
   const act = isUpdate ? bindUpdate(node, bound, scope) : skip;
   if (node.infer !== undefined && arbiters.length === 0) {
-    // Postgres finds this out when it plans, after the errors of the other clauses.
+    // Defer this error: Postgres detects it while planning, after any errors in the other clauses.
     const message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
     scope.binder.failure ??= new SqlError("42P10", message);
   }
@@ -86,12 +95,12 @@ function infer(node: InferClause, { table }: BoundTable, unique: readonly BoundI
 
 async function skip(execution: Execution, _writer: RowWriter, _row: Row, { found, isChanged }: Holder): Promise<null> {
   if (isChanged && keepsSnapshot(execution)) throw concurrentUpdate();
-  // The outcome depends on the row, so it counts as read.
+  // Skipping depends on the conflicting row, so a serializable transaction must record a read of it.
   if (execution.transaction.isolation === "serializable") await execution.reader.get(found.key);
   return null;
 }
 
-/** The row is locked even if the condition rejects it. */
+/** Binds ON CONFLICT DO UPDATE. The conflicting row is locked even if the WHERE condition rejects it. */
 function bindUpdate(node: OnConflictClause, { table }: BoundTable, scope: Scope): Action {
   scope.addTable(table, "excluded");
   const assignments = bindAssignments(table, node.targetList!, scope);

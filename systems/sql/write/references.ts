@@ -11,7 +11,10 @@ import { keepsSnapshot, lockAtOnce, lockKeys, lockRow, type RowLock } from "../s
 import type { StoredRow } from "../storage/rows.ts";
 import { KEY_BYTES_MAX, scanTable } from "../storage/scan.ts";
 
-/** One end of a foreign key. Its columns are in the order of the constraint. */
+/**
+ * One side of a foreign key: the child or the parent table, with the positions of its key columns in the constraint's
+ * order.
+ */
 export type End = { readonly table: Table; readonly columns: readonly number[] };
 
 export type Reference = { readonly key: ForeignKey; readonly child: End; readonly parent: End };
@@ -22,20 +25,29 @@ export function endOf(table: Table, names: readonly string[]): End {
   return { table, columns: names.map((name) => positionOf(table, name)) };
 }
 
-/** The same at both ends, whose types have the same key form. Null if a column is null: such a row refers to nothing. */
+/**
+ * Encodes a row's values in the foreign key's columns. Matching child and parent rows give the same bytes. Returns null
+ * if any value is null, because such a row refers to nothing. `order` selects and reorders the columns.
+ */
 export function valuesOf({ table, columns }: End, row: Row, order: readonly number[] | null = null): Bytes | null {
   const positions = order?.map((at) => columns[at]!) ?? columns;
   if (positions.some((at) => row[at] === null)) return null;
   return positions.map((at) => keyPart(table.columns[at]!.type, row[at]!)).join("");
 }
 
-/** The places in the constraint of the index's leading columns, as far as they belong to it. */
+/**
+ * Returns, for each leading column of `index`, its position among the foreign key's columns. Stops at the first index
+ * column that is not part of the foreign key.
+ */
 function orderIn({ columns }: End, index: Index): number[] {
   const order = index.columns.map((position) => columns.indexOf(position));
   return order.includes(-1) ? order.slice(0, order.indexOf(-1)) : order;
 }
 
-/** The rows at the end `to` that match one of `rows` at the end `from`. Without a fitting index it reads the table once. */
+/**
+ * Yields the rows on the side `to` of a foreign key that match any of `rows` on the side `from`. Without a suitable
+ * index, it scans the table once.
+ */
 export async function* matching(
   execution: Execution,
   reader: Reader,
@@ -55,7 +67,10 @@ export async function* matching(
   }
 }
 
-/** Locks the parents of these rows of the child, and returns the rows that have none. No row has a null in the key. */
+/**
+ * Locks the parent row of each of `children` in "key-share" mode, and returns the children that have no parent. No
+ * child may have a null in the foreign key.
+ */
 export async function lockParents<Child extends { readonly row: Row }>(
   execution: Execution,
   { key, child, parent }: Reference,
@@ -72,7 +87,8 @@ export async function lockParents<Child extends { readonly row: Row }>(
       value !== null && !(isSnapshot && isChanged);
     if ((await lockAtOnce(execution, [...byKey.keys()], KEY_SHARE, isVisible)) !== null) return [];
   }
-  // It reads before it locks, so that it does not wait for a parent that is being inserted.
+  // Read the parent rows before locking them, so as not to wait for a parent that another transaction is still
+  // inserting.
   const reader = isSnapshot ? transaction.statement() : transaction.latest();
   const readable = isSnapshot
     ? { ...parent, table: { ...parent.table, indexes: parent.table.readableIndexes } }
@@ -82,7 +98,8 @@ export async function lockParents<Child extends { readonly row: Row }>(
     const values = valuesOf(parent, found.row, order)!;
     const locked = await lockRow(execution, parent.table, found, KEY_SHARE);
     if (locked === null || valuesOf(parent, locked.row, order) !== values) continue;
-    // A lost key-share lock is noticed only by a deletion, and a change of the key deletes the entry, not the row.
+    // Also lock the parent's index entry. If a key-share lock is lost, only a deletion of the locked key is detected,
+    // and a change of the referenced key deletes the index entry rather than the row.
     const [entry] = index.isClustered ? [] : await lockKeys(execution, [index.prefix + values], KEY_SHARE);
     if (entry?.value !== null) present.add(index.prefix + values);
   }

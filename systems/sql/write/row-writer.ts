@@ -1,8 +1,8 @@
 /**
- * Writes rows with their index entries, and keeps them unique.
+ * Writes rows with their index entries, and enforces unique indexes.
  *
- * A row's lock also covers its index entries. Only a new unique key is locked itself. If the key is taken, the
- * statement waits for the writer of the row that has it.
+ * A row's lock also protects its index entries. Only a new unique key gets a lock of its own. If another row already
+ * has that key, the statement waits for any transaction that is writing that row.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { type Locked, TRANSACTION_LIMITS } from "../../transactions/index.ts";
@@ -21,10 +21,13 @@ import { HIDDEN, movesPrefix } from "../storage/keys.ts";
 import { concurrentUpdate, keepsSnapshot, lockAtOnce, lockKeys, lockRow, type RowLock } from "../storage/row-locks.ts";
 import { decodeRow, encodeRow, hasMoved, rowIdOf, type StoredRow } from "../storage/rows.ts";
 
-/** An insertion has no `before`, and a deletion no `after`. */
+/**
+ * A change to one row, recorded for foreign key checks. `before` is null for an insertion, and `after` is null for a
+ * deletion.
+ */
 export type Change = { readonly table: Table; readonly before: Row | null; readonly after: StoredRow | null };
 
-/** The row that has a unique key, as last written. */
+/** The latest version of the row that currently has the unique key `key` in the index `bound`. */
 export type Holder = Pick<Locked, "isChanged" | "isWrittenByStatement"> & {
   readonly bound: BoundIndex;
   readonly key: Bytes;
@@ -32,10 +35,16 @@ export type Holder = Pick<Locked, "isChanged" | "isWrittenByStatement"> & {
 };
 
 type Test = (locked: Locked, at: number) => boolean;
-/** A row's key, and its entry in each index. */
+/**
+ * Where a row is stored: its key, and its entry in each index of the table. An entry is null if a partial index
+ * excludes the row.
+ */
 type Placement = { readonly key: Bytes; readonly entries: readonly (Entry | null)[] };
 
-/** From this many rows on, saving requests matters more than taking Postgres's steps in its order. */
+/**
+ * Minimum number of rows for which inserts and foreign key checks are batched. Batching saves requests to the store,
+ * but does not follow Postgres's row-by-row order.
+ */
 export const BULK_ROWS_MIN = 16;
 
 const EXCLUSIVE: RowLock = { mode: "update", isWrite: true };
@@ -47,10 +56,16 @@ export class RowWriter {
   readonly #bound: BoundTable;
   readonly #changes: Change[];
   readonly #seesStatement: boolean;
-  /** Locks that were taken in advance. Each is used once, since a write outdates its value. */
+  /**
+   * Locks that were taken in advance for a batch, by key. Each is used only once, because a write makes the value that
+   * it carries stale.
+   */
   readonly #ahead = new Map<Bytes, Locked>();
 
-  /** Changes to tables with foreign keys are added to `changes`. `seesStatement` is that of `RowLock`. */
+  /**
+   * The writer appends to `changes` each change that a foreign key may need to check. If `seesStatement`, rows that the
+   * running statement has already written can be written again.
+   */
   constructor(execution: Execution, bound: BoundTable, changes: Change[], seesStatement: boolean = false) {
     this.#execution = execution;
     this.#bound = bound;
@@ -59,8 +74,9 @@ export class RowWriter {
   }
 
   /**
-   * Saves a request for each row if none is locked. A deletion is `isExclusive`; an update that changes no key is not.
-   * Resolves with true if `replace` can write them: they are distinct and unchanged, and none may claim a unique key.
+   * Tries to lock all `rows` in one request, instead of one request per row. Pass `isExclusive` for a deletion, but not
+   * for an update that changes no key. Resolves with true if `replace` may write the rows: all are locked, distinct and
+   * unchanged, and `mayClaim` is false, which means that no row can gain a unique key.
    */
   lockAhead(rows: readonly StoredRow[], isExclusive: boolean, mayClaim: boolean = false): Promise<boolean> {
     const keys = rows.map(({ key }) => key);
@@ -69,7 +85,9 @@ export class RowWriter {
     return this.#takeAhead(keys, isExclusive ? EXCLUSIVE : NO_KEY, () => true, isUnchanged);
   }
 
-  /** Updates or (null) deletes a row for which `lockAhead` has resolved with true. */
+  /**
+   * Replaces a row with `row`, or deletes it if `row` is null. `lockAhead` must have resolved with true for this row.
+   */
   replace(found: StoredRow, row: Row | null): StoredRow | null {
     const { key, stored, row: old } = found;
     const keepsEntry = ({ index, predicate }: BoundIndex): boolean =>
@@ -81,8 +99,8 @@ export class RowWriter {
   }
 
   /**
-   * Saves a request for each row that is to be inserted, if all their unique keys are free. If they are distinct too,
-   * it resolves with a function that inserts the row at a position without waiting.
+   * Tries to lock the unique keys of all `rows` to be inserted in one request. If the keys are all free and distinct,
+   * resolves with a function that inserts the row at a given position without waiting. Otherwise resolves with null.
    */
   async claimAhead(rows: readonly Row[]): Promise<((at: number) => StoredRow) | null> {
     const ids = rows.map(() => this.#execution.tables.database.newRowId());
@@ -98,7 +116,10 @@ export class RowWriter {
     };
   }
 
-  /** The row has passed `checkRow`. Returns null, with no effect, if its key in one of `arbiters` is taken. */
+  /**
+   * Inserts a row that has already passed `checkRow`. Returns null, and writes nothing, if its key is taken in one of
+   * the ON CONFLICT indexes `arbiters`.
+   */
   async insert(row: Row, arbiters: readonly BoundIndex[] = []): Promise<StoredRow | null> {
     const id = this.#execution.tables.database.newRowId();
     const placement = this.#place(row, this.#bound.table.prefix + HIDDEN + id);
@@ -109,8 +130,9 @@ export class RowWriter {
   }
 
   /**
-   * `compute` gives the new values for a version of the row, or null if the statement does not apply to it. As in
-   * Postgres, they are computed and checked before any wait, and again if the row has changed by then.
+   * Updates a row, and returns the written version, or null if nothing was written. `compute` returns the new values
+   * for a version of the row, or null if the statement does not apply to that version. As in Postgres, the values are
+   * computed and checked before waiting for the lock, and again if the row has changed by then.
    */
   async update(found: StoredRow, compute: (version: StoredRow) => Promise<Row | null>): Promise<StoredRow | null> {
     const { table } = this.#bound;
@@ -136,7 +158,10 @@ export class RowWriter {
     return null;
   }
 
-  /** `applies` is asked if the row has changed. Returns whether the row was deleted. */
+  /**
+   * Deletes a row, and returns true if it did. If the row has changed since it was read, `applies` decides whether its
+   * new version is still to be deleted.
+   */
   async delete(found: StoredRow, applies: (version: StoredRow) => Promise<boolean>): Promise<boolean> {
     const newest = await this.#lock(found, EXCLUSIVE);
     if (newest === null || (newest !== found && !(await applies(newest)))) return false;
@@ -144,7 +169,10 @@ export class RowWriter {
     return true;
   }
 
-  /** The row that has this unique key, once no other transaction is writing it. It takes no lock. */
+  /**
+   * Returns the row that has this unique key, or null if the key is free. It waits until no other transaction is
+   * writing the row, but takes no lock.
+   */
   async holderOf(bound: BoundIndex, key: Bytes): Promise<Holder | null> {
     const execution = this.#execution;
     const { table } = this.#bound;
@@ -160,7 +188,10 @@ export class RowWriter {
     }
   }
 
-  /** Locks the row and returns its newest version. Null, and no lock, if it has lost the key by then. */
+  /**
+   * Locks the row that has a unique key, and returns its latest version. Returns null, and releases the lock, if the
+   * row no longer has that key.
+   */
   async lockHolder({ bound, key, found }: Holder, lock: RowLock): Promise<StoredRow | null> {
     const locked = (await lockKeys(this.#execution, [found.key], lock))[0]!;
     if (locked.isChanged && keepsSnapshot(this.#execution)) throw concurrentUpdate();
@@ -175,7 +206,10 @@ export class RowWriter {
     return found !== null && entryOf(this.#execution, bound, found.row, "")?.key === key ? found : null;
   }
 
-  /** Resolves with whether all keys are distinct, locked and `isReady`. Otherwise any locks are kept for `#useAhead`. */
+  /**
+   * Tries to lock all `keys` in one request. Resolves with true if they are distinct, locked, and pass `isReady`.
+   * Otherwise any locks that it took are kept for `#useAhead`.
+   */
   async #takeAhead(keys: readonly Bytes[], lock: RowLock, isWanted: Test, isReady: Test): Promise<boolean> {
     const distinct = keys.every((key, at) => at === 0 || keys[at - 1]! < key) ? keys : [...new Set(keys)];
     this.#ahead.clear();
@@ -196,7 +230,10 @@ export class RowWriter {
     return lockRow(this.#execution, this.#bound.table, found, own, this.#useAhead(found.key));
   }
 
-  /** `ownKey` is the row's key unless the table is stored by its primary key. That index is always the first. */
+  /**
+   * Computes a row's key and index entries. The key is `ownKey`, unless the table has a clustered index, which
+   * determines the key and is always the first index.
+   */
   #place(row: Row, ownKey: Bytes): Placement {
     const { table, indexes } = this.#bound;
     let key = ownKey;
@@ -208,7 +245,10 @@ export class RowWriter {
     return { key, entries };
   }
 
-  /** Locks the unique keys that the row gains. Throws 23505 if one is taken, or returns false if that is an arbiter's. */
+  /**
+   * Locks the unique keys that the row newly gets. If a key is taken, returns false if its index is one of `arbiters`,
+   * and otherwise throws a unique violation (23505).
+   */
   async #claimAll(
     row: Row,
     before: Placement | null,
@@ -230,14 +270,18 @@ export class RowWriter {
     return true;
   }
 
-  /** Waits for the lock only if the key is free, so never for a mere locker of the row that has it. */
+  /**
+   * Locks a unique key if it is free, and otherwise returns the row that has it. It waits for the lock only if the key
+   * is free, so never for a transaction that has only locked that row.
+   */
   async #claim(bound: BoundIndex, key: Bytes): Promise<Locked | Holder> {
     const execution = this.#execution;
     for (let wait: RowLock["wait"] = "skip"; ; wait = "wait") {
       const locked =
         this.#useAhead(key) ?? (await lockKeys(execution, [key], { mode: EXCLUSIVE.mode, isWrite: true, wait }))[0];
       if (locked?.value === null) {
-        // Postgres would let the snapshot see two rows with one key.
+        // Fail if the key is free now but the snapshot still has a row with it. Postgres would allow the write, and let
+        // the snapshot see two rows with the same key.
         const isStale = locked.isChanged && keepsSnapshot(execution);
         if (!isStale || (await execution.reader.get(key)) === null) return locked;
         const detail = `The transaction's snapshot still has a row with this key of "${bound.index.name}".`;
@@ -251,7 +295,8 @@ export class RowWriter {
 
   async #violation(row: Row, { bound, key, found, isChanged }: Holder): Promise<SqlError> {
     const { transaction, reader } = this.#execution;
-    // A serializable transaction that has seen the key absent must retry: in no serial order would it meet a duplicate.
+    // A serializable transaction that has read this key as absent gets a serialization failure instead, because no
+    // serial order would show it both the absence and a duplicate.
     const hasLooked = isChanged && (transaction.hasRead(key) || transaction.hasRead(found.key));
     if (hasLooked && (await reader.get(key)) === null) {
       return new SqlError("40001", "could not serialize access due to read/write dependencies among transactions");

@@ -1,4 +1,7 @@
-/** What INSERT, UPDATE and DELETE share: RETURNING, the count of rows, and the foreign keys at the end. */
+/**
+ * The parts that INSERT, UPDATE and DELETE share: RETURNING, the row count, and the foreign key checks at the end of
+ * the statement.
+ */
 import type { ReturningClause } from "libpg-query";
 import type { Table } from "../catalog/table.ts";
 import type { Execution, Outline, Row, Statement } from "../execution.ts";
@@ -12,7 +15,10 @@ import { refuseOtherFields } from "../syntax.ts";
 import { enforceForeignKeys } from "./foreign-keys.ts";
 import { type Change, RowWriter } from "./row-writer.ts";
 
-/** Writes the rows, and reports each with a frame for RETURNING. */
+/**
+ * The part of a write statement that writes its rows. It calls `report` for each written row, with a frame on which
+ * RETURNING is evaluated.
+ */
 export type Body = (
   execution: Execution,
   writer: RowWriter,
@@ -33,7 +39,10 @@ export function bindWritten(table: Table, { binder }: Scope): BoundTable {
   return bindTable(table, new Scope(binder, null));
 }
 
-/** It runs to its end before it returns a row. `tag` is followed by the count. */
+/**
+ * Builds a write statement from `body`. The statement runs to completion before it returns its first row. Its command
+ * tag is `tag` followed by the row count.
+ */
 export function writeStatement(
   tag: string,
   bound: BoundTable,
@@ -58,7 +67,7 @@ export function writeStatement(
     run(execution) {
       const rows: Row[] = [];
       let count = 0;
-      /** Of the rows that have been returned; null before the statement has run. */
+      /** Number of RETURNING rows handed out so far, or null before the statement has run. */
       let sent: number | null = null;
       const keep = (row: Row): undefined => {
         execution.charge(sizeOfRow(row));
@@ -93,7 +102,10 @@ export function writeStatement(
   };
 }
 
-/** Calls `step` for each position in turn. It waits only where a step returns a promise. */
+/**
+ * Calls `step` for 0 to `count - 1` in order. It awaits only the results that are promises, so that synchronous steps
+ * stay fast.
+ */
 export async function inTurn(count: number, step: (at: number) => unknown): Promise<void> {
   for (let at = 0; at < count; at++) {
     const result = step(at);
@@ -101,7 +113,7 @@ export async function inTurn(count: number, step: (at: number) => unknown): Prom
   }
 }
 
-/** `then` for a value that is usually no promise. */
+/** Calls `next` with `value`: synchronously, or once it resolves if it is a promise. */
 export function after<T>(value: T | Promise<T>, next: (value: T) => unknown): unknown {
   return value instanceof Promise ? value.then(next) : next(value);
 }

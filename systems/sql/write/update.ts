@@ -1,4 +1,4 @@
-/** UPDATE. */
+/** Plans UPDATE statements. */
 import type { UpdateStmt } from "libpg-query";
 import type { Statement } from "../execution.ts";
 import type { Frame } from "../expressions/expression.ts";
