@@ -4,7 +4,13 @@
  */
 import { processorMs } from "../runtime/processes/capacity.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
-import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/processes/progress.ts";
+import {
+  longEvents,
+  onSettings,
+  onProgressSignal,
+  progress,
+  type ProgressSignal,
+} from "../runtime/processes/progress.ts";
 import { startWatchdog } from "../runtime/engine/long-events.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { followUp } from "./undecided.ts";
@@ -63,8 +69,8 @@ const SIGN_MS = 200;
  * When the current run last sent each kind of progress message to the parent. `time` starts at the run's start, so a
  * short run sends none of that kind.
  */
-let signedMs: { [Each in Sign]?: number } = {};
-onSign((sign) => {
+let signedMs: { [Each in ProgressSignal]?: number } = {};
+onProgressSignal((sign) => {
   if (sign === "warm" ? !isCold : performance.now() - (signedMs[sign] ?? 0) < SIGN_MS) return;
   isCold &&= sign !== "warm";
   signedMs[sign] = performance.now();

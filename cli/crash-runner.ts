@@ -2,7 +2,7 @@
 import type { CrashReport } from "../run/crash/report.ts";
 import { formatDuration } from "../runtime/text/duration.ts";
 import { UsageError } from "../runtime/command/errors.ts";
-import { deathOf } from "../runtime/processes/last-words.ts";
+import { exitCauseOf } from "../runtime/processes/exit-cause.ts";
 import { processorMs, spawnRunner } from "../runtime/processes/spawn.ts";
 import type { CrashJob, CrashMessage, StuckBoot } from "./crash/messages.ts";
 
@@ -61,7 +61,7 @@ function attempt(job: CrashJob, { timeoutMs, onProgress }: Supervision): Promise
       else reject(message.isUsage ? new UsageError(message.message) : new Error(message.message));
     });
     child.on("error", reject).on("close", async (code, signal) => {
-      const { isOutOfMemory, lines } = await deathOf(child);
+      const { isOutOfMemory, lines } = await exitCauseOf(child);
       if (boot > 0 && isOutOfMemory) resolve({ boot, reason: `it needs more than ${HEAP_MB} MiB of memory` });
       else
         reject(

@@ -4,7 +4,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { OVERLAY_VARIABLE } from "../../runtime/loader/overlay.mjs";
-import { deathOf } from "../../runtime/processes/last-words.ts";
+import { exitCauseOf } from "../../runtime/processes/exit-cause.ts";
 import { processorMs, residentBytes, spawnRunner } from "../../runtime/processes/spawn.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { FromRunner, Outcome, Request } from "./protocol.ts";
@@ -103,7 +103,7 @@ export class Subject {
       };
       const onExit = async (code: number | null, killer: string | null): Promise<void> => {
         release();
-        if ((await deathOf(child)).isOutOfMemory) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
+        if ((await exitCauseOf(child)).isOutOfMemory) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
         else end("error", `the process ended with ${killer ?? `exit code ${code}`}`);
       };
       const watch = setInterval(() => {

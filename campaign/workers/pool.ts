@@ -244,7 +244,7 @@ export class Pool {
       return;
     }
     if (message.type !== "done" && message.type !== "error" && message.type !== "postponed") {
-      runner.clock.onSign(message.type, Date.now());
+      runner.clock.onProgressSignal(message.type, Date.now());
       runner.openCalls = message.openCalls;
       return;
     }

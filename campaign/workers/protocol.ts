@@ -7,7 +7,7 @@ import type { FailedOperation } from "../corpus/operations.ts";
 import type { ScriptCounts } from "../coverage/script.ts";
 import type { Selection } from "../coverage/selection.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../../run/result.ts";
-import type { RunSettings, Sign } from "../../runtime/processes/progress.ts";
+import type { RunSettings, ProgressSignal } from "../../runtime/processes/progress.ts";
 
 export type Job = {
   readonly id: number;
@@ -106,7 +106,7 @@ export type FromRunner =
    * A progress signal. It includes the open calls, because a runner that exhausts its heap cannot be asked for them
    * afterwards.
    */
-  | { readonly type: Sign; readonly openCalls?: string }
+  | { readonly type: ProgressSignal; readonly openCalls?: string }
   | { readonly type: "settings"; readonly settings: RunSettings }
   | { readonly type: "postponed"; readonly id: number }
   /** The code coverage counts of a run. The run's "done" message follows. */

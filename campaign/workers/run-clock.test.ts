@@ -3,7 +3,7 @@ import { RunClock } from "./run-clock.ts";
 
 function adviceAfter(...advancedMs: readonly number[]): string {
   const clock = new RunClock(0, 30_000);
-  for (const atMs of advancedMs) clock.onSign("time", atMs);
+  for (const atMs of advancedMs) clock.onProgressSignal("time", atMs);
   expect([clock.isOver(30_000), clock.isOver(30_001)]).toEqual([false, true]);
   return clock.advice(30_001).join("\n");
 }
@@ -17,9 +17,9 @@ test("a run whose virtual time still advances is slow, and any other is stuck", 
 
 test("progress extends the limit, up to thirty times", () => {
   const clock = new RunClock(0, 1_000);
-  clock.onSign("progress", 29_000);
+  clock.onProgressSignal("progress", 29_000);
   expect(clock.isOver(30_000)).toBe(false);
-  clock.onSign("progress", 30_000);
+  clock.onProgressSignal("progress", 30_000);
   expect(clock.isOver(30_001)).toBe(true);
 });
 
@@ -33,6 +33,6 @@ test("a repeated run gets more time only while its longest event grows", () => {
 test("a warm-up has a limit of its own, and the run's limit begins after it", () => {
   const clock = new RunClock(0, 30_000, true);
   expect([100_000, 151_000].map((nowMs) => clock.isOver(nowMs))).toEqual([false, true]);
-  clock.onSign("warm", 100_000);
+  clock.onProgressSignal("warm", 100_000);
   expect([129_000, 131_000].map((nowMs) => clock.isOver(nowMs))).toEqual([false, true]);
 });

@@ -1,5 +1,5 @@
 /** Tracks the wall-clock time of one run: when it exceeds its limit, and whether it was then slow or stuck. */
-import type { Sign } from "../../runtime/processes/progress.ts";
+import type { ProgressSignal } from "../../runtime/processes/progress.ts";
 
 export const RUN_MS_MAX = 30_000;
 
@@ -40,7 +40,7 @@ export class RunClock {
     this.limitMs = limitMs;
   }
 
-  onSign(sign: Sign, nowMs: number): void {
+  onProgressSignal(sign: ProgressSignal, nowMs: number): void {
     if (sign === "time") this.#advancedMs = [...this.#advancedMs.slice(-1), nowMs];
     else if (sign === "warm") this.#endWarmUp(nowMs);
     else if (nowMs - this.#startedMs < PROGRESS_TIME_FACTOR * this.limitMs) this.#progressMs = nowMs;
@@ -64,7 +64,7 @@ export class RunClock {
 
   /**
    * Returns true if the run's long events have used noticeably more processor time since its limit was last extended.
-   * `longMs` is their processor time so far, as `askRunner` reports it.
+   * `longMs` is their processor time so far, as `queryRunner` reports it.
    */
   isInLongEvent(longMs: number | null): boolean {
     const periodMs = this.#extension === null ? Math.min(this.limitMs, RUN_MS_MAX) : RUN_MS_MAX;

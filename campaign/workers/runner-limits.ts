@@ -4,9 +4,9 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { workersMbMax } from "../../runtime/processes/capacity.ts";
-import { deathOf } from "../../runtime/processes/last-words.ts";
+import { exitCauseOf } from "../../runtime/processes/exit-cause.ts";
 import type { RunSettings } from "../../runtime/processes/progress.ts";
-import { askRunner } from "../../runtime/processes/watchdog.ts";
+import { queryRunner } from "../../runtime/processes/watchdog.ts";
 import type { RunClock } from "./run-clock.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
@@ -77,7 +77,7 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
   runner.isAsked = true;
   // Mark the runner as being killed before querying it, so that the pool accepts no further result from it.
   if (loop === undefined) runner.killing = { reason: "killed: time" };
-  const { host, longMs, isWatched, openCalls } = await askRunner(runner.process);
+  const { host, longMs, isWatched, openCalls } = await queryRunner(runner.process);
   if (runner.clock === clock) runner.openCalls = openCalls ?? runner.openCalls;
   runner.isAsked = false;
   // Also count a run as stuck by its virtual time, because a short limit may expire before the runner has measured any
@@ -108,7 +108,7 @@ export async function noteDeath(runner: WatchedRunner, wasBusy: boolean): Promis
   if (!wasBusy || runner.killing !== null) return;
   // Set `killing` at once, so that the runner gets no further job while its last output is read.
   runner.killing = { reason: "killed: crash" };
-  const { isOutOfMemory, lines } = await deathOf(runner.process);
+  const { isOutOfMemory, lines } = await exitCauseOf(runner.process);
   runner.killing = isOutOfMemory ? { reason: "killed: memory" } : { reason: "killed: crash", advice: lines.join("\n") };
 }
 

@@ -32,7 +32,7 @@ export async function tlaCheckCommand(args: TlaCheckArguments): Promise<number> 
   if (args.json) terminal.out(`${JSON.stringify(toJson(reported), null, 2)}\n`);
   else for (const line of reportLines(reported, terminal.style, args.verbose)) terminal.out(`${line}\n`);
   if (args.itf !== undefined) writeItf(args.itf, run, (text) => terminal.err(text));
-  return exitCodeOf(run.told);
+  return exitCodeOf(run.report);
 }
 
 function modeOf(args: TlaCheckArguments): CheckMode | SimulateMode {
@@ -67,8 +67,8 @@ function modeOf(args: TlaCheckArguments): CheckMode | SimulateMode {
   };
 }
 
-function writeItf(file: string, { told }: EngineRun, print: (text: string) => void): void {
-  const shown = told.violations.find(({ itf }) => itf !== undefined);
+function writeItf(file: string, { report }: EngineRun, print: (text: string) => void): void {
+  const shown = report.violations.find(({ itf }) => itf !== undefined);
   if (shown === undefined) {
     print(`seedbed: ${file} was not written: there is no counterexample.\n`);
     return;

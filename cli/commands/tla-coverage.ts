@@ -11,7 +11,7 @@ export async function tlaCoverageCommand(args: TlaModelArguments): Promise<numbe
   const run = await runModel(files, { ...breadthFirst(args), continueAfterViolation: true }, args);
   const reported = { files, ...run };
   if (args.json) {
-    const coverage = run.told.coverage.map(({ action, span, taken, distinct }) => ({
+    const coverage = run.report.coverage.map(({ action, span, taken, distinct }) => ({
       action,
       module: span.module,
       line: span.line,
@@ -23,5 +23,5 @@ export async function tlaCoverageCommand(args: TlaModelArguments): Promise<numbe
     for (const line of [...coverageLines(reported), "", ...reportLines(reported, terminal.style)])
       terminal.out(`${line}\n`);
   }
-  return exitCodeOf(run.told);
+  return exitCodeOf(run.report);
 }

@@ -25,16 +25,16 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
     if (args.json) terminal.out(`${JSON.stringify({ ...toJson(reported), tlc: null, agrees: null }, null, 2)}\n`);
     else for (const line of reportLines(reported, terminal.style)) terminal.out(`${line}\n`);
     terminal.err(`seedbed: ${missing}\n`);
-    return ours.told.stopped === INTERRUPTED ? EXIT.interrupted : EXIT.unknown;
+    return ours.report.stopped === INTERRUPTED ? EXIT.interrupted : EXIT.unknown;
   }
   if (!fs.existsSync(jar)) throw new UsageError(`TLA2TOOLS_JAR: there is no file ${quoted(jar)}.`);
-  const untranslated = ours.told.pluscal?.find(({ translation }) => translation === "missing");
+  const untranslated = ours.report.pluscal?.find(({ translation }) => translation === "missing");
   if (untranslated !== undefined)
     throw new UsageError(`TLC does not read PlusCal. Run "seedbed tla translate" on ${untranslated.module}.tla first.`);
-  if (ours.told.stopped !== undefined) {
+  if (ours.report.stopped !== undefined) {
     for (const line of reportLines(reported, terminal.style)) terminal.err(`${line}\n`);
     terminal.err("seedbed: TLC was not run: Seedbed's own check did not finish.\n");
-    return exitCodeOf(ours.told);
+    return exitCodeOf(ours.report);
   }
   const timeLimitMs = timeLimitMsOf(args);
   const tlc = await runTlcInterruptibly(files, jar, {
@@ -42,7 +42,7 @@ export async function tlaCrossCheckCommand(args: TlaModelArguments): Promise<num
     heapBytesMax: args.maxMemory === undefined ? undefined : memoryBytesMax(args),
   });
   if (tlc === null) return EXIT.interrupted;
-  const comparison = compareWithTlc(ours.told, tlc);
+  const comparison = compareWithTlc(ours.report, tlc);
   if (args.json)
     terminal.out(
       `${JSON.stringify({ ...toJson(reported), tlc, agrees: comparison.agrees, differences: comparison.differences }, null, 2)}\n`,

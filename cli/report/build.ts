@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { transform } from "esbuild";
 import { shippedEntries } from "../../runtime/loader/build.mjs";
 import { bundle } from "../../runtime/loader/bundle.mjs";
-import { quickenSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
+import { optimizeSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
 import { BUILT_HASHES, hashLayers } from "../../runtime/sources/sources.ts";
 import { toolRoot } from "../../runtime/sources/version.ts";
 import { BUILT_COMMIT, toolCommit } from "../../runtime/sources/commit.ts";
@@ -46,7 +46,7 @@ async function optimizeSpreadsIn(file: string): Promise<void> {
   const text = fs.readFileSync(file, "utf8");
   if (!text.includes("...")) return;
   fs.writeFileSync(file, (await transform(text, { supported: SUPPORTED })).code);
-  quickenSpreads(file);
+  optimizeSpreads(file);
 }
 
 /**

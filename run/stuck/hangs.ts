@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics, promiseHooks } from "node:v8";
 import { collectGarbage } from "../../runtime/processes/garbage.ts";
-import { type Look, onLongStep } from "../../runtime/engine/long-events.ts";
+import { type LongStepHandler, onLongStep } from "../../runtime/engine/long-events.ts";
 import { longEvents, progress } from "../../runtime/processes/progress.ts";
 import { MIB } from "../../runtime/files/text-file.ts";
 import { callsOf } from "../place.ts";
@@ -68,7 +68,7 @@ function isWatched({ control, context, testedNodes }: Run): boolean {
   return host === null || testedNodes.includes(host) || !context.nodes.includes(host);
 }
 
-function lookForHangs(run: Run): Look {
+function lookForHangs(run: Run): LongStepHandler {
   const { control, options } = run;
   const { world } = control;
   const { prepareStackTrace, stackTraceLimit } = Error;

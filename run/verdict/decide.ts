@@ -4,7 +4,7 @@
  */
 import { isDeparture, thin, type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
-import { doubtOfSharing } from "../../runtime/engine/event-hooks.ts";
+import { reportSharedFunctions } from "../../runtime/engine/event-hooks.ts";
 import type { Undecided } from "../../runtime/engine/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
@@ -95,7 +95,7 @@ export function decideVerdict(evidence: Evidence): Decision {
   const failed = named.flatMap(({ name, verdict }) => (verdict.kind === "invalid" ? name : []));
   const hasFailed = failed.length > 0;
   const refusal = runErrors.length === 0 ? refusalBehind(evidence, failed) : undefined;
-  const undecided = evidence.undecided ?? refusal ?? doubtOfSharing(evidence.properties, hasFailed);
+  const undecided = evidence.undecided ?? refusal ?? reportSharedFunctions(evidence.properties, hasFailed);
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
     const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);

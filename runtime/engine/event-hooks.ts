@@ -135,7 +135,7 @@ export function libraryCalls(isDeep = false): readonly LibraryCall[] {
  * Records a mark for each function that a guest put on a built-in object, where other guests saw it too. If there is
  * such a function and the run has failed, returns the reason why its verdict is unknown instead.
  */
-export function doubtOfSharing(properties: Properties, hasFailed: boolean): Undecided | undefined {
+export function reportSharedFunctions(properties: Properties, hasFailed: boolean): Undecided | undefined {
   if (present.isSampling)
     for (const mark of [...hooks.values()].find((each) => each.lastChanges)?.lastChanges?.() ?? [])
       properties.mark(mark);

@@ -19,7 +19,7 @@ import { WATCHDOG_DESCRIPTOR, WATCHDOG_VARIABLE } from "../processes/watchdog.ts
  * A callback that decides what to do about a long event. It runs on top of the event's stack, with Node's real globals.
  * After "ignore" it is not called again for that event.
  */
-export type Look = () => "wait" | "ignore" | "abandon";
+export type LongStepHandler = () => "wait" | "ignore" | "abandon";
 
 const POLL_MS = 50;
 /**
@@ -70,11 +70,11 @@ setInterval(() => {
 }, ${POLL_MS});`;
 
 const state = new Int32Array(new SharedArrayBuffer(4));
-let look: Look | null = null;
+let look: LongStepHandler | null = null;
 let isStarted = false;
 
 /** Sets the single callback that is called repeatedly while a simulation step takes too long. Null removes it. */
-export function onLongStep(given: Look | null): void {
+export function onLongStep(given: LongStepHandler | null): void {
   look = given;
   startWatchdog();
 }

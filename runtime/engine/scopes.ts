@@ -11,7 +11,7 @@ type Property = { readonly name: string; readonly value?: { readonly objectId?: 
 type Properties = { readonly result: readonly Property[]; readonly internalProperties?: readonly Property[] };
 
 /** Name of a temporary global through which values pass between the inspector and this file. */
-const DOOR = "seedbed internals";
+const BRIDGE_KEY = "seedbed internals";
 
 /**
  * Returns the variables with the given names from the closure of the function `from`. Finds only objects and functions.
@@ -20,8 +20,8 @@ export function takeFromScopes(from: unknown, names: readonly string[]): { [name
   const session = new Session();
   session.connect();
   const taken: { [name: string]: unknown } = {};
-  const door = { from, take: (name: string, value: unknown) => (taken[name] = value) };
-  Object.defineProperty(globalThis, DOOR, { configurable: true, value: door });
+  const bridge = { from, take: (name: string, value: unknown) => (taken[name] = value) };
+  Object.defineProperty(globalThis, BRIDGE_KEY, { configurable: true, value: bridge });
   const post = <T>(method: string, params: object): T => {
     let answer: unknown;
     session.post(method, params, (error, result) => {
@@ -33,18 +33,18 @@ export function takeFromScopes(from: unknown, names: readonly string[]): { [name
   const propertiesOf = (objectId: string): Properties =>
     post("Runtime.getProperties", { objectId, ownProperties: true });
   try {
-    const expression = `globalThis[${JSON.stringify(DOOR)}].from`;
+    const expression = `globalThis[${JSON.stringify(BRIDGE_KEY)}].from`;
     const { result } = post<{ result: { objectId: string } }>("Runtime.evaluate", { expression });
     const scopes = propertiesOf(result.objectId).internalProperties?.find(({ name }) => name === "[[Scopes]]");
     for (const scope of propertiesOf(scopes!.value!.objectId!).result)
       for (const { name, value } of propertiesOf(scope.value!.objectId!).result) {
         if (!names.includes(name) || name in taken || value?.objectId === undefined) continue;
-        const functionDeclaration = `function (name) { globalThis[${JSON.stringify(DOOR)}].take(name, this); }`;
+        const functionDeclaration = `function (name) { globalThis[${JSON.stringify(BRIDGE_KEY)}].take(name, this); }`;
         const args = [{ value: name }];
         post("Runtime.callFunctionOn", { objectId: value.objectId, functionDeclaration, arguments: args });
       }
   } finally {
-    delete (globalThis as { [key: string]: unknown })[DOOR];
+    delete (globalThis as { [key: string]: unknown })[BRIDGE_KEY];
     session.disconnect();
   }
   return taken;

@@ -8,7 +8,7 @@ import { FineClock } from "./fine-clock.ts";
 import {
   type AnyFunction,
   current,
-  disguise,
+  copyProperties,
   nodeRequire,
   type Owner,
   perHost,
@@ -133,18 +133,18 @@ function guardIntl(replace: Replace): void {
   };
   const bound = new WeakMap<object, AnyFunction>();
   replace(prototype, "format", (real) =>
-    disguise(function (this: unknown) {
+    copyProperties(function (this: unknown) {
       const format = real.call(this) as AnyFunction;
       let guarded = bound.get(format);
       if (guarded === undefined) {
-        guarded = disguise((date: unknown) => format(withDate(date)), format);
+        guarded = copyProperties((date: unknown) => format(withDate(date)), format);
         bound.set(format, guarded);
       }
       return guarded;
     }, real),
   );
   replace(prototype, "formatToParts", (real) =>
-    disguise(function (this: unknown, date: unknown) {
+    copyProperties(function (this: unknown, date: unknown) {
       return real.call(this, withDate(date));
     }, real),
   );

@@ -5,7 +5,7 @@
  * entered a context.
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
-import { type AnyFunction, current, disguise, nodeRequire, type Owner, type Replace } from "./kit.ts";
+import { type AnyFunction, current, copyProperties, nodeRequire, type Owner, type Replace } from "./kit.ts";
 
 let isUsed = false;
 /** True once an AsyncLocalStorage store or an async hook has been used in this process, even outside of events. */
@@ -27,7 +27,7 @@ export function bindContext<F extends (...args: never[]) => unknown>(callback: F
 
 export function guardContexts(replace: Replace): void {
   const noting = (real: AnyFunction, isSource = true): AnyFunction =>
-    disguise(function (this: unknown, ...args: unknown[]) {
+    copyProperties(function (this: unknown, ...args: unknown[]) {
       mayHoldAnything ||= isSource;
       if (mayHoldAnything && current() !== null) isUsed = true;
       return real.apply(this, args);

@@ -5,7 +5,7 @@
  */
 import crypto, { type KeyExportOptions, type KeyObject } from "node:crypto";
 import { behavioursOn } from "../../sim/behaviours.ts";
-import { type Replace, simulate, warnOfChance } from "./kit.ts";
+import { type Replace, simulate, warnOfUnseeded } from "./kit.ts";
 
 type Options = KeyExportOptions<"pem" | "der"> & { cipher: string; passphrase: string | Buffer };
 
@@ -28,7 +28,7 @@ export function guardKeyExport(replace: Replace): void {
       crypto.createPrivateKey({ ...options, key } as crypto.PrivateKeyInput);
       return key;
     } catch {
-      warnOfChance(owner, `the export of a key with the cipher ${options.cipher}`);
+      warnOfUnseeded(owner, `the export of a key with the cipher ${options.cipher}`);
       return model;
     }
   });

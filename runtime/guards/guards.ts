@@ -10,14 +10,14 @@
 import { syncBuiltinESMExports } from "node:module";
 import * as v8 from "node:v8";
 import { guardBlobs } from "./blobs.ts";
-import { guardChance } from "./chance.ts";
+import { guardRandomness } from "./randomness.ts";
 import { guardClocks } from "./clocks.ts";
 import { guardContexts } from "./contexts.ts";
 import {
   abandoned,
   type AnyFunction,
   current,
-  disguise,
+  copyProperties,
   makeReplace,
   type Replace,
   setCurrent,
@@ -72,7 +72,7 @@ function install(): () => void {
   guardTimers(replace, guardTimerPromises(replace));
   guardJobs(replace);
   guardPerformance(replace);
-  guardChance(replace);
+  guardRandomness(replace);
   guardContexts(replace);
   guardMachine(replace);
   guardMemory(replace);
@@ -105,7 +105,7 @@ function takeEnvironment(): () => void {
  */
 function guardJobs(replace: Replace): void {
   const caught = (real: AnyFunction): AnyFunction =>
-    disguise(function (this: unknown, ...args: unknown[]) {
+    copyProperties(function (this: unknown, ...args: unknown[]) {
       const owner = current();
       const [callback, ...rest] = args;
       if (owner === null || typeof callback !== "function") return real.apply(this, args);

@@ -60,7 +60,7 @@ export function warn(owner: HostGlobals, untested: string, reason: string): void
 }
 
 /** Warns that a call uses unseeded randomness. Such calls are not forbidden, because earlier releases allowed them. */
-export function warnOfChance(owner: HostGlobals, what: string): void {
+export function warnOfUnseeded(owner: HostGlobals, what: string): void {
   warn(owner, "exact replay", `${what} draws from a generator without a seed`);
 }
 
@@ -138,7 +138,7 @@ export function perHost<T>(make: (owner: HostGlobals) => T): (owner: HostGlobals
 }
 
 /** Copies the properties of the real function, such as name, length and prototype, onto its replacement. */
-export function disguise<T extends object>(replacement: T, real: object): T {
+export function copyProperties<T extends object>(replacement: T, real: object): T {
   for (const key of Reflect.ownKeys(real)) {
     if (Object.getOwnPropertyDescriptor(replacement, key)?.configurable === false) continue;
     Object.defineProperty(replacement, key, Object.getOwnPropertyDescriptor(real, key)!);
@@ -159,12 +159,12 @@ export function forbid(what: string, instead: Advice): (real: AnyFunction) => un
         : Reflect.construct(real, args, new.target === guarded ? real : new.target);
     };
     guarded.prototype = real.prototype as unknown;
-    disguise(guarded, real);
+    copyProperties(guarded, real);
     // Also forbid the methods of a forbidden function, such as process.memoryUsage.rss.
     for (const [key, value] of Object.entries(real))
       if (typeof value === "function")
         Object.defineProperty(guarded, key, {
-          ...Object.getOwnPropertyDescriptor(guarded, key)!, // `disguise` has copied this property
+          ...Object.getOwnPropertyDescriptor(guarded, key)!, // `copyProperties` has copied this property
           value: forbid(`${what}.${key}`, instead)(value as AnyFunction),
         });
     return guarded;
@@ -176,7 +176,7 @@ export function simulate(
   simulated: (owner: HostGlobals, self: unknown, args: unknown[], real: AnyFunction) => unknown,
 ): (real: AnyFunction) => AnyFunction {
   return (real) =>
-    disguise(function (this: unknown, ...args: unknown[]): unknown {
+    copyProperties(function (this: unknown, ...args: unknown[]): unknown {
       return present === null ? real.apply(this, args) : simulated(present, this, args, real);
     }, real);
 }

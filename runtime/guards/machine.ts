@@ -7,7 +7,7 @@ import { monotonicNs, stampMs } from "./clocks.ts";
 import {
   type AnyFunction,
   current,
-  disguise,
+  copyProperties,
   refusalOf,
   nodeRequire,
   type Owner,
@@ -70,7 +70,7 @@ function guardProcessTime(replace: Replace): void {
   );
   replace(process, "hrtime", (real) => {
     const realBigint = (real as unknown as { bigint(): bigint }).bigint;
-    const hrtime = disguise(function (this: unknown, since?: unknown): unknown {
+    const hrtime = copyProperties(function (this: unknown, since?: unknown): unknown {
       const owner = current();
       const isValid = since === undefined || (Array.isArray(since) && since.length === 2);
       if (owner === null || !isValid) return real.call(this, since);
@@ -78,7 +78,7 @@ function guardProcessTime(replace: Replace): void {
       const ns = monotonicNs(owner) - (seconds * SECOND_NS + nanoseconds);
       return [Math.floor(ns / SECOND_NS), ((ns % SECOND_NS) + SECOND_NS) % SECOND_NS];
     }, real);
-    const bigint = disguise((): bigint => {
+    const bigint = copyProperties((): bigint => {
       const owner = current();
       return owner === null ? realBigint() : BigInt(monotonicNs(owner));
     }, realBigint);
@@ -117,7 +117,7 @@ function guardOs(replace: Replace): void {
   // Replaces a function of node:os. Like Node's own, the replacement converts to its result, as in `${os.hostname}`.
   const answer = (name: string, value: (owner: HostGlobals) => unknown): void =>
     replace(os, name, (real) => {
-      const guarded = disguise(function (this: unknown, ...args: unknown[]) {
+      const guarded = copyProperties(function (this: unknown, ...args: unknown[]) {
         const owner = current();
         return owner === null ? real.apply(this, args) : value(owner);
       }, real);

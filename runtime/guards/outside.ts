@@ -6,7 +6,7 @@ import {
   type Advice,
   type AnyFunction,
   current,
-  disguise,
+  copyProperties,
   forbid,
   nodeRequire,
   type Owner,
@@ -76,7 +76,7 @@ function requireQuietly(name: string): Owner {
 function guardLoading(replace: Replace): void {
   const Module = nodeRequire("node:module") as Owner;
   replace(Module, "_load", (real) =>
-    disguise(function (this: unknown, ...args: unknown[]) {
+    copyProperties(function (this: unknown, ...args: unknown[]) {
       return current() === null ? real.apply(this, args) : runAs(null, () => (real as AnyFunction).apply(this, args));
     }, real),
   );

@@ -6,7 +6,7 @@ import { bindContext } from "./contexts.ts";
 import {
   type AnyFunction,
   current,
-  disguise,
+  copyProperties,
   refusalOf,
   nodeRequire,
   type Owner,
@@ -214,7 +214,7 @@ function guardUse(replace: Replace, prototype: Owner, hooks: Owner): void {
       simulate(() => ({ idle: 0, active: 0, utilization: 0 })),
     );
     replace(owner, "timerify", (real) =>
-      disguise(function (this: unknown, ...args: unknown[]) {
+      copyProperties(function (this: unknown, ...args: unknown[]) {
         const host = current();
         if (host !== null && (args[1] as { histogram?: unknown } | undefined)?.histogram !== undefined)
           throw refusalOf(

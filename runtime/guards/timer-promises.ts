@@ -1,6 +1,6 @@
 /** Simulates node:timers/promises with the host's timers. The option `signal` is supported, and `ref` has no effect. */
 import type { HostGlobals } from "../../sim/engine.ts";
-import { type AnyFunction, current, disguise, nodeRequire, type Owner, type Replace, simulate } from "./kit.ts";
+import { type AnyFunction, current, copyProperties, nodeRequire, type Owner, type Replace, simulate } from "./kit.ts";
 import { startImmediate, startInterval, startTimeout } from "./timers.ts";
 
 type Options = { readonly signal?: AbortSignal; readonly ref?: boolean } | undefined;
@@ -137,7 +137,7 @@ export function guardTimerPromises(replace: Replace): { readonly [name: string]:
     simulate((owner, _self, args, real) => immediate(owner, args, real)),
   );
   // A generator starts at its first `next` call, so `interval` itself looks up the current host.
-  replace(promises, "setInterval", (real) => disguise((...args: unknown[]) => interval(args, real), real));
+  replace(promises, "setInterval", (real) => copyProperties((...args: unknown[]) => interval(args, real), real));
   const scheduler = promises["scheduler"] as object;
   const realWait = Object.getPrototypeOf(scheduler) as object;
   replace(

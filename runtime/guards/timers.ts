@@ -8,7 +8,7 @@ import { behavioursOn } from "../../sim/behaviours.ts";
 import type { HostGlobals } from "../../sim/engine.ts";
 import { bindContext } from "./contexts.ts";
 import { ImmediateChain } from "./immediate-chain.ts";
-import { type AnyFunction, current, disguise, nodeRequire, type Owner, perHost, type Replace } from "./kit.ts";
+import { type AnyFunction, current, copyProperties, nodeRequire, type Owner, perHost, type Replace } from "./kit.ts";
 
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
@@ -214,11 +214,11 @@ function promisable(
   const custom = Symbol.for("nodejs.util.promisify.custom");
   const make = promised[real.name];
   if (make !== undefined && custom in real) Object.defineProperty(guarded, custom, { enumerable: true, get: make });
-  return disguise(guarded, real);
+  return copyProperties(guarded, real);
 }
 
 function clearing(real: AnyFunction, Handle: typeof Timeout | typeof Immediate): AnyFunction {
-  return disguise(function (this: unknown, handle: unknown) {
+  return copyProperties(function (this: unknown, handle: unknown) {
     if (handle instanceof Timeout || handle instanceof Immediate) {
       if (handle instanceof Handle) handle.clear();
       return undefined;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { doubtOfSharing, eventHooks } from "../engine/event-hooks.ts";
+import { reportSharedFunctions, eventHooks } from "../engine/event-hooks.ts";
 import { guest } from "./guest.ts";
 import { projects } from "./project.fixture.ts";
 import { simulate } from "./run.fixture.ts";
@@ -40,7 +40,7 @@ test("what a boot adds to built-in objects, or replaces while it loads, stays it
     await control.run(100_000);
     control.restart("n1");
     await control.run(200_000);
-    expect(doubtOfSharing(control.world.properties, true)).toBeUndefined();
+    expect(reportSharedFunctions(control.world.properties, true)).toBeUndefined();
   });
   expect(lines.toSorted()).toEqual(["0", "aaaaaaaa", "aaaaaaaa", "bbbbbbbb", ...Array(4).fill("boot 0")]);
   expect([JSON.soon, [].last, {}.tag, JSON.parse("0"), "".late]).toEqual([
@@ -59,8 +59,8 @@ test("a later replacement is named with its module, and makes a failure unknown"
   });
   const { marks } = await simulate({ n1: guest(entry), n2: guest(entry) }, async (control) => {
     await control.run(100_000);
-    expect(doubtOfSharing(control.world.properties, false)).toBeUndefined();
-    expect(doubtOfSharing(control.world.properties, true).cause).toContain("Math.sign, by /app/patch.js");
+    expect(reportSharedFunctions(control.world.properties, false)).toBeUndefined();
+    expect(reportSharedFunctions(control.world.properties, true).cause).toContain("Math.sign, by /app/patch.js");
   });
   expect(marks).toEqual(["shared state changed: Math.sign, by /app/patch.js"]);
 });

@@ -16,7 +16,7 @@ import { inspect } from "node:util";
 import { eventHooks, type SharedFunction } from "../engine/event-hooks.ts";
 import { separateOwnValues } from "../guards/own-values.ts";
 import { runAs } from "../guards/guards.ts";
-import { disguise, makeReplace } from "../guards/kit.ts";
+import { copyProperties, makeReplace } from "../guards/kit.ts";
 import type { Internal } from "./internals.ts";
 import { changedKeys, OwnProperties, propertiesOf } from "./own-properties.ts";
 
@@ -94,12 +94,12 @@ function wrapDefinitions(properties: OwnProperties): () => void {
   const { replace, undo } = makeReplace();
   for (const owner of [Object, Reflect])
     replace(owner, "defineProperty", (real) =>
-      disguise((object: object, key: PropertyKey, descriptor: PropertyDescriptor) => {
+      copyProperties((object: object, key: PropertyKey, descriptor: PropertyDescriptor) => {
         return real(object, key, properties.beforeDefinition(object, key, descriptor));
       }, real),
     );
   replace(Object, "defineProperties", (real) =>
-    disguise((object: object, descriptors: Internal) => {
+    copyProperties((object: object, descriptors: Internal) => {
       if (!properties.has(object)) return real(object, descriptors);
       for (const key of Reflect.ownKeys({ ...descriptors }))
         Object.defineProperty(object, key, descriptors[key as string]);

@@ -92,7 +92,7 @@ it("reports a source that does not compile by its name", () => {
 it("keeps only the files of the bundle from the later hooks", () => {
   const bundle = `${pathToFileURL(folder)}/inner/`;
   const next = () => ({ url: "next", source: "next" });
-  initialize({ faces: {}, bundle });
+  initialize({ entryPointUrls: {}, bundle });
   const { url } = resolve("./fail.ts", { parentURL: `${bundle}main.js` }, next);
   expect(load(url, {}, next).source).toContain("function fail");
   expect(resolve("zod", { parentURL: url }, next)).toEqual(next());

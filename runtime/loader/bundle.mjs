@@ -8,7 +8,7 @@ import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import * as esbuild from "esbuild";
 import { overlaidText } from "./overlay.mjs";
-import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
+import { optimizeSpreads, SUPPORTED } from "./spreads.mjs";
 
 /**
  * The dependencies that are included in the bundle. Every command loads them, but needs only part of their 150 files.
@@ -60,7 +60,7 @@ export async function bundle({ root, entries, outdir, isShipped }) {
   });
   await esbuild.stop();
   const scripts = Object.keys(metafile.outputs).filter((name) => name.endsWith(".js"));
-  if (!isShipped) for (const name of scripts) quickenSpreads(path.join(realRoot, name));
+  if (!isShipped) for (const name of scripts) optimizeSpreads(path.join(realRoot, name));
   return Object.keys(metafile.inputs).filter((name) => !name.startsWith("width:"));
 }
 

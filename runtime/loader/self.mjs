@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { noteRead } from "./read-files.mjs";
 
-let faces = {};
+let entryPointUrls = {};
 /** The URL of the folder with Seedbed's bundle, or null. The bundle's hundreds of imports bypass tsx, which is slow. */
 let bundle = null;
 let skipsTests = false;
@@ -23,14 +23,15 @@ const TSX_COMMON = /(\?|%3F)tsx-commonjs.*$/s;
 const LOAD_QUERY = /\?load=\d+/;
 
 export function initialize(given) {
-  ({ faces, bundle, skipsTests } = given);
+  ({ entryPointUrls, bundle, skipsTests } = given);
 }
 
 export function resolve(specifier, context, nextResolve) {
   if (specifier.startsWith("./") && isBundled(context.parentURL))
     return { url: new URL(specifier, context.parentURL).href, format: "module", shortCircuit: true };
   if (skipsTests && specifier === "seedbed/vitest") return inertModule("simulate");
-  if (Object.hasOwn(faces, specifier)) return { url: faces[specifier], format: "module", shortCircuit: true };
+  if (Object.hasOwn(entryPointUrls, specifier))
+    return { url: entryPointUrls[specifier], format: "module", shortCircuit: true };
   const [query = ""] = LOAD_QUERY.exec(specifier) ?? LOAD_QUERY.exec(context.parentURL ?? "") ?? [];
   const found = nextResolve(specifier.replace(LOAD_QUERY, ""), context);
   const ofUser = (it) => inLoad(asModule(it), query, context.parentURL);

@@ -1,2 +1,2 @@
 export const SUPPORTED: { readonly "object-rest-spread": false };
-export function quickenSpreads(file: string): void;
+export function optimizeSpreads(file: string): void;

@@ -14,14 +14,14 @@ export const SUPPORTED = { "object-rest-spread": false };
  * Rewrites the spread helpers in a file from esbuild to use Object.assign. Line numbers stay the same, so source maps
  * remain valid.
  */
-export function quickenSpreads(file) {
+export function optimizeSpreads(file) {
   const text = fs.readFileSync(file, "utf8");
-  const quick = text
+  const optimized = text
     // Keep the slow path for objects with an own key "__proto__", with which Object.assign would set the prototype.
     .replace(
       /^(var __spreadValues = \((\w+), (\w+)\) => \{)$/m,
       '$1 if ($3 == null || !__hasOwnProp.call($3, "__proto__")) return Object.assign($2, $3);',
     )
     .replace(/^(var __spreadProps = ).*$/m, "$1Object.assign;");
-  if (quick !== text) fs.writeFileSync(file, quick);
+  if (optimized !== text) fs.writeFileSync(file, optimized);
 }

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { transform } from "esbuild";
 import { expect, it } from "vitest";
 import { SOURCE_FOLDERS } from "../sources/layers.ts";
-import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
+import { optimizeSpreads, SUPPORTED } from "./spreads.mjs";
 
 const SOURCE = `
 const at = { host: "n1", b: 0 };
@@ -25,7 +25,7 @@ it("makes the objects that the language makes, and in one call", async () => {
     const quick = path.join(folder, "quick.mjs");
     fs.writeFileSync(plain, SOURCE);
     fs.writeFileSync(quick, await lowered(SOURCE));
-    quickenSpreads(quick);
+    optimizeSpreads(quick);
     expect(fs.readFileSync(quick, "utf8").match(/Object\.assign/g)).toHaveLength(2);
     const load = async (file: string): Promise<unknown> => {
       const { objects } = (await import(pathToFileURL(file).href)) as { readonly objects: readonly object[] };

@@ -7,7 +7,7 @@ import { runAs } from "../guards/guards.ts";
  * - "time": virtual time has advanced.
  * - "warm": the programs are loaded and their timing is learned, so the run's own time limit starts.
  */
-export type Sign = "progress" | "time" | "warm";
+export type ProgressSignal = "progress" | "time" | "warm";
 
 export type RunSettings = { readonly [name: string]: number | boolean | string };
 
@@ -23,11 +23,11 @@ export const longEvents = { abandonedMs: 0, longestMs: 0, areWatched: (): boolea
  */
 export const progress = { openCalls: (): string => "" };
 
-let listener: ((sign: Sign) => void) | null = null;
+let listener: ((signal: ProgressSignal) => void) | null = null;
 let settingsListener: ((seed: string, settings: RunSettings) => void) | null = null;
 let notedUs = 0;
 
-export function onSign(given: (sign: Sign) => void): void {
+export function onProgressSignal(given: (signal: ProgressSignal) => void): void {
   listener = given;
 }
 
@@ -41,18 +41,18 @@ export function noteSettings(seed: string, settings: RunSettings): void {
 }
 
 export function noteProgress(): void {
-  give("progress");
+  emit("progress");
 }
 
 export function noteWarm(): void {
-  give("warm");
+  emit("warm");
 }
 
 export function noteTime(nowUs: number): void {
-  if (nowUs > notedUs) give("time");
+  if (nowUs > notedUs) emit("time");
   notedUs = nowUs;
 }
 
-function give(sign: Sign): void {
-  if (listener !== null) runAs(null, () => listener?.(sign));
+function emit(signal: ProgressSignal): void {
+  if (listener !== null) runAs(null, () => listener?.(signal));
 }

@@ -7,7 +7,7 @@ import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
-import { keepLastWords } from "./last-words.ts";
+import { captureStderr } from "./exit-cause.ts";
 import { WATCHDOG_DESCRIPTOR, WATCHDOG_VARIABLE } from "./watchdog.ts";
 
 export type SpawnOptions = {
@@ -67,7 +67,7 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
     detached: process.platform !== "win32",
   });
   (child.stdio?.[WATCHDOG_DESCRIPTOR] as Socket | undefined)?.on("error", () => {}).unref();
-  keepLastWords(child);
+  captureStderr(child);
   return child;
 }
 

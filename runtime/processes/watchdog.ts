@@ -9,7 +9,7 @@ import type { Socket } from "node:net";
 export const WATCHDOG_VARIABLE = "SEEDBED_WATCHDOG";
 export const WATCHDOG_DESCRIPTOR = 4;
 
-const ANSWER_MS_MAX = 2_000;
+const REPLY_MS_MAX = 2_000;
 
 /**
  * A watchdog's report on its runner. `host` is the simulated host whose event is running, or null between events.
@@ -22,10 +22,10 @@ type RunnerState = {
   readonly openCalls: string | undefined;
 };
 
-export async function askRunner(runner: ChildProcess): Promise<RunnerState> {
+export async function queryRunner(runner: ChildProcess): Promise<RunnerState> {
   const pipe = runner.stdio[WATCHDOG_DESCRIPTOR] as Socket;
   const text = await new Promise<string>((resolve) => {
-    setTimeout(resolve, ANSWER_MS_MAX, "").unref();
+    setTimeout(resolve, REPLY_MS_MAX, "").unref();
     pipe.once("data", (line) => resolve(String(line))).write("?");
   });
   const [, ms, watched, host, openCalls] = /(\d+) (\w+) (.*)\t(.*)\n$/.exec(text) ?? [];

@@ -18,7 +18,7 @@ import { type Binding, bindTcp, bindUdp, PORT_MAX, portError } from "./bind.ts";
 import { abandon, plainBytes, RealConnection, toNetError } from "./connections.ts";
 import { codeOf } from "./errors.ts";
 import { REFUSAL } from "./keyed/packets.ts";
-import { keyWarnings, signOfKey, type WarnAbout } from "./keyed/warnings.ts";
+import { keyWarnings, detectKeyMismatch, type WarnAbout } from "./keyed/warnings.ts";
 import { type Life, never } from "./life.ts";
 import type { Names, Place } from "./names.ts";
 
@@ -104,7 +104,7 @@ export class RealNet implements Net {
       try {
         message = codec.decode(plainBytes(bytes));
       } catch {
-        const sign = signOfKey(bytes);
+        const sign = detectKeyMismatch(bytes);
         if (sign !== null) this.warnAbout({ host: from.address, port: from.port }, sign);
         if (sign === "hasKey" && bytes.length >= REFUSAL.length && isPort(from.port))
           socket.send(REFUSAL, from.port, from.address);
@@ -214,7 +214,7 @@ export class RealNet implements Net {
     life.call(() => real.attach(handlers(connection)));
     if (socket.listenerCount("data") === 0) socket.destroy();
     socket.once("data", (bytes: Buffer) => {
-      const sign = signOfKey(bytes);
+      const sign = detectKeyMismatch(bytes);
       if (sign === "refused" || (sign === "hasKey" && hasKey !== true)) this.warnAbout(remote, sign);
     });
     return connection;

@@ -17,7 +17,7 @@ export function withLineFeeds(text: string): string {
  * Records that `verbatim` is the byte-exact form of the normalised `hash`, so that `isSameHash` accepts both. Returns
  * `hash`.
  */
-export function standingFor(hash: string, verbatim: string): string {
+export function withVerbatimHash(hash: string, verbatim: string): string {
   if (hash !== verbatim) verbatimHashes.set(hash, verbatim);
   return hash;
 }

@@ -9,7 +9,7 @@ import * as path from "node:path";
 import { importsOf } from "../user-code/imports.ts";
 import { LAYERS, type Layer, runLayerOf } from "./layers.ts";
 import { toolRoot } from "./version.ts";
-import { isSameHash, standingFor, withLineFeeds } from "./line-endings.ts";
+import { isSameHash, withVerbatimHash, withLineFeeds } from "./line-endings.ts";
 
 export type Sources = { readonly [layerOrFile: string]: string };
 
@@ -89,7 +89,7 @@ function hashFiles(files: readonly string[], base: string): string {
 export function hashCode(bytes: Buffer): string {
   const sha256 = (text: string): string => createHash("sha256").update(text, "latin1").digest("hex");
   const text = bytes.toString("latin1");
-  return text.includes("\r\n") ? standingFor(sha256(withLineFeeds(text)), sha256(text)) : sha256(text);
+  return text.includes("\r\n") ? withVerbatimHash(sha256(withLineFeeds(text)), sha256(text)) : sha256(text);
 }
 
 /** Returns the sorted names of the layers and files whose hashes differ between `then` and `now`. */

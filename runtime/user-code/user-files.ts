@@ -99,21 +99,21 @@ async function registerRealReads(): Promise<void> {
 }
 
 async function registerSelf(): Promise<void> {
-  const faces = entryUrls();
-  const given = { faces, bundle: bundleUrl, skipsTests: testFile() === undefined };
+  const entryPointUrls = entryUrls();
+  const given = { entryPointUrls, bundle: bundleUrl, skipsTests: testFile() === undefined };
   await registerHooks(new URL("../loader/self.mjs", import.meta.url), given);
-  if (isBuilt()) redirectRequire(faces);
+  if (isBuilt()) redirectRequire(entryPointUrls);
 }
 
 /**
  * Makes `require("seedbed")` resolve to the running bundle. `require` bypasses hooks in the loader's thread, and would
  * load a second, unbundled copy of Seedbed.
  */
-function redirectRequire(faces: Record<string, string>): void {
+function redirectRequire(entryPointUrls: Record<string, string>): void {
   const loader = Module as unknown as { _resolveFilename(request: string, ...rest: unknown[]): string };
   const resolve = loader._resolveFilename.bind(loader);
   loader._resolveFilename = (request, ...rest) => {
-    if (Object.hasOwn(faces, request)) return fileURLToPath(faces[request]!);
+    if (Object.hasOwn(entryPointUrls, request)) return fileURLToPath(entryPointUrls[request]!);
     const importer = (rest[0] as NodeJS.Module | undefined)?.filename;
     if (importer) noteLookup(request, importer, true);
     const file = resolve(request, ...rest);

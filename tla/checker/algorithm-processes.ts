@@ -6,7 +6,7 @@ import type { LoadedAlgorithm } from "../pluscal/read.ts";
 import { showValue } from "../values/print.ts";
 import type { Value } from "../values/types.ts";
 import { attempt } from "./algorithm-steps.ts";
-import { inState, NOWHERE } from "./checks.ts";
+import { inState, NO_STATE } from "./checks.ts";
 
 /**
  * Messages about PlusCal processes that never start. An empty set of identifiers is only a warning, because a
@@ -30,7 +30,7 @@ function inspect(model: Model, { status, origins }: LoadedAlgorithm, scope: Scop
   const owners = new Map<Value, string>();
   for (const [name, ids] of processes) {
     const all = attempt(() =>
-      elementsOf(model.machine, inState(model, NOWHERE, formulaAt(model, name, ids, scope).evaluate)),
+      elementsOf(model.machine, inState(model, NO_STATE, formulaAt(model, name, ids, scope).evaluate)),
     );
     if (typeof all === "string") continue;
     const subject = `process ${name} of module ${status.module}`;

@@ -8,7 +8,7 @@ import { describeError, type Span, type TlaError } from "../errors.ts";
 import type { Surroundings } from "../eval/machine.ts";
 import { createModel, type Model, type ModelSource } from "../eval/model.ts";
 import { idleProcesses } from "./algorithm-processes.ts";
-import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, NOWHERE } from "./checks.ts";
+import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, NO_STATE } from "./checks.ts";
 import { type Counterexample, counterexampleOf, counterexampleOfLasso } from "./counterexample.ts";
 import {
   asTlaError,
@@ -225,7 +225,7 @@ function postconditions(exploration: Exploration, found: FoundViolation[], notCh
   for (const predicate of checks.postconditions) {
     try {
       // A postcondition is evaluated without a state, so the variables have no values.
-      if (inState(exploration.model, NOWHERE, () => predicate.holds())) continue;
+      if (inState(exploration.model, NO_STATE, () => predicate.holds())) continue;
       found.push({
         kind: "postcondition",
         name: predicate.name,

@@ -143,17 +143,17 @@ export function inStep<T>(
   model: Model,
   from: readonly (Value | undefined)[],
   to: readonly (Value | undefined)[],
-  look: () => T,
+  evaluate: () => T,
 ): T {
   const m = model.machine;
   const { current, next, target, epoch, nextEpoch } = m;
   m.current = from as Value[];
   m.next = to as Value[];
-  m.target = NOWHERE;
+  m.target = NO_STATE;
   m.epoch = ++m.epochCount;
   m.nextEpoch = ++m.epochCount;
   try {
-    return look();
+    return evaluate();
   } finally {
     m.epoch = epoch;
     m.nextEpoch = nextEpoch;
@@ -176,16 +176,16 @@ export function failedAssumption(model: Model): Predicate | undefined {
  * Runs a callback with `state` as the machine's current state and no next state. State-level values may be cached
  * during the call.
  */
-export function inState<T>(model: Model, state: readonly (Value | undefined)[], look: () => T): T {
+export function inState<T>(model: Model, state: readonly (Value | undefined)[], evaluate: () => T): T {
   const m = model.machine;
   const { current, next, target, epoch, nextEpoch } = m;
   m.current = state as Value[];
-  m.next = NOWHERE;
-  m.target = NOWHERE;
+  m.next = NO_STATE;
+  m.target = NO_STATE;
   m.epoch = ++m.epochCount;
   m.nextEpoch = 0;
   try {
-    return look();
+    return evaluate();
   } finally {
     m.epoch = epoch;
     m.nextEpoch = nextEpoch;
@@ -196,4 +196,4 @@ export function inState<T>(model: Model, state: readonly (Value | undefined)[], 
 }
 
 /** An empty placeholder for a missing state, such as the next state while a state predicate is evaluated. */
-export const NOWHERE: Value[] = [];
+export const NO_STATE: Value[] = [];

@@ -10,7 +10,7 @@ import { failAt, isStackOverflow, RECURSES_TOO_DEEP, TlaError } from "../errors.
 import { undo } from "../eval/machine.ts";
 import type { Model, Predicate } from "../eval/model.ts";
 import type { Value } from "../values/types.ts";
-import { type Checks, inState, NOWHERE } from "./checks.ts";
+import { type Checks, inState, NO_STATE } from "./checks.ts";
 import { addState, createStore, findState, pathTo, readState, type Store } from "./store.ts";
 import { createSymmetry } from "./symmetry.ts";
 
@@ -153,12 +153,12 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
   const width = model.variables.length;
   const codes = new Int32Array(width);
   const from = new Int32Array(width);
-  const keyOf = createKey(exploration, codes, (look) => judged(m.target, look));
+  const keyOf = createKey(exploration, codes, (evaluate) => inNewState(m.target, evaluate));
   const { distinctMax = Number.POSITIVE_INFINITY, generatedMax = Number.POSITIVE_INFINITY } = options.budget;
   let lookAt = CHECK_EVERY;
   /** Index of the stored state whose successors are being generated, or -1. `source` holds its values. */
   let expanded = -1;
-  let source: readonly (Value | undefined)[] = NOWHERE;
+  let source: readonly (Value | undefined)[] = NO_STATE;
   m.trace = () => {
     const path = pathTo(store, expanded).map((codes) => Array.from(codes, (code) => u.decode(code)));
     return m.current === source && expanded >= 0 ? path : [...path, m.current];
@@ -174,7 +174,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
    * True while the complete state in `codes` is being checked. An evaluation error then belongs to that state, not to
    * the step that generates it.
    */
-  let isJudging = false;
+  let isChecking = false;
 
   const violate = (kind: ViolationKind, name: string, at: number): void => {
     const last = { codes: codes.slice(), label: m.label };
@@ -185,7 +185,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
    * Stores the generated state in `codes` if the constraints allow it, and checks its invariants if it is new. `parent`
    * is -1 for an initial state. Returns the state's index, or -1 if it is not stored.
    */
-  const meet = (parent: number, isAllowed: boolean): number => {
+  const addAndCheck = (parent: number, isAllowed: boolean): number => {
     let index = -1;
     if (isAllowed) {
       const key = keyOf();
@@ -195,7 +195,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
       count(exploration.fresh, m.label);
     }
     const state = m.target;
-    judged(state, () => {
+    inNewState(state, () => {
       for (const list of [checks.invariants, checks.impliedAlways]) {
         for (let i = 0; i < list.length; i++) if (!list[i]!.holds()) return violate("invariant", list[i]!.name, parent);
       }
@@ -206,7 +206,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
     m.label = -1;
     m.current = new Array<Value | undefined>(width);
     m.target = m.current;
-    m.next = NOWHERE;
+    m.next = NO_STATE;
     m.level = 0;
     expanded = -1;
     guard(-1, () =>
@@ -214,12 +214,12 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
         encodeTarget("the initial predicate");
         exploration.total++;
         exploration.initialCount++;
-        isJudging = true;
-        meet(-1, inConstraints(m.current));
-        const broken = judged(m.current, () => checks.impliedInitial.find((predicate) => !predicate.holds()));
+        isChecking = true;
+        addAndCheck(-1, inConstraints(m.current));
+        const broken = inNewState(m.current, () => checks.impliedInitial.find((predicate) => !predicate.holds()));
         if (broken !== undefined) violate("initial", broken.name, -1);
-        isJudging = false;
-        return isDone || isSpent();
+        isChecking = false;
+        return isDone || isOverBudget();
       }),
     );
     undo(m, 0);
@@ -240,14 +240,14 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
         encodeTarget("the next-state relation");
         exploration.total++;
         count(exploration.taken, m.label);
-        isJudging = true;
+        isChecking = true;
         const isAllowed = inConstraints(m.next) && holdsAll(checks.actionConstraints);
-        const successor = meet(index, isAllowed);
-        if (checks.impliedSteps.length > 0) judgeStep(index);
+        const successor = addAndCheck(index, isAllowed);
+        if (checks.impliedSteps.length > 0) checkStep(index);
         if (edges !== undefined && successor >= 0) addEdge(edges, index, successor);
-        isJudging = false;
+        isChecking = false;
         if (successor >= 0) onSuccessor?.(successor);
-        return isDone || isSpent();
+        return isDone || isOverBudget();
       }),
     );
     undo(m, 0);
@@ -262,9 +262,9 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
     }
     return made;
   };
-  const judgeStep = (index: number): void => {
+  const checkStep = (index: number): void => {
     const { target } = m;
-    m.target = NOWHERE;
+    m.target = NO_STATE;
     m.nextEpoch = ++m.epochCount;
     try {
       for (let i = 0; i < checks.impliedSteps.length && !isDone; i++) {
@@ -277,13 +277,13 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
     }
   };
   const inConstraints = (state: readonly (Value | undefined)[]): boolean => {
-    return checks.constraints.length === 0 || judged(state, () => holdsAll(checks.constraints));
+    return checks.constraints.length === 0 || inNewState(state, () => holdsAll(checks.constraints));
   };
   /** Runs a callback in a newly generated state, whose TLCGet("level") is one more than that of its predecessor. */
-  function judged<T>(state: readonly (Value | undefined)[], look: () => T): T {
+  function inNewState<T>(state: readonly (Value | undefined)[], evaluate: () => T): T {
     m.level++;
     try {
-      return inState(model, state, look);
+      return inState(model, state, evaluate);
     } finally {
       m.level--;
     }
@@ -299,7 +299,7 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
   /** Runs a step of the search, and records an evaluation error as a violation at the stored state `index`. */
   const guard = (index: number, run: () => unknown): void => {
     try {
-      if (options.continueAfterViolation) m.onAssertion = (error) => wentWrong(error, index);
+      if (options.continueAfterViolation) m.onAssertion = (error) => recordError(error, index);
       run();
     } catch (error) {
       isDone = true;
@@ -307,21 +307,21 @@ export function createVisitor(exploration: Exploration, options: ExploreOptions)
         exploration.stopped = `stopped: out of memory (${error.message})`;
         return;
       }
-      wentWrong(asTlaError(error), index);
+      recordError(asTlaError(error), index);
     }
   };
-  const wentWrong = (error: TlaError, index: number): void => {
-    const last = isJudging ? { codes: codes.slice(), label: m.label } : undefined;
+  const recordError = (error: TlaError, index: number): void => {
+    const last = isChecking ? { codes: codes.slice(), label: m.label } : undefined;
     record(exploration, { kind: "evaluation", name: error.message, error, count: 1, at: index, last });
   };
-  const isSpent = (): boolean => {
+  const isOverBudget = (): boolean => {
     if (m.isExitRequested) {
       exploration.stopped = EXIT_REQUESTED;
       isDone = true;
     }
     if (exploration.total < lookAt && exploration.total < generatedMax && store.count < distinctMax) return false;
     lookAt = exploration.total + CHECK_EVERY;
-    exploration.stopped = spent(exploration, options.budget);
+    exploration.stopped = budgetStopReason(exploration, options.budget);
     if (exploration.stopped !== undefined) isDone = true;
     return isDone;
   };
@@ -346,7 +346,7 @@ function count(counters: number[], label: number): void {
 function createKey(
   exploration: Exploration,
   codes: Int32Array,
-  judged: (look: () => Value) => Value,
+  inNewState: (evaluate: () => Value) => Value,
 ): () => Int32Array {
   const { model, checks } = exploration;
   const m = model.machine;
@@ -354,7 +354,7 @@ function createKey(
   if (view !== undefined) {
     const key = new Int32Array(1);
     return () => {
-      key[0] = m.u.encode(m.u.normalise(judged(view.evaluate)));
+      key[0] = m.u.encode(m.u.normalise(inNewState(view.evaluate)));
       return key;
     };
   }
@@ -388,7 +388,7 @@ export function asTlaError(error: unknown): TlaError {
 
 const BYTES_PER_VALUE = 160;
 
-function spent(exploration: Exploration, budget: Budget): string | undefined {
+function budgetStopReason(exploration: Exploration, budget: Budget): string | undefined {
   const { store, total } = exploration;
   if (budget.distinctMax !== undefined && store.count >= budget.distinctMax)
     return `stopped at ${store.count} distinct states`;

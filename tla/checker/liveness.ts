@@ -10,7 +10,7 @@
 import { mentionsImpure } from "../eval/levels.ts";
 import type { Model } from "../eval/model.ts";
 import type { Value } from "../values/types.ts";
-import { NOWHERE } from "./checks.ts";
+import { NO_STATE } from "./checks.ts";
 import type { Exploration } from "./explore.ts";
 import { eachComponent, type Graph, pathToEdge } from "./graph.ts";
 import { readState, type Store } from "./store.ts";
@@ -46,8 +46,8 @@ export function checkLiveness(exploration: Exploration): Lasso | undefined {
     for (const part of property.parts) {
       const negated = translate(translator, part.node, part.site, true);
       const formula: Temporal = { kind: "and", items: [...given, negated] };
-      const judge = createJudge(model, exploration.store, steps, translator.atoms);
-      const found = findLasso(exploration, steps, judge, buildAutomaton(formula), fairness);
+      const evaluator = createAtomEvaluator(model, exploration.store, steps, translator.atoms);
+      const found = findLasso(exploration, steps, evaluator, buildAutomaton(formula), fairness);
       if (found !== undefined) return { property: property.name, ...found };
     }
   }
@@ -92,14 +92,14 @@ function createSteps(exploration: Exploration): Graph {
 }
 
 /** Evaluates atomic formulas on states and on edges of the state graph, and caches the results. */
-type Judge = {
+type AtomEvaluator = {
   readonly onState: (atom: number, state: number) => boolean;
   readonly onStep: (atom: number, state: number, edge: number) => boolean;
 };
 
-function createJudge(model: Model, store: Store, steps: Graph, atoms: readonly Atom[]): Judge {
+function createAtomEvaluator(model: Model, store: Store, steps: Graph, atoms: readonly Atom[]): AtomEvaluator {
   const m = model.machine;
-  const answers = atoms.map((): Int8Array | undefined => undefined);
+  const results = atoms.map((): Int8Array | undefined => undefined);
   const codes = new Int32Array(store.width);
   const decoded: { index: number; values: Value[] }[] = [
     { index: -1, values: [] },
@@ -113,19 +113,19 @@ function createJudge(model: Model, store: Store, steps: Graph, atoms: readonly A
     decoded[side] = { index, values };
     return values;
   };
-  const ask = (atom: number, at: number, size: number, from: number, to: number): boolean => {
-    const known = (answers[atom] ??= new Int8Array(size));
+  const evaluate = (atom: number, at: number, size: number, from: number, to: number): boolean => {
+    const known = (results[atom] ??= new Int8Array(size));
     if (known[at] !== 0) return known[at] === 1;
     m.current = decode(from, 0);
-    m.next = to < 0 ? NOWHERE : decode(to, 1);
-    m.target = NOWHERE;
+    m.next = to < 0 ? NO_STATE : decode(to, 1);
+    m.target = NO_STATE;
     const holds = atoms[atom]!.holds();
     known[at] = holds ? 1 : -1;
     return holds;
   };
-  const onState = (atom: number, state: number): boolean => ask(atom, state, store.count, state, -1);
+  const onState = (atom: number, state: number): boolean => evaluate(atom, state, store.count, state, -1);
   const onStep = (atom: number, state: number, edge: number): boolean => {
-    return atoms[atom]!.isAction ? ask(atom, edge, steps.to.length, state, steps.to[edge]!) : onState(atom, state);
+    return atoms[atom]!.isAction ? evaluate(atom, edge, steps.to.length, state, steps.to[edge]!) : onState(atom, state);
   };
   return { onState, onStep };
 }
@@ -147,17 +147,22 @@ type Product = {
 function findLasso(
   exploration: Exploration,
   steps: Graph,
-  judge: Judge,
+  evaluator: AtomEvaluator,
   automaton: Automaton,
   fairness: readonly Fairness[],
 ): { states: number[]; loopsTo: number } | undefined {
-  const product = createProduct(exploration, steps, judge, automaton);
+  const product = createProduct(exploration, steps, evaluator, automaton);
   const all = product.states.map((_state, node) => node);
-  const component = findFair(product, judge, automaton, fairness, all);
-  return component === undefined ? undefined : layOut(product, judge, automaton, fairness, component);
+  const component = findFair(product, evaluator, automaton, fairness, all);
+  return component === undefined ? undefined : layOut(product, evaluator, automaton, fairness, component);
 }
 
-function createProduct(exploration: Exploration, steps: Graph, judge: Judge, automaton: Automaton): Product {
+function createProduct(
+  exploration: Exploration,
+  steps: Graph,
+  evaluator: AtomEvaluator,
+  automaton: Automaton,
+): Product {
   const width = automaton.transitions.length;
   const ids = new Map<number, number>();
   const states: number[] = [];
@@ -184,7 +189,7 @@ function createProduct(exploration: Exploration, steps: Graph, judge: Judge, aut
     const state = states[node]!;
     for (const transition of automaton.transitions[modes[node]!]!) {
       for (let edge = steps.starts[state]!; edge < steps.starts[state + 1]!; edge++) {
-        if (!transition.literals.every((literal) => judge.onStep(literal.atom, state, edge) !== literal.isNegated))
+        if (!transition.literals.every((literal) => evaluator.onStep(literal.atom, state, edge) !== literal.isNegated))
           continue;
         to.push(visit(steps.to[edge]!, transition.to, node));
         by.push(edge);
@@ -205,7 +210,7 @@ function createProduct(exploration: Exploration, steps: Graph, judge: Judge, aut
 /** Returns the nodes of a strongly connected component that has a fair, accepting cycle, or undefined. */
 function findFair(
   product: Product,
-  judge: Judge,
+  evaluator: AtomEvaluator,
   automaton: Automaton,
   fairness: readonly Fairness[],
   nodes: readonly number[],
@@ -223,11 +228,11 @@ function findFair(
   for (const component of candidates) {
     const inside = new Set(component);
     if (!isAccepting(product, automaton, component, inside)) continue;
-    const verdict = judgeFairness(product, judge, fairness, component, inside);
+    const verdict = checkFairness(product, evaluator, fairness, component, inside);
     if (verdict === "fair") return component;
     if (verdict === "unfair") continue;
-    const rest = component.filter((node) => !judge.onState(verdict.enabled, product.states[node]!));
-    const found = rest.length === 0 ? undefined : findFair(product, judge, automaton, fairness, rest);
+    const rest = component.filter((node) => !evaluator.onState(verdict.enabled, product.states[node]!));
+    const found = rest.length === 0 ? undefined : findFair(product, evaluator, automaton, fairness, rest);
     if (found !== undefined) return found;
   }
   return undefined;
@@ -260,21 +265,21 @@ function isAccepting(
   return true;
 }
 
-function judgeFairness(
+function checkFairness(
   product: Product,
-  judge: Judge,
+  evaluator: AtomEvaluator,
   fairness: readonly Fairness[],
   component: readonly number[],
   inside: ReadonlySet<number>,
 ): "fair" | "unfair" | Fairness {
   let broken: Fairness | undefined;
   for (const condition of fairness) {
-    const enabled = (node: number): boolean => judge.onState(condition.enabled, product.states[node]!);
-    const isExcused = condition.isStrong ? !component.some(enabled) : !component.every(enabled);
+    const enabled = (node: number): boolean => evaluator.onState(condition.enabled, product.states[node]!);
+    const isVacuous = condition.isStrong ? !component.some(enabled) : !component.every(enabled);
     if (
-      isExcused ||
+      isVacuous ||
       someEdge(product, component, inside, (edge, node) =>
-        judge.onStep(condition.taken, product.states[node]!, product.steps[edge]!),
+        evaluator.onStep(condition.taken, product.states[node]!, product.steps[edge]!),
       )
     )
       continue;
@@ -290,7 +295,7 @@ function judgeFairness(
  */
 function layOut(
   product: Product,
-  judge: Judge,
+  evaluator: AtomEvaluator,
   automaton: Automaton,
   fairness: readonly Fairness[],
   component: readonly number[],
@@ -311,8 +316,8 @@ function layOut(
   for (let bit = 0; bit < automaton.eventualities; bit++) go((edge) => (product.postponed[edge]! & (1 << bit)) === 0);
   for (const { enabled, taken, isStrong } of fairness) {
     const takes = (edge: number, node: number): boolean =>
-      judge.onStep(taken, product.states[node]!, product.steps[edge]!);
-    const isFree = (node: number): boolean => !judge.onState(enabled, product.states[node]!);
+      evaluator.onStep(taken, product.states[node]!, product.steps[edge]!);
+    const isFree = (node: number): boolean => !evaluator.onState(enabled, product.states[node]!);
     if (someEdge(product, component, inside, takes)) go(takes);
     else if (!isStrong) go((edge) => isFree(product.graph.to[edge]!));
   }

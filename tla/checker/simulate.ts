@@ -116,7 +116,7 @@ function walkOnce(model: Model, checks: Checks, walk: TraceState[], depthMax: nu
     while (at !== undefined) {
       walk.push({ action: walk.length === 0 ? undefined : model.labels[at.label], values: at.values });
       m.level = walk.length;
-      const problem = judge(model, checks, walk);
+      const problem = checkLastStep(model, checks, walk);
       if (problem !== undefined || walk.length >= depthMax) return problem;
       const from = at.values;
       m.level = walk.length;
@@ -137,7 +137,7 @@ function walkOnce(model: Model, checks: Checks, walk: TraceState[], depthMax: nu
   }
 }
 
-function judge(model: Model, checks: Checks, walk: readonly TraceState[]): Problem | undefined {
+function checkLastStep(model: Model, checks: Checks, walk: readonly TraceState[]): Problem | undefined {
   const { values } = walk[walk.length - 1]!;
   const always = [...checks.invariants, ...checks.impliedAlways, ...(walk.length === 1 ? checks.impliedInitial : [])];
   const broken = inState(model, values, () => always.find((predicate) => !predicate.holds()));

@@ -188,11 +188,11 @@ export function buildAutomaton(formula: Temporal): Automaton {
   for (let at = 0; at < states.length; at++) {
     const found = new Map<string, Transition>();
     for (const cover of covers(states[at]!, formulas, idOf, bits)) {
-      const owed = [...cover.owed].sort((a, b) => a - b);
-      const key = owed.join(",");
+      const remaining = [...cover.remaining].sort((a, b) => a - b);
+      const key = remaining.join(",");
       let to = stateIds.get(key);
       if (to === undefined) {
-        to = states.push(owed) - 1;
+        to = states.push(remaining) - 1;
         stateIds.set(key, to);
       }
       const literals = [...cover.literals]
@@ -214,7 +214,7 @@ export function buildAutomaton(formula: Temporal): Automaton {
 
 type Cover = {
   readonly literals: ReadonlyMap<number, boolean>;
-  readonly owed: ReadonlySet<number>;
+  readonly remaining: ReadonlySet<number>;
   readonly postponed: number;
 };
 
@@ -241,9 +241,9 @@ function covers(
     }
     const known = new Set([...seen, first]);
     const part = formulas[first]!;
-    const owe = (extra: number): Cover => ({
+    const carryOver = (extra: number): Cover => ({
       ...cover,
-      owed: new Set([...cover.owed, first]),
+      remaining: new Set([...cover.remaining, first]),
       postponed: cover.postponed | extra,
     });
     switch (part.kind) {
@@ -265,16 +265,16 @@ function covers(
         for (const item of part.items) expand([idOf(item), ...rest], known, cover);
         break;
       case "always":
-        expand([idOf(part.body), ...rest], known, owe(0));
+        expand([idOf(part.body), ...rest], known, carryOver(0));
         break;
       default: {
         const bit = bits.get(first) ?? bits.size;
         bits.set(first, bit);
         expand([idOf(part.body), ...rest], known, cover);
-        expand(rest, known, owe(1 << bit));
+        expand(rest, known, carryOver(1 << bit));
       }
     }
   };
-  expand(state, new Set(), { literals: new Map(), owed: new Set(), postponed: 0 });
+  expand(state, new Set(), { literals: new Map(), remaining: new Set(), postponed: 0 });
   return done;
 }

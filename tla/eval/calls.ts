@@ -16,7 +16,7 @@ import { compileFunction } from "./data.ts";
 import { compileNativeArgument, compileOperator } from "./operators.ts";
 import { compile, variableIndex } from "./expressions.ts";
 import { selectedCall } from "./selectors.ts";
-import { keep, keptValues, keptValue, mayBeKept, placeOf } from "./kept.ts";
+import { cacheValue, createCacheEntries, cachedValue, isCacheable, cacheIndexOf } from "./state-cache.ts";
 import { entityLevel, levelOf } from "./levels.ts";
 import type { Action, Evaluate, Frame, Machine, Slot, Thunk, ThunkCode } from "./machine.ts";
 import {
@@ -27,7 +27,7 @@ import {
   type Layout,
   type LetEntity,
   lookup,
-  lookupBehind,
+  lookupInInstance,
   type SlotEntity,
 } from "./scope.ts";
 
@@ -62,7 +62,7 @@ export function resolve(c: Compiler, node: NodeOf<"apply">, place: Place): Calle
   let inside = place;
   let enter: ((frame: Frame) => Frame) | undefined;
   for (const step of node.prefix) {
-    const entity = (inside === place ? lookup : lookupBehind)(inside.scope, step.name);
+    const entity = (inside === place ? lookup : lookupInInstance)(inside.scope, step.name);
     if (entity === undefined) throw new TlaError("resolve", `unknown instance ${step.name}`, node.span);
     if (entity.kind !== "instance")
       throw new TlaError("resolve", `${step.name} is not an instance, so "!" cannot follow it`, node.span);
@@ -79,10 +79,10 @@ export function resolve(c: Compiler, node: NodeOf<"apply">, place: Place): Calle
     }
     inside = { ...inside, scope: entity.names() };
   }
-  const isBehind = node.prefix.length > 0;
-  const entity = isBehind ? lookupBehind(inside.scope, node.name) : lookup(inside.scope, node.name);
+  const hasPrefix = node.prefix.length > 0;
+  const entity = hasPrefix ? lookupInInstance(inside.scope, node.name) : lookup(inside.scope, node.name);
   if (entity === undefined) {
-    if (!isBehind) throw unknownName(node.name, node.span);
+    if (!hasPrefix) throw unknownName(node.name, node.span);
     const names = node.prefix.map((step) => step.name).join("!");
     throw new TlaError("resolve", `the instance ${names} does not export ${node.name}`, node.span);
   }
@@ -317,16 +317,16 @@ function compilePlainCall(c: Compiler, node: NodeOf<"apply">, definition: Defini
   const isConstant = definition.up === undefined && entityLevel(definition) === 0;
   const { m } = c;
   const virtual = virtualIndex(c, definition);
-  const kept = mayBeKept(definition) ? keptValues() : undefined;
+  const cache = isCacheable(definition) ? createCacheEntries() : undefined;
   return (frame) => {
     // Under a prime inside ENABLED, a substituted variable has its own next value, instead of that of its expression.
     if (virtual >= 0 && m.enabledDepth > 0 && m.current === m.next) {
       return m.next[virtual] ?? failAt(node.span, `${name}' is used before the step has given it a value`);
     }
     if (isConstant && definition.value !== undefined) return definition.value;
-    const at = kept === undefined ? -1 : placeOf(m);
+    const at = cache === undefined ? -1 : cacheIndexOf(m);
     if (at >= 0) {
-      const known = keptValue(kept![at]!, m, at);
+      const known = cachedValue(cache![at]!, m, at);
       if (known !== undefined) return known;
     }
     const own: Frame = new Array(code.layout.size);
@@ -334,7 +334,7 @@ function compilePlainCall(c: Compiler, node: NodeOf<"apply">, definition: Defini
     try {
       const value = code.evaluate(own);
       if (isConstant) definition.value = value;
-      else if (at >= 0) keep(kept![at]!, m, at, value);
+      else if (at >= 0) cacheValue(cache![at]!, m, at, value);
       return value;
     } catch (error) {
       throw throughCall(error, name, node.span);

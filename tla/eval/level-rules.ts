@@ -22,10 +22,10 @@ type Operator = {
   readonly name: string;
   readonly params: readonly string[];
   readonly parts: readonly Node[];
-  readonly within: Within;
+  readonly within: LevelScope;
   readonly known: Map<string, number>;
 };
-type Within = {
+type LevelScope = {
   readonly scope: Scope;
   /** The local names in scope: bound variables and parameters with their levels, and LET definitions as operators. */
   readonly locals: ReadonlyMap<string, number | Operator>;
@@ -61,7 +61,7 @@ function operatorOf(operators: Operators, entity: DefinitionEntity): Operator {
   return made;
 }
 
-function operatorFrom(name: string, params: readonly string[], within: Within, parts: readonly Node[]): Operator {
+function operatorFrom(name: string, params: readonly string[], within: LevelScope, parts: readonly Node[]): Operator {
   return { name, params, parts, within, known: new Map() };
 }
 
@@ -79,7 +79,7 @@ function levelOfCall(operators: Operators, operator: Operator, given: readonly n
   return level;
 }
 
-function levelIn(operators: Operators, node: Node, within: Within): number {
+function levelIn(operators: Operators, node: Node, within: LevelScope): number {
   const inside = (child: Node): number => levelIn(operators, child, within);
   switch (node.kind) {
     case "prime":
@@ -123,7 +123,7 @@ function refuse({ span }: { readonly span: Span }, expected: string, level: numb
   throw new TlaError("resolve", `expected ${expected}, found ${levelNames[level]}`, span);
 }
 
-function levelOfTemporal(operators: Operators, node: NodeOf<"always" | "eventually">, within: Within): number {
+function levelOfTemporal(operators: Operators, node: NodeOf<"always" | "eventually">, within: LevelScope): number {
   const isBox = node.kind === "always";
   const level = levelIn(operators, node.body, within);
   const expected = isBox ? "[A]_v as the action after []" : "<<A>>_v as the action after <>";
@@ -136,7 +136,7 @@ function levelOfTemporal(operators: Operators, node: NodeOf<"always" | "eventual
  * True if an action may follow `[]` or `<>`: it has the subscripted form `kind`, or is built from such forms, or its
  * form is unknown.
  */
-function isSubscripted(node: Node, kind: "boxAction" | "angleAction", within: Within): boolean {
+function isSubscripted(node: Node, kind: "boxAction" | "angleAction", within: LevelScope): boolean {
   switch (node.kind) {
     case "and":
     case "or":
@@ -180,7 +180,7 @@ const joining: ReadonlyMap<string, number> = new Map([
   ["-+->", TEMPORAL],
 ]);
 
-function levelOfApply(operators: Operators, node: NodeOf<"apply">, within: Within): number {
+function levelOfApply(operators: Operators, node: NodeOf<"apply">, within: LevelScope): number {
   const inside = (child: Node): number => levelIn(operators, child, within);
   if (node.args.length === 2 && joining.has(node.name)) return joined(node.args, inside, joining.get(node.name));
   const given = node.args.map(inside);
@@ -200,7 +200,7 @@ function levelOfApply(operators: Operators, node: NodeOf<"apply">, within: Withi
   }
 }
 
-function resolve(node: NodeOf<"apply">, { scope, locals }: Within): Entity | undefined {
+function resolve(node: NodeOf<"apply">, { scope, locals }: LevelScope): Entity | undefined {
   let inside = scope;
   const [first] = node.prefix;
   if (locals.has(first?.name ?? node.name)) return undefined;
@@ -212,7 +212,7 @@ function resolve(node: NodeOf<"apply">, { scope, locals }: Within): Entity | und
   return lookup(inside, node.name);
 }
 
-function withUnits(operators: Operators, units: readonly Unit[], within: Within): Within {
+function withUnits(operators: Operators, units: readonly Unit[], within: LevelScope): LevelScope {
   const locals = new Map(within.locals);
   const inner = { scope: within.scope, locals };
   for (const unit of units) {

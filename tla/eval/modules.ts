@@ -11,7 +11,7 @@ import { missingModules } from "../modules/missing.ts";
 import { type LoadedAlgorithm, readSource, type SourceFile, type TranslationStatus } from "../pluscal/read.ts";
 import type { InstanceUnit, Module, Node, Param, Unit } from "../syntax/ast.ts";
 import { demandLevels } from "./level-rules.ts";
-import { demandMeaning, type Surrounding } from "./meaning.ts";
+import { demandNameRules, type InheritedNames } from "./name-rules.ts";
 import {
   type AssumeUnit,
   childScope,
@@ -188,7 +188,7 @@ function moduleScope(
   for (const [native, code] of Object.entries(natives ?? {})) {
     scope.names.set(native, { kind: "native", name: native, native: code, module: name, override: undefined });
   }
-  if (!isLibrary) demandMeaning(module, surroundingOf(scope));
+  if (!isLibrary) demandNameRules(module, inheritedNamesOf(scope));
   for (const unit of module.units) addUnit(library, scope, unit, module.name, context);
   library.loading.pop();
   return scope;
@@ -205,7 +205,7 @@ function demandNoCircle({ loading }: Library, name: string, at: Span | undefined
  * Returns the names that a module inherits from extended and enclosing modules. Call it before the module's own names
  * are added.
  */
-function surroundingOf(scope: Scope): Surrounding {
+function inheritedNamesOf(scope: Scope): InheritedNames {
   const imported = new Map(scope.names);
   return {
     isKnown: (name) => imported.has(name) || (scope.parent !== undefined && lookup(scope.parent, name) !== undefined),

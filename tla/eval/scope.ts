@@ -126,7 +126,7 @@ export function lookup(scope: Scope, name: string): Entity | undefined {
 }
 
 /** Looks up the name after `I!` in the instance's scope. It ignores LOCAL names and enclosing scopes. */
-export function lookupBehind(scope: Scope, name: string): Entity | undefined {
+export function lookupInInstance(scope: Scope, name: string): Entity | undefined {
   const found = scope.hidden?.has(name) === true ? undefined : scope.names.get(name);
   return found && follow(found);
 }

@@ -1,6 +1,6 @@
 /** Writes the translation of a PlusCal algorithm into the text of its module. */
 import { TlaError } from "../errors.ts";
-import { demandMeaning } from "../eval/meaning.ts";
+import { demandNameRules } from "../eval/name-rules.ts";
 import { refuse } from "./ast.ts";
 import { locate, translationRange } from "./locate.ts";
 import { readOptions } from "./options.ts";
@@ -48,7 +48,7 @@ export function translatePlusCal(text: string, name: string): TranslatedModule {
       algorithm,
       String.raw`the module already declares this algorithm's variables or Next. Remove that text, or put it between the lines "\* BEGIN TRANSLATION" and "\* END TRANSLATION" to have it replaced`,
     );
-  for (const module of file.modules) demandMeaning(module, { isKnown: () => true, owner: () => undefined });
+  for (const module of file.modules) demandNameRules(module, { isKnown: () => true, owner: () => undefined });
   const defined = new Set(algorithm.definitions);
   const sections = units.flatMap((unit) => {
     if (!defined.has(unit)) return printUnit(unit, options.lineWidth);

@@ -25,17 +25,17 @@ export const TLC_KINDS: { readonly [kind in ViolationKind]: string } = {
   evaluation: "evaluation",
 };
 
-export function compareWithTlc(told: EngineReport, tlc: TlcResult): Comparison {
+export function compareWithTlc(report: EngineReport, tlc: TlcResult): Comparison {
   if (tlc.verdict === "unknown") return { agrees: null, differences: [`TLC gave no verdict: ${tlc.said}`] };
-  const first = told.violations[0];
+  const first = report.violations[0];
   const ours = first === undefined ? "held" : TLC_KINDS[first.kind];
   const theirs = tlc.violation ?? "held";
   const differences: string[] = [];
   if (ours !== theirs) differences.push(`the engine reports ${ours}, TLC reports ${theirs}`);
   else if (first === undefined) {
     for (const name of ["total", "distinct", "depth"] as const) {
-      if (tlc[name] !== null && tlc[name] !== told[name])
-        differences.push(`${name}: the engine has ${told[name]}, TLC has ${tlc[name]}`);
+      if (tlc[name] !== null && tlc[name] !== report[name])
+        differences.push(`${name}: the engine has ${report[name]}, TLC has ${tlc[name]}`);
     }
     if (tlc.total === null) return { agrees: null, differences: ["TLC printed no counts"] };
   } else if (ours === "safety" && tlc.states !== null && first.states !== tlc.states) {

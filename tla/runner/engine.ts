@@ -16,7 +16,7 @@ import {
 import { readScope } from "./scope.ts";
 import { createWatchdog, type Watchdog } from "./watchdog.ts";
 
-export type EngineRun = { readonly told: EngineReport; readonly wallMs: number };
+export type EngineRun = { readonly report: EngineReport; readonly wallMs: number };
 /** A progress display. `clear` erases it before other output is printed. */
 export type ProgressLine = { draw(progress: Progress): void; clear(): void };
 export type EngineOptions = {
@@ -38,7 +38,7 @@ export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options
   const worker = startThread({ ...job, stop, printBacklog });
   let last: Progress = { distinct: 0, total: 0, depth: 0, queued: 0 };
   let watchdog: Watchdog | undefined;
-  const told = await new Promise<EngineReport>((resolve, reject) => {
+  const report = await new Promise<EngineReport>((resolve, reject) => {
     const onAbandon = (reason: string): void => resolve(abandoned(last, reason, scope));
     watchdog = createWatchdog({ ...job, stop, onAbandon });
     worker.on("message", (message: FromEngine) => {
@@ -49,7 +49,7 @@ export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options
         options.onPrint(message.text);
         Atomics.sub(printBacklog, 0, backlogOf(message.text));
         Atomics.notify(printBacklog, 0);
-      } else if (message.type === "done") resolve({ ...message.told, scope });
+      } else if (message.type === "done") resolve({ ...message.report, scope });
       else reject(new UsageError(message.message));
     });
     worker.on("error", (error: NodeJS.ErrnoException) => {
@@ -65,16 +65,16 @@ export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options
     worker.removeAllListeners("message");
     void worker.terminate();
   });
-  return { told, wallMs: Math.round(performance.now() - startMs) };
+  return { report, wallMs: Math.round(performance.now() - startMs) };
 }
 
 /**
  * Returns the exit code for a result: 0 if it held, 1 for a violation, 2 if a budget stopped it or something was not
  * checked, and 130 if interrupted.
  */
-export function exitCodeOf(told: EngineReport): number {
-  if (told.stopped === INTERRUPTED) return EXIT.interrupted;
-  return exitOfVerdict(told.verdict);
+export function exitCodeOf(report: EngineReport): number {
+  if (report.stopped === INTERRUPTED) return EXIT.interrupted;
+  return exitOfVerdict(report.verdict);
 }
 
 function sharedCell(): Int32Array {

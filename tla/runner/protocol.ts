@@ -80,7 +80,7 @@ export type FromEngine =
   | { readonly type: "started" }
   | { readonly type: "progress"; readonly progress: Progress }
   | { readonly type: "print"; readonly text: string }
-  | { readonly type: "done"; readonly told: Omit<EngineReport, "scope"> }
+  | { readonly type: "done"; readonly report: Omit<EngineReport, "scope"> }
   /** The specification or configuration cannot be read, parsed or resolved. */
   | { readonly type: "unusable"; readonly message: string };
 

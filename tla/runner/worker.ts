@@ -45,7 +45,7 @@ const PROGRESS_EVERY_MS = 100;
  */
 const PRINT_BACKLOG_MAX = 1_000_000;
 
-const say = (message: FromEngine): void => parentPort!.postMessage(message);
+const send = (message: FromEngine): void => parentPort!.postMessage(message);
 const job = workerData as Job;
 const startedMs = performance.now();
 const algorithms = new Map<string, TranslationStatus>();
@@ -66,28 +66,28 @@ const source = {
   },
 };
 
-say({ type: "started" });
+send({ type: "started" });
 try {
   checkNames(source);
-  const told = job.mode.kind === "check" ? check(job.mode) : simulate(job.mode);
-  say({ type: "done", told: { ...told, pluscal: [...algorithms.values()] } });
+  const report = job.mode.kind === "check" ? check(job.mode) : simulate(job.mode);
+  send({ type: "done", report: { ...report, pluscal: [...algorithms.values()] } });
 } catch (error) {
   if (isStackOverflow(error))
-    say({
+    send({
       type: "unusable",
       message: `${job.spec}: a definition, or an expression in it, is nested or recurses too deep`,
     });
   else if (error instanceof TlaError)
-    say({
+    send({
       type: "unusable",
       message: [describeError(error), ...translationWarnings(algorithms.values())].join("\nwarning: "),
     });
-  else if (error instanceof UsageError) say({ type: "unusable", message: error.message });
+  else if (error instanceof UsageError) send({ type: "unusable", message: error.message });
   else throw error;
 }
 
 function print(text: string): void {
-  say({ type: "print", text });
+  send({ type: "print", text });
   Atomics.add(job.printBacklog, 0, backlogOf(text));
   for (;;) {
     const backlog = Atomics.load(job.printBacklog, 0);
@@ -97,7 +97,7 @@ function print(text: string): void {
 }
 
 function check(mode: CheckMode): Omit<EngineReport, "scope"> {
-  let toldMs = performance.now();
+  let reportedMs = performance.now();
   const result = checkSpecification({
     ...source,
     order: mode.order,
@@ -110,9 +110,9 @@ function check(mode: CheckMode): Omit<EngineReport, "scope"> {
       shouldStop: stopReason,
     },
     onProgress: (progress) => {
-      if (performance.now() - toldMs < PROGRESS_EVERY_MS) return;
-      toldMs = performance.now();
-      say({ type: "progress", progress });
+      if (performance.now() - reportedMs < PROGRESS_EVERY_MS) return;
+      reportedMs = performance.now();
+      send({ type: "progress", progress });
     },
   });
   return { ...pick(result), walks: undefined, violations: result.violations.map(plain) };

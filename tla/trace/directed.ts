@@ -209,9 +209,9 @@ function explainRefusal(
   };
 }
 
-function explained(look: () => Falsehood | undefined): Falsehood | undefined {
+function explained(evaluate: () => Falsehood | undefined): Falsehood | undefined {
   try {
-    return look();
+    return evaluate();
   } catch (error) {
     const known = asTlaError(error);
     return known.span && { span: known.span, path: known.calls.map((call) => call.name), detail: known.message };

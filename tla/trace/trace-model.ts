@@ -47,9 +47,12 @@ export function createTraceModel(source: ModelSource, mapping: TraceMapping): Tr
   const actions = new Map<string, NamedAction>();
   for (const action of namesIn(mapping)) actions.set(action, namedAction(model, action));
   const ghosts = mapping.ghosts ?? [];
-  const stranger = ghosts.find((ghost) => !model.variables.includes(ghost));
-  if (stranger !== undefined)
-    throw new TlaError("resolve", `the mapping names the ghost ${stranger}, which is not a variable of ${model.name}`);
+  const unknownGhost = ghosts.find((ghost) => !model.variables.includes(ghost));
+  if (unknownGhost !== undefined)
+    throw new TlaError(
+      "resolve",
+      `the mapping names the ghost ${unknownGhost}, which is not a variable of ${model.name}`,
+    );
   if (ghosts.length > 0 && mapping.unobserved !== "unchanged")
     throw new TlaError("resolve", "a mapping with ghosts must report everything else: unobserved has to be unchanged");
   return {

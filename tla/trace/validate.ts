@@ -145,7 +145,7 @@ function begin(run: Run, observation: Observation): TraceMismatch | undefined {
     if (run.candidates.length === 0)
       return mismatchOf(run, observation, 0, "no initial state agrees with the first observation", undefined);
   }
-  return judgeInvariants(run, observation, 0);
+  return checkInvariants(run, observation, 0);
 }
 
 function firstFalse(run: Run, formulas: readonly PlacedFormula[]): Falsehood | undefined {
@@ -180,7 +180,7 @@ function advance(run: Run, observation: Observation, index: number): TraceMismat
     if (mapping.ghosts !== undefined && event.kind !== "composed" && event.kind !== "next") {
       const failed = stepDirected(run, observation, event);
       if (failed !== undefined) return mismatchOf(run, observation, index, failed.what, failed.falsehood);
-      return judgeInvariants(run, observation, index);
+      return checkInvariants(run, observation, index);
     }
     const seen = readChanges(run, observation.changes ?? []);
     const isComplete =
@@ -191,7 +191,7 @@ function advance(run: Run, observation: Observation, index: number): TraceMismat
     const mismatch = isComplete
       ? stepKnown(run, observation, event, seen, index)
       : stepSearched(run, observation, event, seen, index);
-    return mismatch ?? judgeInvariants(run, observation, index);
+    return mismatch ?? checkInvariants(run, observation, index);
   } catch (error) {
     const known = asTlaError(error);
     return mismatchOf(run, observation, index, describeError(known), undefined, known.span);
@@ -298,16 +298,16 @@ function closest(run: Run, observation: Observation, event: EventMapping, seen: 
   );
 }
 
-function falsehood(look: () => Falsehood | undefined): Falsehood | undefined {
+function falsehood(evaluate: () => Falsehood | undefined): Falsehood | undefined {
   try {
-    return look();
+    return evaluate();
   } catch (error) {
     const known = asTlaError(error);
     return known.span && { span: known.span, path: known.calls.map((call) => call.name), detail: known.message };
   }
 }
 
-function judgeInvariants(run: Run, observation: Observation, index: number): TraceMismatch | undefined {
+function checkInvariants(run: Run, observation: Observation, index: number): TraceMismatch | undefined {
   const { checks, mapping, model } = run.trace;
   const every = mapping.invariantsEvery ?? 1;
   if (every === 0 || run.states++ % every !== 0) return undefined;

@@ -262,7 +262,7 @@ export function unite(u: Universe, left: Value, right: Value): Value {
       return fail(`\\cup needs two sets, found ${showValue(left)} and ${showValue(right)}`);
     }
     // As in TLC, put an enumerated set or an interval first, so that membership is tested there first.
-    return isWrittenOut(right) && !isWrittenOut(left)
+    return isEnumeratedOrInterval(right) && !isEnumeratedOrInterval(left)
       ? { kind: "cup", left: right, right: left, normal: undefined }
       : { kind: "cup", left, right, normal: undefined };
   }
@@ -285,7 +285,7 @@ export function uniteAll(u: Universe, parts: readonly Value[]): Value {
   return unite(u, uniteAll(u, parts.slice(0, half)), uniteAll(u, parts.slice(half)));
 }
 
-function isWrittenOut(set: Value): boolean {
+function isEnumeratedOrInterval(set: Value): boolean {
   return typeof set === "object" && (set.kind === "set" || set.kind === "interval");
 }
 

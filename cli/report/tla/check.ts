@@ -7,10 +7,10 @@ import { compact, counted, grouped, table } from "../style.ts";
 import type { ModelFiles } from "../../../tla/runner/model-files.ts";
 import type { EngineReport, ViolationReport } from "../../../tla/runner/protocol.ts";
 
-export type ModelReport = { readonly files: ModelFiles; readonly told: EngineReport; readonly wallMs: number };
+export type ModelReport = { readonly files: ModelFiles; readonly report: EngineReport; readonly wallMs: number };
 
-export function toJson({ files, told, wallMs }: ModelReport): { readonly [name: string]: unknown } {
-  const { verdict, distinct, total, depth, walks, notChecked, warnings, stopped, violations, scope } = told;
+export function toJson({ files, report, wallMs }: ModelReport): { readonly [name: string]: unknown } {
+  const { verdict, distinct, total, depth, walks, notChecked, warnings, stopped, violations, scope } = report;
   return {
     spec: files.specFile,
     config: files.configFile,
@@ -22,7 +22,7 @@ export function toJson({ files, told, wallMs }: ModelReport): { readonly [name: 
     wallMs,
     notChecked,
     warnings,
-    ...(told.pluscal?.length ? { pluscal: told.pluscal } : {}),
+    ...(report.pluscal?.length ? { pluscal: report.pluscal } : {}),
     stopped: stopped ?? null,
     constants: scope.constants,
     checks: scope.checks,
@@ -40,7 +40,7 @@ export function toJson({ files, told, wallMs }: ModelReport): { readonly [name: 
  * complete states.
  */
 export function reportLines(
-  { files, told, wallMs }: ModelReport,
+  { files, report, wallMs }: ModelReport,
   style: ChalkInstance,
   isVerbose: boolean = false,
 ): string[] {
@@ -48,17 +48,17 @@ export function reportLines(
     held: style.green.bold("held"),
     failed: style.red.bold("failed"),
     unknown: style.yellow.bold("unknown"),
-  }[told.verdict];
-  const { constants, checks } = told.scope;
-  const lines = told.violations.flatMap((violation) => [...violationLines(violation, style, isVerbose), ""]);
+  }[report.verdict];
+  const { constants, checks } = report.scope;
+  const lines = report.violations.flatMap((violation) => [...violationLines(violation, style, isVerbose), ""]);
   lines.push(`${word}  ${files.specFile}  (${files.configFile})`);
   if (checks.length > 0) lines.push(`    checks: ${checks.join("; ")}`);
   if (constants.length > 0) lines.push(`    with ${constants.join(", ")}`);
-  lines.push(`    ${countsOf(told, wallMs)}`);
-  for (const { translation, message } of told.pluscal ?? [])
+  lines.push(`    ${countsOf(report, wallMs)}`);
+  for (const { translation, message } of report.pluscal ?? [])
     if (translation === "missing") lines.push(`    ${message}`);
-  for (const what of told.notChecked) lines.push(`    ${style.yellow("not checked")}: ${what}`);
-  for (const what of told.warnings) lines.push(`    ${style.yellow("warning")}: ${what}`);
+  for (const what of report.notChecked) lines.push(`    ${style.yellow("not checked")}: ${what}`);
+  for (const what of report.warnings) lines.push(`    ${style.yellow("warning")}: ${what}`);
   return lines;
 }
 
@@ -82,14 +82,14 @@ function violationLines(
   return [...lines, "", isVerbose ? trace : (stepsText ?? trace)];
 }
 
-export function coverageLines({ told }: ModelReport): string[] {
-  const rows = told.coverage.map(({ action, span, taken, distinct }) => [
+export function coverageLines({ report }: ModelReport): string[] {
+  const rows = report.coverage.map(({ action, span, taken, distinct }) => [
     `${action}  (${span.module}, line ${span.line})`,
     grouped(taken),
     grouped(distinct),
   ]);
   const lines = table([["action", "taken", "new states"], ...rows]);
-  const never = told.coverage.filter(({ taken }) => taken === 0).map(({ action }) => action);
+  const never = report.coverage.filter(({ taken }) => taken === 0).map(({ action }) => action);
   if (never.length > 0) lines.push(`never taken: ${never.join(", ")}`);
   return lines;
 }

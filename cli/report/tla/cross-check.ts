@@ -10,7 +10,7 @@ import { grouped, table } from "../style.ts";
 import type { ModelReport } from "./check.ts";
 
 export function differenceLines(
-  { files, told, wallMs }: ModelReport,
+  { files, report, wallMs }: ModelReport,
   tlc: TlcResult,
   { agrees, differences }: Comparison,
   style: ChalkInstance,
@@ -24,10 +24,10 @@ export function differenceLines(
     count(result.depth),
     `${(ms / 1000).toFixed(1)} s`,
   ];
-  const first = told.violations[0];
+  const first = report.violations[0];
   const lines = table([
     ["", "verdict", "generated", "distinct", "depth", "time"],
-    row("engine", told, first === undefined ? told.verdict : TLC_KINDS[first.kind], wallMs),
+    row("engine", report, first === undefined ? report.verdict : TLC_KINDS[first.kind], wallMs),
     row("TLC", tlc, tlc.violation ?? tlc.verdict, tlc.wallMs),
   ]);
   const word =

@@ -2,9 +2,9 @@
 import crypto, { type KeyObject } from "node:crypto";
 import { isKeyObject } from "node:util/types";
 import { behavioursOn } from "../../../sim/behaviours.ts";
-import { privateKeyOf } from "../../guards/chance.ts";
+import { privateKeyOf } from "../../guards/randomness.ts";
 import { runJob } from "../../guards/crypto-callbacks.ts";
-import { type AnyFunction, current, disguise, runAs } from "../../guards/kit.ts";
+import { type AnyFunction, current, copyProperties, runAs } from "../../guards/kit.ts";
 import { refusedCall } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import { curveOf, drawKeys, drawScalar } from "./key-pairs.ts";
@@ -65,7 +65,7 @@ export function seededCryptoMembers(hasConstructors: boolean): Internal {
     ),
   };
   // `util.promisify` reads the names of the results from the real function.
-  for (const [name, each] of Object.entries(functions)) disguise(each, node[name]);
+  for (const [name, each] of Object.entries(functions)) copyProperties(each, node[name]);
   return hasConstructors ? { ...functions, Sign: callable(Sign), ECDH: callable(ECDH) } : functions;
 }
 

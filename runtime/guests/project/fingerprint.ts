@@ -5,7 +5,7 @@ import type { Host } from "../../../sim/host.ts";
 import { packageOf } from "../../user-code/caller.ts";
 import { runAs } from "../../guards/guards.ts";
 import { guestUse, OWN_CODE } from "../../guest-bridge/guest-use.ts";
-import { standingFor, withLineFeeds } from "../../sources/line-endings.ts";
+import { withVerbatimHash, withLineFeeds } from "../../sources/line-endings.ts";
 import { manifestOf } from "./project.ts";
 
 /** The first ignores CRLF in code, and the second does not. */
@@ -55,7 +55,7 @@ export function startFingerprint(host: Host, name: string): Fingerprint {
     state.parts.add(verbatim);
     state.sum += hash;
     state.verbatim += verbatim;
-    host.identify(name, standingFor(hex(state.sum), hex(state.verbatim)));
+    host.identify(name, withVerbatimHash(hex(state.sum), hex(state.verbatim)));
   };
 }
 

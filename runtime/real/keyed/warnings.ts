@@ -47,7 +47,7 @@ export function keyWarnings(warn: (message: string) => void): WarnAbout {
  * Detects a key mismatch from a peer's first bytes: "hasKey" for a handshake's hello, "refused" for a refusal, and null
  * for ordinary traffic.
  */
-export function signOfKey(bytes: Buffer): "refused" | "hasKey" | null {
+export function detectKeyMismatch(bytes: Buffer): "refused" | "hasKey" | null {
   if (kindOf(bytes) === KIND.hello) return "hasKey";
   return bytes.length === REFUSAL.length && REFUSAL.equals(bytes) ? "refused" : null;
 }

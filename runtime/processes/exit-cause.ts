@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { kernelMemoryKills } from "./capacity.ts";
 import { escapeControls } from "../text/printable.ts";
 
-export type Death = {
+export type ExitCause = {
   readonly isOutOfMemory: boolean;
   /** A description of how the child ended, followed by its last lines on standard error. */
   readonly lines: readonly string[];
@@ -27,8 +27,8 @@ const NOISE = /^\s*(?:\d+: (?:0x)?[\da-f]{6,}\b|-----|==== |\S+\(.*\) ?\[0x|#?\s
 
 const watched = new WeakMap<ChildProcess, { text: string; readonly earlierKills: number }>();
 
-/** Starts keeping the tail of a child's standard error, which must be a pipe, for `deathOf`. */
-export function keepLastWords(child: ChildProcess): void {
+/** Starts keeping the tail of a child's standard error, which must be a pipe, for `exitCauseOf`. */
+export function captureStderr(child: ChildProcess): void {
   const kept = { text: "", earlierKills: kernelMemoryKills() };
   watched.set(child, kept);
   const onData = (text: string): void => {
@@ -43,7 +43,7 @@ export function keepLastWords(child: ChildProcess): void {
 }
 
 /** Describes why a child process died. Call it only after the child has exited. */
-export async function deathOf(child: ChildProcess): Promise<Death> {
+export async function exitCauseOf(child: ChildProcess): Promise<ExitCause> {
   // Wait for a full iteration of the event loop, because the exit may be reported before the pipe has been read. Do not
   // wait for the pipe to close, since a grandchild can inherit it.
   await nextTurn();

@@ -19,7 +19,7 @@ import {
   type Replace,
   runAs,
   simulate,
-  warnOfChance,
+  warnOfUnseeded,
 } from "./kit.ts";
 
 const BYTES_MAX = 2 ** 31 - 1;
@@ -50,7 +50,7 @@ function uuid7(owner: HostGlobals): string {
   return uuidOf(bytes, 7);
 }
 
-export function guardChance(replace: Replace): void {
+export function guardRandomness(replace: Replace): void {
   const crypto = nodeRequire("node:crypto") as Owner;
   replace(
     Math,
@@ -171,7 +171,8 @@ function below(owner: HostGlobals, range: number): number {
 function guardUnseeded(replace: Replace, crypto: Owner): void {
   const warnIf = (name: string, draws: (first: unknown) => boolean): void => {
     const checked = (args: unknown[]): unknown[] => {
-      if (current() !== null && draws(args[0])) warnOfChance(current()!, `crypto.${name}(${JSON.stringify(args[0])})`);
+      if (current() !== null && draws(args[0]))
+        warnOfUnseeded(current()!, `crypto.${name}(${JSON.stringify(args[0])})`);
       return args;
     };
     const handler: ProxyHandler<AnyFunction> = {
@@ -195,7 +196,7 @@ function guardSignatures(replace: Replace, crypto: Owner): void {
   };
   const pureKey = "sign with Ed25519, or with RSA and PKCS#1 padding, which draw nothing.";
   const checkKey = (owner: HostGlobals, what: string, key: unknown): void => {
-    const type = drawnBy(key);
+    const type = randomizedKeyType(key);
     if (type !== null) refuse(owner, `${what} with a key of type ${type}`, pureKey);
   };
   const Sign = crypto["Sign"] as AnyFunction;
@@ -257,7 +258,7 @@ export function privateKeyOf(given: unknown): KeyObject | null {
  * Returns the type of a private key if its signatures are randomised. Returns null if they are deterministic, or if
  * Node would reject the key.
  */
-function drawnBy(key: unknown): string | null {
+function randomizedKeyType(key: unknown): string | null {
   const object = privateKeyOf(key);
   if (object === null) return null;
   const { padding, saltLength } = Object(key);

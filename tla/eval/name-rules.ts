@@ -12,7 +12,7 @@ import type { Bound, Module, Node, Pattern, Unit } from "../syntax/ast.ts";
 import { childrenOf, namesOf } from "../syntax/walk.ts";
 
 /** The names that a module inherits from the modules that it extends or is nested in. */
-export type Surrounding = {
+export type InheritedNames = {
   /** True if an extended or enclosing module defines the name. */
   readonly isKnown: (name: string) => boolean;
   /** Returns the module that defines an inherited name which must not be redefined. Undefined for any other name. */
@@ -20,7 +20,7 @@ export type Surrounding = {
 };
 
 type Names = {
-  readonly surrounding: Surrounding;
+  readonly inherited: InheritedNames;
   /**
    * The names of the module or LET that are defined so far. `later` has all of its names, including those defined
    * further on.
@@ -37,9 +37,9 @@ type Names = {
 };
 
 /** Checks a module's names for duplicates, shadowing and use before definition. Throws TlaError (resolve). */
-export function demandMeaning(module: Module, surrounding: Surrounding): void {
+export function demandNameRules(module: Module, inherited: InheritedNames): void {
   const names: Names = {
-    surrounding,
+    inherited,
     defined: new Map(),
     later: new Map(module.units.flatMap((unit) => namesOf(unit).map((name) => [name, unit.span] as const))),
     recursive: new Map(),
@@ -88,11 +88,11 @@ function visitUnit(names: Names, unit: Unit): void {
   }
 }
 
-function demandFree({ defined, surrounding, bound }: Names, name: string, span: Span): void {
+function demandFree({ defined, inherited, bound }: Names, name: string, span: Span): void {
   const before = defined.get(name);
   if (before !== undefined)
     throw new TlaError("resolve", `${name} is defined twice: it is already defined in ${describeSpan(before)}`, span);
-  const owner = surrounding.owner(name);
+  const owner = inherited.owner(name);
   if (owner !== undefined)
     throw new TlaError("resolve", `${name} is defined twice: module ${owner}, which is extended, defines it too`, span);
   if (bound.has(name)) throw new TlaError("resolve", `${name} is already bound here and cannot be redefined`, span);
@@ -168,9 +168,9 @@ function visitLet(names: Names, units: readonly Unit[], body: Node): void {
   visit(inner, body);
 }
 
-function demandDefinedBefore({ bound, defined, recursive, later, surrounding }: Names, name: string, span: Span): void {
+function demandDefinedBefore({ bound, defined, recursive, later, inherited }: Names, name: string, span: Span): void {
   const place = later.get(name);
-  if (place === undefined || bound.has(name) || defined.has(name) || recursive.has(name) || surrounding.isKnown(name))
+  if (place === undefined || bound.has(name) || defined.has(name) || recursive.has(name) || inherited.isKnown(name))
     return;
   throw new TlaError(
     "resolve",
@@ -180,11 +180,11 @@ function demandDefinedBefore({ bound, defined, recursive, later, surrounding }: 
 }
 
 function demandLabel({ bound }: Names, { label, span }: Node): void {
-  const stranger = label!.params.find((param) => bound.get(param) !== true);
-  if (stranger !== undefined)
+  const unbound = label!.params.find((param) => bound.get(param) !== true);
+  if (unbound !== undefined)
     throw new TlaError(
       "resolve",
-      `the label ${label!.name} has the parameter ${stranger}, which is not bound here by a quantifier, CHOOSE or the like`,
+      `the label ${label!.name} has the parameter ${unbound}, which is not bound here by a quantifier, CHOOSE or the like`,
       span,
     );
 }

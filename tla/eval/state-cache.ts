@@ -13,7 +13,7 @@ import type { DefinitionEntity } from "./scope.ts";
 /** The last value of a state-level definition, with the state and the epoch for which it is valid. */
 export type CachedValue = { state: State | undefined; epoch: number; value: Value | undefined };
 
-export function mayBeKept(definition: DefinitionEntity): boolean {
+export function isCacheable(definition: DefinitionEntity): boolean {
   return definition.up === undefined && entityLevel(definition) === 1 && !isImpure(definition);
 }
 
@@ -21,12 +21,12 @@ export function mayBeKept(definition: DefinitionEntity): boolean {
  * Creates a definition's three cache entries: for a step's current state, for its next state, and for a state evaluated
  * without a step.
  */
-export function keptValues(): readonly CachedValue[] {
+export function createCacheEntries(): readonly CachedValue[] {
   return [0, 1, 2].map(() => ({ state: undefined, epoch: 0, value: undefined }));
 }
 
 /** Returns the index of the cache entry for the state being evaluated, or -1 if that state may still change. */
-export function placeOf(m: Machine): number {
+export function cacheIndexOf(m: Machine): number {
   const { current } = m;
   if (current === m.target) return -1;
   if (current === m.next) return m.nextEpoch === 0 ? -1 : 1;
@@ -35,16 +35,16 @@ export function placeOf(m: Machine): number {
 }
 
 /** Returns the cached value if it is valid for the state being evaluated, and undefined otherwise. */
-export function keptValue(kept: CachedValue, m: Machine, at: number): Value | undefined {
-  return kept.state === m.current && kept.epoch === epochOf(m, at) ? kept.value : undefined;
+export function cachedValue(cache: CachedValue, m: Machine, at: number): Value | undefined {
+  return cache.state === m.current && cache.epoch === epochOf(m, at) ? cache.value : undefined;
 }
 
 function epochOf(m: Machine, at: number): number {
   return at === 1 ? m.nextEpoch : m.epoch;
 }
 
-export function keep(kept: CachedValue, m: Machine, at: number, value: Value): void {
-  kept.state = m.current;
-  kept.epoch = epochOf(m, at);
-  kept.value = value;
+export function cacheValue(cache: CachedValue, m: Machine, at: number, value: Value): void {
+  cache.state = m.current;
+  cache.epoch = epochOf(m, at);
+  cache.value = value;
 }
