@@ -49,7 +49,7 @@ async function append(transaction: Transaction, key: number, item: number): Prom
   const { random } = transaction;
   // Sometimes append -1 and roll back to a savepoint. If the rollback leaks the item, the checker rejects the read that
   // sees it.
-  if (random.chance(150_000)) await transaction.undone(() => transaction.change(UPSERT, key, -1));
+  if (random.chance(150_000)) await transaction.runAndRollBack(() => transaction.change(UPSERT, key, -1));
   if (random.chance(500_000)) {
     const update = `UPDATE lists SET ${APPEND} WHERE ${random.pick(["id", "alias"])} = $1`;
     if ((await transaction.change(update, key, item)) === 1) return;

@@ -39,7 +39,7 @@ const relative: Style = async (transaction, { from, to, amount }) => {
 const guarded: Style = async (transaction, { from, to, amount }) => {
   const debit = "UPDATE accounts SET balance = balance - $2 WHERE id = $1 AND balance >= $2";
   if ((await transaction.change(debit, from, amount)) === 0) return false;
-  await transaction.undone(() => transaction.change(ADD, to, 100));
+  await transaction.runAndRollBack(() => transaction.change(ADD, to, 100));
   await transaction.change(ADD, to, amount);
   return true;
 };

@@ -77,7 +77,7 @@ async function take(transaction: Transaction, worker: number): Promise<Outcome> 
   const style = transaction.random.pick([selectThenMark, selectThenMark, updateFromWith, deleteBySubquery]);
   // Sometimes take jobs and roll back to a savepoint. The rollback must make those jobs available to other workers
   // again.
-  if (transaction.random.chance(150_000)) await transaction.undone(() => style(transaction, worker));
+  if (transaction.random.chance(150_000)) await transaction.runAndRollBack(() => style(transaction, worker));
   const jobs = await style(transaction, worker);
   await transaction.pause();
   for (const { payload } of jobs) await transaction.change("INSERT INTO results VALUES ($1, $2)", payload!, worker);

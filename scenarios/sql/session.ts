@@ -25,7 +25,7 @@ export type Deployment = {
   readonly isUpgraded?: boolean;
 };
 
-export type Terms = {
+export type TransactionSpec = {
   /** The transaction's isolation level. Defaults to the level that the run's setting `isolation` selects. */
   readonly level?: Level;
   /**
@@ -45,10 +45,10 @@ type Interruption = (typeof INTERRUPTIONS)[number];
  * The isolation level and the interruption drawn for one transaction. `mayCommit` becomes true once a request that can
  * commit the transaction is about to be sent.
  */
-type Course = { readonly level: Level; readonly interruption: Interruption | null; mayCommit: boolean };
+type Attempt = { readonly level: Level; readonly interruption: Interruption | null; mayCommit: boolean };
 
 const IDLE_MS = 400;
-const PATIENCE_US = { faulty: 1_000_000, calm: 10_000_000 };
+const REPLY_TIMEOUT_US = { faulty: 1_000_000, calm: 10_000_000 };
 const INTERRUPTION_MS_MAX = 30;
 
 const CODES: { readonly [code: string]: string } = {
@@ -66,7 +66,7 @@ const isLost = (code: string): boolean => code.startsWith("08") || code === "25P
 
 export class Session {
   /** True if the run has a single node, no faults and no upgrade, so that only the workload itself can cause errors. */
-  readonly isCalm: boolean;
+  readonly isFaultFree: boolean;
   readonly #host: Host;
   readonly #settings: SqlContext["settings"];
   readonly #deployment: Deployment;
@@ -79,7 +79,7 @@ export class Session {
   #hasCancelled = false;
 
   constructor(host: Host, { settings }: SqlContext, deployment: Deployment) {
-    this.isCalm = deployment.isSingleNode && !settings.hasFaults && deployment.isUpgraded !== true;
+    this.isFaultFree = deployment.isSingleNode && !settings.hasFaults && deployment.isUpgraded !== true;
     this.#host = host;
     this.#settings = settings;
     this.#deployment = deployment;
@@ -90,23 +90,23 @@ export class Session {
    * Runs `body` as one transaction, and commits if it returns `ok`. An SQL error becomes a `fail` or `info` outcome. An
    * error without a known cause fails the run.
    */
-  async run(terms: Terms, body: Body): Promise<Outcome> {
+  async run(spec: TransactionSpec, body: Body): Promise<Outcome> {
     const { random, timers } = this.#host;
-    const course = this.#drawCourse(terms);
-    const { interruption } = course;
+    const attempt = this.#drawAttempt(spec);
+    const { interruption } = attempt;
     const isAsynchronous = interruption === "cancel" || interruption === "close";
     const timer = isAsynchronous
       ? timers.after(random.between(0, INTERRUPTION_MS_MAX * 1000), () => this.#interrupt(interruption))
       : null;
     try {
       if (this.#connection === null) await this.#connect();
-      return await (terms.isImplicit ? this.#implicit(course, body) : this.#explicit(course, body));
+      return await (spec.isImplicit ? this.#implicit(attempt, body) : this.#explicit(attempt, body));
     } catch (error) {
       if (!(error instanceof QueryError)) {
         this.#host.always(false, "answers-are-well-formed", () => String(error));
         throw error;
       }
-      return await this.#failed(error, terms, course);
+      return await this.#failed(error, spec, attempt);
     } finally {
       timer?.cancel();
     }
@@ -118,7 +118,7 @@ export class Session {
     this.#hasCancelled = false;
   }
 
-  #drawCourse({ level, isImplicit = false }: Terms): Course {
+  #drawAttempt({ level, isImplicit = false }: TransactionSpec): Attempt {
     const { random, clock } = this.#host;
     const { isolation, interruptionsPerMille } = this.#settings;
     const isChaos = clock.wallUs() < EPOCH_US + chaosEndUs(this.#settings);
@@ -147,14 +147,14 @@ export class Session {
     this.#connection?.[how]();
   }
 
-  #implicit(course: Course, body: Body): Promise<Outcome> {
-    course.mayCommit = true;
-    return body(this.#transaction(course.level, false));
+  #implicit(attempt: Attempt, body: Body): Promise<Outcome> {
+    attempt.mayCommit = true;
+    return body(this.#transaction(attempt.level, false));
   }
 
-  async #explicit(course: Course, body: Body): Promise<Outcome> {
+  async #explicit(attempt: Attempt, body: Body): Promise<Outcome> {
     const { random, timers } = this.#host;
-    const { level, interruption } = course;
+    const { level, interruption } = attempt;
     const mode = `ISOLATION LEVEL ${sqlOf(level)}`;
     const begin = level === this.#defaultLevel ? "BEGIN" : `BEGIN; SET TRANSACTION ${mode}`;
     const isTimed = interruption === "statement_timeout" || interruption === "lock_timeout";
@@ -166,7 +166,7 @@ export class Session {
       await this.#send("ROLLBACK");
       return outcome.type === "ok" ? { type: "fail", error: "rolled back" } : outcome;
     }
-    course.mayCommit = true;
+    attempt.mayCommit = true;
     const { command } = await this.#send("COMMIT");
     this.#host.always(command === "COMMIT", "errors-have-a-cause", () => `COMMIT was answered with ${command}.`);
     return outcome;
@@ -177,25 +177,25 @@ export class Session {
     return new Transaction(this.#host, { level, send, pauseUsMax: this.#settings.pauseUsMax, isRecovering });
   }
 
-  async #failed(error: QueryError, terms: Terms, course: Course): Promise<Outcome> {
+  async #failed(error: QueryError, spec: TransactionSpec, attempt: Attempt): Promise<Outcome> {
     const { code } = error;
-    const isExplained = terms.expects?.includes(code) === true || this.#explains(code, course);
-    this.#host.always(isExplained, "errors-have-a-cause", () => `${error.message}, at ${sqlOf(course.level)}`);
+    const isExplained = spec.expects?.includes(code) === true || this.#explains(code, attempt);
+    this.#host.always(isExplained, "errors-have-a-cause", () => `${error.message}, at ${sqlOf(attempt.level)}`);
     if (code in CODES) this.#host.reachable(CODES[code]!);
     // End the failed transaction with ROLLBACK or COMMIT: COMMIT must roll it back too. If the error preceded BEGIN, no
     // transaction is open.
     if (isLost(code)) this.close();
     else await this.#send(this.#host.random.pick(["ROLLBACK", "COMMIT"])).catch(() => this.close());
-    const isUnknown = course.mayCommit && (code === "40003" || code === SHUTDOWN || code.startsWith("08"));
+    const isUnknown = attempt.mayCommit && (code === "40003" || code === SHUTDOWN || code.startsWith("08"));
     if (isUnknown) this.#host.reachable(UNKNOWN);
     return { type: isUnknown ? "info" : "fail", error: code };
   }
 
-  #explains(code: string, { level, interruption, mayCommit }: Course): boolean {
+  #explains(code: string, { level, interruption, mayCommit }: Attempt): boolean {
     if (code === SHUTDOWN) return this.#deployment.isUpgraded === true;
-    if (isLost(code)) return !this.isCalm || interruption === "close" || interruption === "stall";
+    if (isLost(code)) return !this.isFaultFree || interruption === "close" || interruption === "stall";
     if (code === "40001") return level !== "read-committed" || !this.#deployment.isSingleNode;
-    if (code === "40003") return mayCommit && !this.isCalm;
+    if (code === "40003") return mayCommit && !this.isFaultFree;
     if (code === "55P03") return interruption === "lock_timeout";
     if (code === "57014") return interruption === "statement_timeout" || this.#hasCancelled;
     return code === "40P01";
@@ -205,7 +205,9 @@ export class Session {
     const connection = this.#connection;
     if (connection === null) throw new QueryError(LOST, text);
     const reply = await new Promise<Reply>((resolve) => {
-      const timer = this.#host.timers.after(PATIENCE_US[this.isCalm ? "calm" : "faulty"], () => resolve(LOST));
+      const timer = this.#host.timers.after(REPLY_TIMEOUT_US[this.isFaultFree ? "calm" : "faulty"], () =>
+        resolve(LOST),
+      );
       void connection.query(text, values).then((answer) => {
         timer.cancel();
         resolve(answer);

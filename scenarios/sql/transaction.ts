@@ -67,7 +67,7 @@ export class Transaction {
   }
 
   /** Runs `body` under a savepoint, and then rolls its changes back. */
-  async undone(body: () => Promise<unknown>): Promise<void> {
+  async runAndRollBack(body: () => Promise<unknown>): Promise<void> {
     const { send } = this.#options;
     await send("SAVEPOINT undone; SAVEPOINT inner_one", []);
     await body();

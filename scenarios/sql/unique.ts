@@ -20,7 +20,7 @@ const UNIQUE_VIOLATION = "23505";
 const TAKEN = "sql: a unique index refuses a row";
 const REFERENCED = "sql: a foreign key refuses a change";
 const OK: Outcome = { type: "ok" };
-const NOBODY: Row = { id: "0", name: "nobody" };
+const MISSING_USER: Row = { id: "0", name: "nobody" };
 const INSERT = "INSERT INTO users (name, token) VALUES ($1, $2)";
 
 function problems({ users, posts, pins, tickets }: Contents): string[] {
@@ -102,7 +102,7 @@ async function claim(transaction: Transaction, name: string, token: number): Pro
  */
 async function refer(transaction: Transaction, f: string): Promise<Outcome> {
   const found = await transaction.rows("SELECT id, name FROM users");
-  const users = found.length > 0 && transaction.random.chance(800_000) ? found : [...found, NOBODY];
+  const users = found.length > 0 && transaction.random.chance(800_000) ? found : [...found, MISSING_USER];
   const [first, second] = [0, 1].map(() => transaction.random.pick(users)[f === "pin" ? "name" : "id"]!) as [
     string,
     string,
@@ -175,17 +175,17 @@ export const UNIQUE: Workload = {
   },
   perform: async ({ f, key = "", value }, session, { host }) => {
     const isHeads = host.random.chance(500_000);
-    if (f === "ticket") return takeTicket(session, (value as { entry: number }).entry, session.isCalm && isHeads);
+    if (f === "ticket") return takeTicket(session, (value as { entry: number }).entry, session.isFaultFree && isHeads);
     const [from, token] = Array.isArray(value) ? value : [];
     if (from === null && isHeads) return session.run({}, (transaction) => claim(transaction, key, token));
     const single = SINGLE[f];
-    const terms = {
+    const spec = {
       expects: f in EXPECTED ? [EXPECTED[f]!] : [],
       isImplicit: f in SINGLE && host.random.chance(400_000),
     };
-    const outcome = await session.run(terms, async (transaction) => {
+    const outcome = await session.run(spec, async (transaction) => {
       const result = await (single?.(transaction, key, value as never) ?? refer(transaction, f));
-      if (!terms.isImplicit) await transaction.pause();
+      if (!spec.isImplicit) await transaction.pause();
       return result;
     });
     if (outcome.type === "fail" && outcome.error === EXPECTED[f]) host.reachable(f === "seat" ? TAKEN : REFERENCED);

@@ -21,7 +21,7 @@ export type Workload = {
    * Returns a function that draws one operation. The `id` passed to that function is positive, and unique in the run.
    */
   readonly operations: (random: Random, context: SqlContext) => (id: number) => Planned;
-  readonly perform: (operation: Planned, session: Session, performing: Performing) => Promise<Outcome>;
+  readonly perform: (operation: Planned, session: Session, performing: OperationContext) => Promise<Outcome>;
   /**
    * Returns read operations that cover all data that the checks verify. They run at the end of a run, and replace other
    * operations during read-only periods.
@@ -32,7 +32,7 @@ export type Workload = {
   readonly paths: readonly string[];
 };
 
-export type Performing = { readonly host: Host; readonly context: SqlContext };
+export type OperationContext = { readonly host: Host; readonly context: SqlContext };
 
 /** Number of operations planned per client. It is more than a client can complete during the chaos phase. */
 const TURNS = 100;

@@ -67,7 +67,12 @@ function planMain(node: Node, scope: Scope): Statement {
  * Wraps the main statement's cursor so that data-modifying WITH queries run even if nothing reads them. They run after
  * the main statement, in reverse order, and are followed by the deferred foreign-key checks.
  */
-function finishing(main: Cursor, writes: readonly CommonTable[], execution: Execution, { binder }: Scope): Cursor {
+function withPendingWrites(
+  main: Cursor,
+  writes: readonly CommonTable[],
+  execution: Execution,
+  { binder }: Scope,
+): Cursor {
   async function* rows() {
     binder.postponed.set(execution, []);
     const kept = await collect(batchesOfCursor(main), execution);
@@ -97,7 +102,7 @@ function planWhole(node: Node, scope: Scope): Statement {
   const main = planMain(node, scope);
   return writes.length === 0
     ? main
-    : { ...main, run: (execution) => finishing(main.run(execution), writes, execution, scope) };
+    : { ...main, run: (execution) => withPendingWrites(main.run(execution), writes, execution, scope) };
 }
 
 /**

@@ -3,10 +3,10 @@ import { textOfBytes } from "../../kit/byte-string.ts";
 import type { Execution } from "../execution.ts";
 import { RELATIONS, SCHEMAS } from "../storage/keys.ts";
 import type { SqlType } from "../types/index.ts";
-import { freeSequence, type Located, sequencesOf } from "./sequences.ts";
+import { freeSequence, type LocatedSequence, sequencesOf } from "./sequences.ts";
 import type { Table } from "./table.ts";
 
-export type Listing = { readonly tables: Table[]; readonly enums: SqlType[]; readonly sequences: Located[] };
+export type Listing = { readonly tables: Table[]; readonly enums: SqlType[]; readonly sequences: LocatedSequence[] };
 
 export async function listRelations({ reader, tables: { database } }: Execution): Promise<Listing> {
   const all: Listing = { tables: [], enums: [], sequences: [] };

@@ -9,7 +9,7 @@ import { counterKey } from "../storage/keys.ts";
 import { counterOf, type RelationName, type Sequence } from "./definition.ts";
 import type { Column, Table } from "./table.ts";
 
-export type Located = RelationName & {
+export type LocatedSequence = RelationName & {
   readonly sequence: Sequence;
   readonly typeOid: number;
   readonly owner: { readonly table: Table; readonly column: Column } | null;
@@ -17,7 +17,7 @@ export type Located = RelationName & {
 
 export type SequenceState = { readonly value: bigint; readonly isCalled: boolean };
 
-export function sequencesOf(table: Table): Located[] {
+export function sequencesOf(table: Table): LocatedSequence[] {
   return table.columns.flatMap((column) => {
     const { sequence } = column;
     if (sequence === null) return [];
@@ -26,7 +26,7 @@ export function sequencesOf(table: Table): Located[] {
   });
 }
 
-export function freeSequence(schema: string, sequence: Sequence): Located {
+export function freeSequence(schema: string, sequence: Sequence): LocatedSequence {
   return { schema, name: sequence.name, sequence, typeOid: sequence.typeOid!, owner: null };
 }
 
@@ -34,7 +34,11 @@ export function freeSequence(schema: string, sequence: Sequence): Located {
  * Locks the definition that stores the sequence `of`, and returns the sequence, or null if it does not exist. It loops
  * because the sequence's owner may change while it waits for the lock.
  */
-export async function lockSequence(execution: Execution, of: RelationName, mode: LockMode): Promise<Located | null> {
+export async function lockSequence(
+  execution: Execution,
+  of: RelationName,
+  mode: LockMode,
+): Promise<LocatedSequence | null> {
   const { tables, waiting } = execution;
   const { schema, name } = of;
   for (let entry = tables.entryOfSequence(of) ?? (await tables.peek(of)); ; entry = await tables.peek(of)) {
@@ -50,7 +54,11 @@ export async function lockSequence(execution: Execution, of: RelationName, mode:
   }
 }
 
-export async function requireSequence(execution: Execution, of: RelationName, mode: LockMode): Promise<Located> {
+export async function requireSequence(
+  execution: Execution,
+  of: RelationName,
+  mode: LockMode,
+): Promise<LocatedSequence> {
   const found = await lockSequence(execution, of, mode);
   if (found !== null) return found;
   throw new SqlError("42P01", `relation "${of.schema === "public" ? "" : `${of.schema}.`}${of.name}" does not exist`);
@@ -79,7 +87,11 @@ export async function restarted(execution: Execution, sequence: Sequence, state:
  * Writes the new version of a locked sequence into the definition that stores it: its own, or that of the table that
  * owns it.
  */
-export function storeSequence({ tables }: Execution, { schema, name, owner }: Located, sequence: Sequence): void {
+export function storeSequence(
+  { tables }: Execution,
+  { schema, name, owner }: LocatedSequence,
+  sequence: Sequence,
+): void {
   if (owner === null) {
     tables.define({ schema, name: sequence.name }, { kind: "sequence", table: null, sequence });
     return;

@@ -106,7 +106,9 @@ export function planCopyIn(node: CopyStmt, scope: Scope): Statement {
   return writeStatement("COPY", bound, { text: "Client" }, scope, null, async (execution, writer, report) => {
     const reader = new CopyReader(format);
     const frame = frameOf(execution);
-    let [rows, bytes, read]: [Row[], number, number] = [[], 0, 0];
+    let rows: Row[] = [];
+    let bytes = 0;
+    let read = 0;
     /** The number of the input line being processed, for error messages. */
     let line = 1;
     const flush = async (): Promise<void> => {

@@ -9,7 +9,7 @@ import { type Expression, frameOf } from "../expressions/expression.ts";
 import { resolveOperator } from "../functions/index.ts";
 import { namesOf, refuseOtherFields } from "../syntax.ts";
 import { castOf, hasLabels, isSameType, unchanged } from "../types/index.ts";
-import { endOf, matching, missingParent, valuesOf } from "../write/references.ts";
+import { sideOf, matching, missingParent, valuesOf } from "../write/references.ts";
 import type { Editor } from "./editor.ts";
 import { addIndex } from "./indexes.ts";
 import { chooseName, columnsIn, duplicateConstraint } from "./names.ts";
@@ -172,8 +172,8 @@ export async function verifyForeignKey(editor: Editor, key: ForeignKey): Promise
   const { name, childColumns, parentColumns } = key;
   const child = editor.table(key.child);
   const parent = editor.table(key.parent);
-  const from = endOf(child, childColumns);
-  const to = endOf(parent, parentColumns);
+  const from = sideOf(child, childColumns);
+  const to = sideOf(parent, parentColumns);
   for (const [at, position] of from.columns.entries()) {
     requireSameKeys(name, child.columns[position]!, parent.columns[to.columns[at]!]!);
   }

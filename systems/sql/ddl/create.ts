@@ -6,7 +6,7 @@ import { schemaKey } from "../storage/keys.ts";
 import { optionsOf, refuseOtherFields, textOfOption } from "../syntax.ts";
 import { addColumn, type NewColumn, readColumn } from "./columns.ts";
 import { addConstraints } from "./constraints.ts";
-import { type Editor, lostRace } from "./editor.ts";
+import { type Editor, concurrentCreation } from "./editor.ts";
 
 export async function createTable(node: CreateStmt, editor: Editor): Promise<void> {
   refuseOtherFields("CREATE TABLE", node, ["relation", "tableElts", "oncommit", "if_not_exists", "options"], {
@@ -20,7 +20,7 @@ export async function createTable(node: CreateStmt, editor: Editor): Promise<voi
   const name = nameOf(node.relation!);
   if (isSystemName(name)) throw new UnsupportedError("tables in system schemas, or with names that start with pg_");
   await editor.requireSchema(name.schema);
-  if (node.if_not_exists && (await editor.skips(name))) return;
+  if (node.if_not_exists && (await editor.skipIfExists(name))) return;
   const columns: NewColumn[] = [];
   const constraints: Constraint[] = [];
   for (const element of node.tableElts ?? []) {
@@ -62,6 +62,6 @@ export async function createSchema(node: CreateSchemaStmt, editor: Editor): Prom
     return editor.execution.notice("42P06", `schema "${schema}" already exists, skipping`);
   }
   const [locked] = await transaction.lock([schemaKey(schema)], "update", waiting);
-  if (locked!.value !== null) throw lostRace("pg_namespace_nspname_index");
+  if (locked!.value !== null) throw concurrentCreation("pg_namespace_nspname_index");
   transaction.put(schemaKey(schema), "");
 }

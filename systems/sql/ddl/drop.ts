@@ -170,7 +170,7 @@ export async function dropForeignKey(editor: Editor, { name, child, parent }: Fo
  * Gives the table and its indexes new ids, and thus new, empty key ranges. Transactions with older snapshots see the
  * table as empty too, as in Postgres.
  */
-export async function renumber(editor: Editor, table: Table): Promise<Table> {
+export async function assignNewIds(editor: Editor, table: Table): Promise<Table> {
   const id = await editor.newId();
   const indexes = await Promise.all(
     table.definition.indexes.map(async (index) => ({ ...index, id: await editor.newId() })),
@@ -197,7 +197,7 @@ export async function truncate(node: TruncateStmt, editor: Editor): Promise<void
   }
   for (const table of tables) {
     await eraseRows(editor, table);
-    await renumber(editor, table);
+    await assignNewIds(editor, table);
     for (const [position, { sequence }] of table.columns.entries()) {
       if (sequence === null || !node.restart_seqs) continue;
       editor.execution.transaction.delete(counterKey(counterOf(sequence)));

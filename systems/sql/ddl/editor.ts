@@ -31,7 +31,7 @@ import { nameOfParts } from "./names.ts";
  * Returns the error that Postgres reports when a concurrent transaction has just created an object of the same name: a
  * unique violation of the catalogue index `constraint`.
  */
-export function lostRace(constraint: string): SqlError {
+export function concurrentCreation(constraint: string): SqlError {
   return new SqlError("23505", `duplicate key value violates unique constraint "${constraint}"`, { constraint });
 }
 
@@ -113,7 +113,7 @@ export class Editor {
    * Exclusively locks and returns all tables that satisfy `isUser`, that is, the tables that use some enum or sequence.
    * The caller's lock on that enum or sequence prevents more tables from starting to use it.
    */
-  async lockUsers(isUser: (table: Table) => boolean): Promise<Table[]> {
+  async lockDependentTables(isUser: (table: Table) => boolean): Promise<Table[]> {
     const { execution } = this;
     for (; ; await execution.checkpoint()) {
       const found = (await listTables({ ...execution, reader: execution.transaction.latest() })).filter(isUser);
@@ -162,7 +162,7 @@ export class Editor {
   }
 
   /** Implements IF NOT EXISTS: if the relation `name` exists, sends a notice and returns true. */
-  async skips(name: RelationName): Promise<boolean> {
+  async skipIfExists(name: RelationName): Promise<boolean> {
     if (((await this.execution.tables.peek(name))?.kind ?? "enum") === "enum") return false;
     this.execution.notice("42P07", `relation "${name.name}" already exists, skipping`);
     return true;
@@ -182,7 +182,7 @@ export class Editor {
       definition.kind === "table" || definition.kind === "enum"
         ? "pg_type_typname_nsp_index"
         : "pg_class_relname_nsp_index";
-    if (locked!.value !== null) throw lostRace(catalogIndex);
+    if (locked!.value !== null) throw concurrentCreation(catalogIndex);
     tables.define(name, definition);
   }
 

@@ -12,7 +12,7 @@ import { namesOf, nodesOf } from "../syntax.ts";
 import { enumNameOf, typeByName } from "../types/index.ts";
 import { bindDefault } from "../write/assignments.ts";
 import { dropColumn, dropIndex } from "./drop.ts";
-import { type Editor, lostRace } from "./editor.ts";
+import { type Editor, concurrentCreation } from "./editor.ts";
 import { hasDependents, nameOfParts, partsOf, rewritten } from "./names.ts";
 
 const LABEL_BYTES_MAX = 63;
@@ -27,7 +27,7 @@ export async function createEnum(node: CreateEnumStmt, editor: Editor): Promise<
   await editor.requireSchema(name.schema);
   const labels = namesOf(node.vals).map((label, at) => ({ label: checkLabel(label), order: at + 1 }));
   await editor.create(name, { kind: "enum", ...name, id: await editor.newId(), arrayId: await editor.newId(), labels });
-  if (new Set(namesOf(node.vals)).size < labels.length) throw lostRace("pg_enum_typid_label_index");
+  if (new Set(namesOf(node.vals)).size < labels.length) throw concurrentCreation("pg_enum_typid_label_index");
 }
 
 /** Exclusively locks the enum type named by `parts`, and returns its definition, or null if there is no such type. */
@@ -46,8 +46,8 @@ export async function requireEnum(editor: Editor, parts: readonly string[]): Pro
   throw new SqlError("42704", `type "${parts.join(".")}" does not exist`);
 }
 
-function lockUsers(editor: Editor, type: RelationName): Promise<Table[]> {
-  return editor.lockUsers((table) => enumIn(table, type) !== null);
+function lockDependentTables(editor: Editor, type: RelationName): Promise<Table[]> {
+  return editor.lockDependentTables((table) => enumIn(table, type) !== null);
 }
 
 function isNameOf(type: RelationName, node: object): boolean {
@@ -75,7 +75,7 @@ export async function alterEnum(node: AlterEnumStmt, editor: Editor): Promise<vo
       ? before.labels.with(renamed, { ...before.labels[renamed]!, label })
       : before.labels.toSpliced(at, 0, { label, order: orderAt(before, at) });
   const after = { ...before, labels };
-  const users = await lockUsers(editor, before);
+  const users = await lockDependentTables(editor, before);
   editor.execution.tables.define(after, after);
   for (const table of users) {
     editor.change(table, () => ({}), [after]);
@@ -122,7 +122,7 @@ function relabel(editor: Editor, of: Table, { id }: EnumDefinition, old: string,
 export async function renameEnum(editor: Editor, parts: readonly string[], name: string): Promise<void> {
   const before = await requireEnum(editor, parts);
   const after = { ...before, name };
-  const users = await lockUsers(editor, before);
+  const users = await lockDependentTables(editor, before);
   await editor.create(after, after);
   editor.execution.tables.define(before, null);
   const names = [after.schema, name].map((sval) => ({ String: { sval } }));
@@ -139,7 +139,7 @@ export async function dropEnums(node: DropStmt, editor: Editor): Promise<void> {
       editor.execution.notice("00000", `type "${parts.join(".")}" does not exist, skipping`);
       continue;
     }
-    for (const table of await lockUsers(editor, type)) {
+    for (const table of await lockDependentTables(editor, type)) {
       if (node.behavior !== "DROP_CASCADE") throw hasDependents(`type ${type.name}`);
       await dropUses(editor, table, type);
     }

@@ -56,7 +56,7 @@ export async function addIndex(editor: Editor, of: RelationName, wanted: NewInde
     (constraint !== null && hasConstraint(table, name)) || editor.exists({ schema, name });
   const columns = constraint === "primary key" ? [] : namesOfKeys(keys);
   const name = wanted.name ?? (await chooseName(table.name, columns, constraint ? LABELS[constraint] : "idx", isTaken));
-  if (mayExist && (await editor.skips({ schema, name }))) return;
+  if (mayExist && (await editor.skipIfExists({ schema, name }))) return;
   await editor.create({ schema, name }, { kind: "index", table: table.name });
   if (constraint !== null && hasConstraint(table, name)) throw duplicateConstraint(table.name, name);
   const index = { ...wanted, name, id: await editor.newId() };

@@ -19,7 +19,7 @@ import { lockTableOfIndex } from "./drop.ts";
 import type { Editor } from "./editor.ts";
 import { renameEnum } from "./enums.ts";
 import { duplicateConstraint, partsOf, rewritten } from "./names.ts";
-import { drawsFrom, withSequences } from "./sequences.ts";
+import { usesSequence, withSequences } from "./sequences.ts";
 
 /**
  * Returns the kind of object for the command tag of a rename, such as "TABLE", or null if that kind is not supported.
@@ -150,6 +150,8 @@ async function renameSequence(editor: Editor, old: RelationName, name: string): 
   storeSequence(execution, found, sequence);
   execution.tables.define(old, null);
   const replace = (one: RelationName) => (isSameRelation(one, old) ? renamed : one);
-  for (const user of await editor.lockUsers(({ columns }) => columns.some((column) => drawsFrom(old, column))))
+  for (const user of await editor.lockDependentTables(({ columns }) =>
+    columns.some((column) => usesSequence(old, column)),
+  ))
     editor.change(user, ({ columns }) => ({ columns: withSequences(columns, replace) }));
 }

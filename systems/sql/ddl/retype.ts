@@ -14,7 +14,7 @@ import { refuseOtherFields } from "../syntax.ts";
 import { castOf, isSameType, type SqlType, TYPES } from "../types/index.ts";
 import { readType } from "./columns.ts";
 import { nullsIn, verifyCheck, verifyForeignKey } from "./constraints.ts";
-import { eraseRows, renumber } from "./drop.ts";
+import { eraseRows, assignNewIds } from "./drop.ts";
 import type { Editor } from "./editor.ts";
 import { build, duplicated, validate } from "./indexes.ts";
 import { columnAt } from "./names.ts";
@@ -64,7 +64,7 @@ export async function changeTypes(editor: Editor, old: Table, commands: readonly
   }
   if (isRewritten) {
     editor.change(old, ({ columns }) => ({ columns: columns.map((column) => ({ ...column, missing: null })) }));
-    await renumber(editor, editor.table(old));
+    await assignNewIds(editor, editor.table(old));
   }
   const table = editor.table(old);
   for (const index of table.indexes) validate(editor, table, index);

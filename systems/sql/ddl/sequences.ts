@@ -8,7 +8,7 @@ import { isSystemName, nameOf, TABLE_LOCKS } from "../catalog/open-tables.ts";
 import { argumentOf, nextvalOf, sequenceNameOf } from "../catalog/sequence-names.ts";
 import {
   freeSequence,
-  type Located,
+  type LocatedSequence,
   lockSequence,
   requireSequence,
   restarted,
@@ -108,7 +108,7 @@ export async function createSequence(node: CreateSeqStmt, editor: Editor): Promi
   const name = nameOf(node.sequence!);
   if (isSystemName(name)) throw new UnsupportedError("sequences in system schemas, or with names that start with pg_");
   await editor.requireSchema(name.schema);
-  if (node.if_not_exists && (await editor.skips(name))) return;
+  if (node.if_not_exists && (await editor.skipIfExists(name))) return;
   const options = optionsOf("sequence option", node.options ?? [], `${NUMBERS} as owned_by`);
   const type = typeIn(editor, options, TYPES.int8.oid);
   const sequence = { name: name.name, ...boundsOf(type, options), typeOid: type.oid, id: await editor.newId() };
@@ -137,7 +137,7 @@ export async function alterSequence(node: AlterSeqStmt, editor: Editor): Promise
  */
 export async function altered(
   editor: Editor,
-  found: Located,
+  found: LocatedSequence,
   type: SqlType,
   options: Options = new Map(),
 ): Promise<Sequence> {
@@ -160,7 +160,7 @@ export async function altered(
  * Implements OWNED BY: moves the sequence into the definition of the column that `parts` names, or into a definition of
  * its own for NONE.
  */
-async function setOwner(editor: Editor, found: Located, parts: readonly string[]): Promise<void> {
+async function setOwner(editor: Editor, found: LocatedSequence, parts: readonly string[]): Promise<void> {
   const { tables, waiting } = editor.execution;
   const { schema, owner } = found;
   if (parts.length === 1 && parts[0] !== "none") throw new SqlError("42601", "invalid OWNED BY option");
@@ -209,7 +209,7 @@ export function withSequences<Tree extends object>(tree: Tree, replace: (name: R
   });
 }
 
-export function drawsFrom(sequence: RelationName, { default: node }: Column): boolean {
+export function usesSequence(sequence: RelationName, { default: node }: Column): boolean {
   return nodesOf([node])
     .map(sequenceNameOf)
     .some((name) => name !== null && isSameRelation(name, sequence));
@@ -221,14 +221,14 @@ export function drawsFrom(sequence: RelationName, { default: node }: Column): bo
  */
 export async function dropSequence(
   editor: Editor,
-  found: Located,
+  found: LocatedSequence,
   what: string,
   isCascade: boolean,
   isGone: (table: Table, column: Column) => boolean,
 ): Promise<void> {
   const { transaction, tables } = editor.execution;
-  const isUser = (table: Table, column: Column) => drawsFrom(found, column) && !isGone(table, column);
-  for (const table of await editor.lockUsers((one) => one.columns.some((column) => isUser(one, column)))) {
+  const isUser = (table: Table, column: Column) => usesSequence(found, column) && !isGone(table, column);
+  for (const table of await editor.lockDependentTables((one) => one.columns.some((column) => isUser(one, column)))) {
     if (!isCascade) throw hasDependents(what);
     for (const [at, column] of table.columns.entries())
       if (isUser(table, column)) editor.changeColumn(table, at, { default: null });

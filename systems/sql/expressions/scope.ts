@@ -217,7 +217,7 @@ export class Scope {
   }
 
   /** Runs `work` with `visible` temporarily replacing the names that are visible in this scope. */
-  seeing<Result>(visible: Namespace, work: () => Result): Result {
+  withVisible<Result>(visible: Namespace, work: () => Result): Result {
     const before = this.visible;
     this.visible = visible;
     const result = work();

@@ -80,7 +80,7 @@ function isCovered(relation: Relation, index: Index, conditions: readonly Expres
   const names = namespaceOf(relation);
   const { table } = relation;
   const aliased = { ...names, relations: [{ ...relation, name: table!.name }] };
-  const predicate = scope.seeing(aliased, () => bindCondition(index.predicate!, scope, "index predicates"));
+  const predicate = scope.withVisible(aliased, () => bindCondition(index.predicate!, scope, "index predicates"));
   const isImplied = (part: Expression, condition: Expression) => {
     const { comparison } = condition;
     const isCompared =

@@ -122,7 +122,7 @@ function bindName(node: RangeVar, scope: Scope): From {
 function bindSubselect(node: RangeSubselect, scope: Scope, earlier: Namespace): From {
   if (node.alias === undefined) throw new UnsupportedError("a subquery in FROM without an alias");
   const select = (node.subquery as { SelectStmt: SelectStmt }).SelectStmt;
-  const query = scope.seeing(node.lateral ? earlier : NO_NAMES, () => scope.binder.plan(select, scope));
+  const query = scope.withVisible(node.lateral ? earlier : NO_NAMES, () => scope.binder.plan(select, scope));
   const { columns, expressions } = resultOf(query);
   const rows: Derived["rows"] = (frame, wanted) => rowsOf(query, expressions, frame, wanted);
   return fromRows(scope, node.alias, {
@@ -161,7 +161,7 @@ function bindFunction(node: RangeFunction, scope: Scope, earlier: Namespace): Fr
   const features = { is_rowsfrom: "ROWS FROM", coldeflist: "column definition lists" };
   refuseOtherFields("a function in FROM", node, ["functions", "alias", "lateral", "ordinality"], features);
   const [call] = (node.functions![0] as { List: { items: [Node] } }).List.items;
-  const bind = (operand: Node) => scope.seeing(earlier, () => bindExpression(operand, scope, "functions in FROM"));
+  const bind = (operand: Node) => scope.withVisible(earlier, () => bindExpression(operand, scope, "functions in FROM"));
   const name = "FuncCall" in call ? builtInName("function", call.FuncCall.funcname) : implicitName(call, scope);
   let calls: SetCall[];
   if ("FuncCall" in call && isSetFunction(name)) {
@@ -236,7 +236,7 @@ function bindJoin(node: JoinExpr, scope: Scope, earlier: Namespace): From {
     const { conditions, columns } = bindUsing(namesOf(node.usingClause), left.names, right.names, isRight);
     [on, names] = [conditions, { ...names, columns }];
   } else if (node.quals !== undefined) {
-    on = conjunctsOf(scope.seeing(names, () => bindCondition(node.quals!, scope, "JOIN conditions")));
+    on = conjunctsOf(scope.withVisible(names, () => bindCondition(node.quals!, scope, "JOIN conditions")));
   }
   if (node.jointype === "JOIN_INNER")
     return {

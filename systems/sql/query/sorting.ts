@@ -32,7 +32,7 @@ export async function sort<Item>(
   if (items.length <= RUN_LENGTH) return items.sort(compare);
   const left = await sort(items.slice(0, items.length >> 1), compare, execution);
   const right = await sort(items.slice(items.length >> 1), compare, execution);
-  for (let [i, j] = [0, 0]; i + j < items.length; ) {
+  for (let i = 0, j = 0; i + j < items.length; ) {
     const at = i + j;
     if (at % RUN_LENGTH === 0) await execution.checkpoint();
     items[at] = j === right.length || (i < left.length && compare(left[i]!, right[j]!) <= 0) ? left[i++]! : right[j++]!;

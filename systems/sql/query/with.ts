@@ -46,7 +46,7 @@ function bindQuery(body: SelectStmt, scope: Scope): CommonTable {
  * Wraps a data-modifying statement as a WITH query. The statement runs once, and to completion, when its rows are first
  * read.
  */
-function changing(statement: Statement, scope: Scope): CommonTable {
+function modifyingQuery(statement: Statement, scope: Scope): CommonTable {
   const run = cached(scope, [], ({ execution }) => collect(batchesOfCursor(statement.run(execution)), execution));
   return {
     columns: statement.columns,
@@ -88,7 +88,7 @@ export function bindWith(
       table = { ...source, rows };
     } else if (planWrite === undefined) {
       throw new SqlError("0A000", "WITH clause containing a data-modifying statement must be at the top level");
-    } else writes.push((table = changing(planWrite(body), scope)));
+    } else writes.push((table = modifyingQuery(planWrite(body), scope)));
     const columns = table.columns && renamed(`WITH query "${name}"`, table.columns, node.aliascolnames);
     scope.commonTables.set(name, { ...table, columns });
   }

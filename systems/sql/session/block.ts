@@ -7,7 +7,7 @@ import type { SettingsState } from "./settings.ts";
 
 export type Started = { readonly transaction: LockingTransaction; readonly tables: OpenTables };
 
-type Mark = {
+type SavepointState = {
   readonly name: string;
   readonly savepoint: Savepoint;
   readonly settings: SettingsState;
@@ -33,14 +33,14 @@ export class Block {
   isReadOnly: boolean;
   readonly #context: Context;
   readonly #settings: SettingsState;
-  readonly #marks: Mark[] = [];
+  readonly #savepoints: SavepointState[] = [];
   #started: Started | null = null;
   #undos = 0;
   /**
    * The error after which the store's transaction was aborted as a whole, or null. A rollback to a savepoint cannot
    * recover from it.
    */
-  #loss: SqlError | null = null;
+  #abortError: SqlError | null = null;
 
   constructor(context: Context) {
     const { settings, shared } = context;
@@ -59,7 +59,7 @@ export class Block {
 
   /** Returns the store's transaction, and begins it on first use. From then on, the isolation level cannot change. */
   start(): Started {
-    if (this.#loss !== null) throw this.#loss;
+    if (this.#abortError !== null) throw this.#abortError;
     if (this.#started !== null) return this.#started;
     const transaction = this.#context.locker.begin({ isolation: ISOLATIONS[this.level]! });
     this.#started = { transaction, tables: new OpenTables(this.#context.shared.database, transaction) };
@@ -80,20 +80,20 @@ export class Block {
 
   savepoint(name: string): void {
     const { settings, portals, shared } = this.#context;
-    if (this.#marks.length >= shared.limits.savepointsMax)
+    if (this.#savepoints.length >= shared.limits.savepointsMax)
       throw new LimitError(`a transaction can have at most ${shared.limits.savepointsMax} savepoints`);
     const savepoint = this.start().transaction.savepoint();
     const { isReadOnly } = this;
-    this.#marks.push({ name, savepoint, isReadOnly, settings: settings.state, portalsBound: portals.bound });
+    this.#savepoints.push({ name, savepoint, isReadOnly, settings: settings.state, portalsBound: portals.bound });
   }
 
   release(name: string): void {
-    this.isReadOnly = this.#marks.splice(this.#indexOf(name))[0]!.isReadOnly;
+    this.isReadOnly = this.#savepoints.splice(this.#indexOf(name))[0]!.isReadOnly;
   }
 
   rollbackTo(name: string): void {
-    this.#marks.length = this.#indexOf(name) + 1;
-    this.#undo(this.#marks.at(-1)!);
+    this.#savepoints.length = this.#indexOf(name) + 1;
+    this.#undo(this.#savepoints.at(-1)!);
     this.isFailed = false;
   }
 
@@ -104,18 +104,18 @@ export class Block {
    */
   fail(error: SqlError, isLost: boolean): void {
     this.isFailed = true;
-    const mark = this.#marks.at(-1);
-    if (mark === undefined || isLost) {
-      this.#loss ??= error;
+    const saved = this.#savepoints.at(-1);
+    if (saved === undefined || isLost) {
+      this.#abortError ??= error;
       this.#started?.transaction.rollback();
     }
-    if (mark !== undefined) this.#undo(mark);
+    if (saved !== undefined) this.#undo(saved);
   }
 
   async commit(): Promise<void> {
     this.#context.portals.closeAfter(0);
     try {
-      if (this.#loss !== null) throw this.#loss;
+      if (this.#abortError !== null) throw this.#abortError;
       await this.#started?.transaction.commit();
     } catch (error) {
       this.rollback();
@@ -132,19 +132,19 @@ export class Block {
     this.#context.settings.state = this.#settings;
   }
 
-  #undo({ savepoint, settings, isReadOnly, portalsBound }: Mark): void {
+  #undo({ savepoint, settings, isReadOnly, portalsBound }: SavepointState): void {
     this.#undos++;
     this.#context.portals.closeAfter(portalsBound);
     this.#context.settings.state = settings;
     this.isReadOnly = isReadOnly;
-    if (this.#loss !== null) return;
+    if (this.#abortError !== null) return;
     const { transaction, tables } = this.start();
     transaction.rollbackTo(savepoint);
     tables.forget();
   }
 
   #indexOf(name: string): number {
-    const index = this.#marks.findLastIndex((mark) => mark.name === name);
+    const index = this.#savepoints.findLastIndex((saved) => saved.name === name);
     if (index < 0) throw new SqlError("3B001", `savepoint "${name}" does not exist`);
     return index;
   }

@@ -20,12 +20,12 @@ const nextval: Call = async ([name], execution) => {
 
 const currval: Call = async ([name], execution) => {
   const { sequence } = await requireSequence(execution, parseName(name as string), TABLE_LOCKS.read);
-  return execution.context.drawn.get(sequence.id) ?? undrawn(`currval of sequence "${sequence.name}"`);
+  return execution.context.drawn.get(sequence.id) ?? notYetDefined(`currval of sequence "${sequence.name}"`);
 };
 
-const lastval: Call = (_, { context }) => context.drawn.get(context.lastSequence) ?? undrawn("lastval");
+const lastval: Call = (_, { context }) => context.drawn.get(context.lastSequence) ?? notYetDefined("lastval");
 
-function undrawn(what: string): never {
+function notYetDefined(what: string): never {
   throw new SqlError("55000", `${what} is not yet defined in this session`);
 }
 

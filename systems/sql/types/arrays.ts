@@ -54,7 +54,10 @@ function decodeArray(bytes: Uint8Array, element: SqlType): Value[] {
     return bytes.subarray(at, (at += length));
   };
   const int = (): number => viewOf(take(4), 4).getInt32(0);
-  const [dimensions, , oid] = [int(), int(), int()];
+  const dimensions = int();
+  // Skip the flag that says whether the array contains a null.
+  int();
+  const oid = int();
   if (oid !== element.oid) throw new SqlError("42804", "binary data has the wrong array element type");
   const [count, first] = dimensions === 0 ? [0, 1] : [int(), int()];
   if (dimensions < 0 || count < 0) throw malformedBinary();

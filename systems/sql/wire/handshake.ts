@@ -10,7 +10,7 @@ import type { Link } from "./link.ts";
  */
 export type Authenticator = (first: string) => { readonly challenge: string; verify(final: string): string | null };
 
-export type Greeting =
+export type StartupRequest =
   | { readonly kind: "cancel"; readonly session: number; readonly secret: number }
   | { readonly kind: "start"; readonly user: string; readonly parameters: Map<string, string> };
 
@@ -27,7 +27,7 @@ const REQUESTS = { ok: 0, sasl: 10, challenge: 11, final: 12 };
  * Reads a new connection's packets until a start-up packet or a cancel request arrives. Requests for TLS and GSSAPI
  * encryption are declined, each at most once.
  */
-export async function greet(link: Link): Promise<Greeting> {
+export async function readStartup(link: Link): Promise<StartupRequest> {
   const declined = new Set<number>();
   for (;;) {
     const packet = await link.next(false, PACKET_BYTES_MAX);
@@ -39,7 +39,7 @@ export async function greet(link: Link): Promise<Greeting> {
   }
 }
 
-function start({ output }: Link, packet: Message, major: number, minor: number): Greeting {
+function start({ output }: Link, packet: Message, major: number, minor: number): StartupRequest {
   if (major !== 3)
     throw new SqlError("0A000", `unsupported frontend protocol ${major}.${minor}: server supports 3.0 to 3.0`);
   const parameters = new Map<string, string>();

@@ -5,7 +5,7 @@ import { SqlError } from "../errors.ts";
 import type { SqlEngine } from "../session/engine.ts";
 import { reportFailure } from "../session/failures.ts";
 import type { Backend } from "../session/backend.ts";
-import { type Authenticator, authenticate, greet, settingsOf } from "./handshake.ts";
+import { type Authenticator, authenticate, readStartup, settingsOf } from "./handshake.ts";
 import { Link } from "./link.ts";
 import { serveQueries } from "./queries.ts";
 
@@ -42,13 +42,13 @@ export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }:
   const sessions = new Map<number, { readonly session: Backend; readonly secret: number }>();
 
   const open = async (link: Link, client: string): Promise<Backend | null> => {
-    const greeting = await greet(link);
-    if (greeting.kind === "cancel") {
-      const target = sessions.get(greeting.session);
-      if (target?.secret === greeting.secret) target.session.cancel();
+    const startup = await readStartup(link);
+    if (startup.kind === "cancel") {
+      const target = sessions.get(startup.session);
+      if (target?.secret === startup.secret) target.session.cancel();
       return null;
     }
-    const { user, parameters } = greeting;
+    const { user, parameters } = startup;
     await authenticate(link, user, authenticator);
     return engine.open({
       user,

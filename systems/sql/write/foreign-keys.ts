@@ -12,7 +12,7 @@ import { lockRow } from "../storage/row-locks.ts";
 import type { StoredRow } from "../storage/rows.ts";
 import { castOf, fitterOf } from "../types/index.ts";
 import {
-  endOf,
+  sideOf,
   KEY_SHARE,
   lockParents,
   matching,
@@ -38,32 +38,32 @@ export async function enforceForeignKeys(
   changes: readonly Change[],
   bind: (table: Table) => BoundTable,
 ): Promise<void> {
-  const queue = wavesOf(changes);
-  for (const wave of queue) {
+  const queue = batchesOfChanges(changes);
+  for (const batch of queue) {
     await execution.checkpoint();
-    const { table } = wave[0]!;
+    const { table } = batch[0]!;
     for (const key of table.referencedBy) {
       for (const isDeletion of [true, false]) {
-        const removals = removalsOf(key, wave, isDeletion);
+        const removals = removalsOf(key, batch, isDeletion);
         if (removals.length === 0) continue;
         const action = isDeletion ? key.onDelete : key.onUpdate;
         const isWrite = action === "cascade" || action === "set null";
         const child = await open(execution, key.child, isWrite ? "write" : "read");
-        const reference = { key, child: endOf(child, key.childColumns), parent: endOf(table, key.parentColumns) };
+        const reference = { key, child: sideOf(child, key.childColumns), parent: sideOf(table, key.parentColumns) };
         const caused: Change[] = [];
-        if (!isWrite) await refuseChildren(execution, reference, removals, action);
+        if (!isWrite) await rejectIfReferenced(execution, reference, removals, action);
         else
-          await followParents(
+          await cascadeToChildren(
             execution,
             reference,
             removals,
             action,
             new RowWriter(execution, bind(child), caused, true),
           );
-        queue.push(...wavesOf(caused));
+        queue.push(...batchesOfChanges(caused));
       }
     }
-    for (const key of table.foreignKeys) await requireParents(execution, key, wave);
+    for (const key of table.foreignKeys) await requireParents(execution, key, batch);
   }
 }
 
@@ -71,7 +71,7 @@ export async function enforceForeignKeys(
  * Splits changes into the batches in which they are checked. A small number are checked one by one, so that the first
  * violation is the one that Postgres would report. A large number form one batch.
  */
-function wavesOf(changes: readonly Change[]): (readonly Change[])[] {
+function batchesOfChanges(changes: readonly Change[]): (readonly Change[])[] {
   return changes.length < BULK_ROWS_MIN ? changes.map((change) => [change]) : [changes];
 }
 
@@ -81,7 +81,7 @@ async function open(execution: Execution, name: RelationName, use: "read" | "wri
 }
 
 function removalsOf(key: ForeignKey, changes: readonly Change[], isDeletion: boolean): Removal[] {
-  const { table, columns } = endOf(changes[0]!.table, key.parentColumns);
+  const { table, columns } = sideOf(changes[0]!.table, key.parentColumns);
   return changes.flatMap(({ before, after }) => {
     if (before === null || (after === null) !== isDeletion || columns.some((at) => before[at] === null)) return [];
     return after === null || rewritesKey(table, columns, before, after.row)
@@ -91,7 +91,7 @@ function removalsOf(key: ForeignKey, changes: readonly Change[], isDeletion: boo
 }
 
 async function requireParents(execution: Execution, key: ForeignKey, changes: readonly Change[]): Promise<void> {
-  const child = endOf(changes[0]!.table, key.childColumns);
+  const child = sideOf(changes[0]!.table, key.childColumns);
   const children = changes.flatMap(({ before, after }) => {
     if (after === null || child.columns.some((at) => after.row[at] === null)) return [];
     return before === null || differIn(child.table, child.columns, before, after.row) ? after : [];
@@ -103,7 +103,7 @@ async function requireParents(execution: Execution, key: ForeignKey, changes: re
     execution.tables.forget();
     parent = await open(execution, key.parent, "read");
   }
-  const reference = { key, child, parent: endOf(parent, key.parentColumns) };
+  const reference = { key, child, parent: sideOf(parent, key.parentColumns) };
   for (const { key: rowKey, row, stored } of await lockParents(execution, reference, children)) {
     // A missing parent is an error only if the child row still has that key: a cascade of the same statement may have
     // changed or deleted the row.
@@ -132,7 +132,7 @@ async function* childrenOf(
  * Implements NO ACTION and RESTRICT: throws if a child row still refers to a removed key. NO ACTION, unlike RESTRICT,
  * allows the reference if another parent row now has that key.
  */
-async function refuseChildren(
+async function rejectIfReferenced(
   execution: Execution,
   reference: Reference,
   removals: readonly Removal[],
@@ -148,7 +148,7 @@ async function refuseChildren(
   }
 }
 
-async function followParents(
+async function cascadeToChildren(
   execution: Execution,
   reference: Reference,
   removals: readonly Removal[],

@@ -15,13 +15,13 @@ import { KEY_BYTES_MAX, scanTable } from "../storage/scan.ts";
  * One side of a foreign key: the child or the parent table, with the positions of its key columns in the constraint's
  * order.
  */
-export type End = { readonly table: Table; readonly columns: readonly number[] };
+export type ForeignKeySide = { readonly table: Table; readonly columns: readonly number[] };
 
-export type Reference = { readonly key: ForeignKey; readonly child: End; readonly parent: End };
+export type Reference = { readonly key: ForeignKey; readonly child: ForeignKeySide; readonly parent: ForeignKeySide };
 
 export const KEY_SHARE: RowLock = { mode: "key-share", seesStatement: true };
 
-export function endOf(table: Table, names: readonly string[]): End {
+export function sideOf(table: Table, names: readonly string[]): ForeignKeySide {
   return { table, columns: names.map((name) => positionOf(table, name)) };
 }
 
@@ -29,7 +29,11 @@ export function endOf(table: Table, names: readonly string[]): End {
  * Encodes a row's values in the foreign key's columns. Matching child and parent rows give the same bytes. Returns null
  * if any value is null, because such a row refers to nothing. `order` selects and reorders the columns.
  */
-export function valuesOf({ table, columns }: End, row: Row, order: readonly number[] | null = null): Bytes | null {
+export function valuesOf(
+  { table, columns }: ForeignKeySide,
+  row: Row,
+  order: readonly number[] | null = null,
+): Bytes | null {
   const positions = order?.map((at) => columns[at]!) ?? columns;
   if (positions.some((at) => row[at] === null)) return null;
   return positions.map((at) => keyPart(table.columns[at]!.type, row[at]!)).join("");
@@ -39,7 +43,7 @@ export function valuesOf({ table, columns }: End, row: Row, order: readonly numb
  * Returns, for each leading column of `index`, its position among the foreign key's columns. Stops at the first index
  * column that is not part of the foreign key.
  */
-function orderIn({ columns }: End, index: Index): number[] {
+function orderIn({ columns }: ForeignKeySide, index: Index): number[] {
   const order = index.columns.map((position) => columns.indexOf(position));
   return order.includes(-1) ? order.slice(0, order.indexOf(-1)) : order;
 }
@@ -51,9 +55,9 @@ function orderIn({ columns }: End, index: Index): number[] {
 export async function* matching(
   execution: Execution,
   reader: Reader,
-  from: End,
+  from: ForeignKeySide,
   rows: readonly Row[],
-  to: End,
+  to: ForeignKeySide,
 ): AsyncGenerator<StoredRow, void> {
   const wanted = new Set(rows.map((row) => valuesOf(from, row)));
   const [best] = to.table.indexes
@@ -106,7 +110,7 @@ export async function lockParents<Child extends { readonly row: Row }>(
   return children.filter(({ row }) => !present.has(keyOf(row)));
 }
 
-function describe({ table, columns }: End, row: Row): string {
+function describe({ table, columns }: ForeignKeySide, row: Row): string {
   const names = columns.map((at) => table.columns[at]!.name);
   return `Key (${names.join(", ")})=(${columns.map((at) => textOf(table.columns[at]!.type, row[at]!)).join(", ")})`;
 }
