@@ -1,4 +1,4 @@
-// Before Go 1.21, which has go:wasmimport, an import is declared in assembly.
+// Declares the import in assembly, for versions before Go 1.21, which lack the wasmimport directive.
 
 #include "textflag.h"
 

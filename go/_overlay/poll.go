@@ -2,7 +2,7 @@ package poll
 
 import "runtime"
 
-// The host does the work of the runtime's network poller.
+// Numbers of Seedbed's system calls that replace the runtime's network poller.
 const (
 	simOpen = 1001 + iota
 	simWait
@@ -11,7 +11,7 @@ const (
 	simUnblock
 )
 
-// A context is the descriptor plus one, because zero means that there is none.
+// simCall makes a poll call. Its ctx is the descriptor plus one, because internal/poll treats zero as no context.
 func simCall(trap, ctx uintptr, mode int, durationNs int64) int {
 	return int(runtime.SimCall(trap, ctx-1, uintptr(mode), uintptr(durationNs), 0, 0, 0))
 }
@@ -25,7 +25,7 @@ func sim_runtime_pollSetDeadline(ctx uintptr, durationNs int64, mode int) {
 	simCall(simSetDeadline, ctx, mode, durationNs)
 }
 
-// The lock of a descriptor is not fair: without this, a goroutine that writes in a loop would take it again every time.
+// simHandOff yields after a descriptor's lock is released. That lock is unfair, so a looping writer would keep it.
 func simHandOff() { runtime.SimHandOff() }
 
 func sim_runtime_pollServerInit()                     {}

@@ -1,14 +1,14 @@
 // The files of this folder are added to Go's own packages in a build for the simulation (runtime/guests/go/build/).
-// This one connects the runtime to the host: system calls, their completions, and the seeded yields.
+// This file connects Go's runtime to the simulated host: system calls, their completions, and seeded yields.
 
 package runtime
 
 import "unsafe"
 
-// GOOS is what every other package reads. The runtime's own files read simGOOS, which is "js".
+// GOOS is the value that all other packages see. The runtime's own files are edited to read simGOOS, which is "js".
 const GOOS string = "linux"
 
-// The host's calls besides those of Linux.
+// Numbers of the system calls that Seedbed adds to those of Linux (runtime/guests/go/linux/abi.ts).
 const (
 	simAwait     = 1000
 	simCompleted = 1006
@@ -21,29 +21,29 @@ const (
 )
 
 const (
-	// A result of at most this value is a ticket: the call blocks.
+	// A system call result at or below this value is a ticket, which means that the call blocks.
 	simFirstTicket = -4096
-	// Each yield reads the clock, and the host takes many readings in one event for an endless loop.
+	// Limits yields, because each reads the clock, and the host treats many reads in one event as an endless loop.
 	simYieldsPerEventMax = 5000
-	// The frames of Callers, SimYield, simLock and Lock.
+	// Stack frames to skip to reach the function that locks: Callers, SimYield, simLock and Lock.
 	simLockerDepth      = 4
 	simOtherLocksRarity = 16
-	// What a system call or a reading of the clock counts. A channel operation or a lock is one step.
+	// Steps counted for a system call or a clock read. A channel operation or a lock counts as one step.
 	simCallSteps = 10
-	// How many steps a goroutine may go on to release its locks before it pauses.
+	// Extra steps that a goroutine may run to release its locks before it is paused.
 	simUnlockSteps = 200
 	simStackBytes  = 16384
 	simDumpBytes   = 4 << 20
-	// The host asks for the stacks of all goroutines, and then discards the program.
+	// The host's request for the stacks of all goroutines, after which it discards the program.
 	simDump = -2
-	// The calls that send.
+	// Numbers of the system calls that send data.
 	simWrite, simWritev, simSendto, simSendmsg = 64, 66, 206, 211
-	// The other calls that change or sync files.
+	// Numbers of the other system calls that change or sync files.
 	simMkdirat, simUnlinkat, simTruncate, simFtruncate, simFallocate, simOpenat = 34, 35, 45, 46, 47, 56
 	simPwrite, simPwritev, simFsync, simFdatasync, simMsync, simRenameat2       = 68, 70, 82, 83, 227, 276
 )
 
-// The host stores the result at the waiter's address.
+// A simWaiter is a goroutine blocked in a system call. The host writes the result to the waiter's address.
 type simWaiter struct {
 	result int64
 	gp     *g
@@ -55,28 +55,28 @@ type simUnlock struct {
 }
 
 var (
-	// A waiter must be on the heap, because stacks move.
+	// Assigning a waiter to this variable forces it onto the heap, where its address is stable. Stacks can move.
 	simEscape *simWaiter
-	// One in how many chances is taken. Zero is never.
+	// Rates of yields, stalls, preemptions and late starts, each as one in N opportunities. Zero means never.
 	simYieldOneIn, simStallOneIn, simPreemptOneIn, simLateOneIn uint32
 
-	// The latest unlocks, by a hash of the mutex.
+	// The most recent unlocks, indexed by a hash of the mutex's address.
 	simUnlocks [61]simUnlock
-	// How often the host has resumed Go, and the yields since then.
+	// The number of times that the host has resumed Go, and the number of yields since the last time.
 	simEvents uint64
 	simYields int
-	// Zero until the first draw of an event, so that the draws of one event do not depend on earlier ones.
+	// The random generator's state. It is reset to zero and reseeded in each event, so events draw independently.
 	simRandom uint64
 
-	// What NumCPU and GOMAXPROCS report. Zero in repros of 0.4.0, which see the one processor that there is.
+	// The values that NumCPU and GOMAXPROCS report. Zero in repros of 0.4.0, which see the single real processor.
 	simProcessors, simProcessorsMax int
 
-	// The steps until the host hears of them (runtime/guests/go/spinning.ts).
+	// Steps left until the next report to the host's loop detection (runtime/guests/go/spinning.ts).
 	simStepsLeft int64
-	// Locks minus unlocks of all goroutines, and its least value since the last tick.
+	// The number of locks held by all goroutines, and its minimum since the last report to the host.
 	simLocks, simLocksMin int64
 
-	// Whether the host wants the stacks of sends and file changes (runtime/guests/go/stacks.ts), and the memory for that.
+	// Whether the host wants a stack trace for each send and file change, and the buffers for producing one.
 	simIsFollowed bool
 	simText       [simStackBytes]byte
 	simThread     [unsafe.Sizeof(m{})]byte
@@ -106,9 +106,9 @@ func SimHandOff() {
 	}
 }
 
-// SimCall makes a call of the host, and parks the goroutine while it blocks. An error is a negative result.
+// SimCall makes a system call to the host, and parks the goroutine while it blocks. A negative result is an errno.
 func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) int64 {
-	// The goroutine may hold the lock of a descriptor, so it rather pauses at its next other step.
+	// Avoid pausing here unless far over the limit, because the goroutine may hold the lock of a descriptor.
 	if simStepsLeft -= simCallSteps; simStepsLeft < -2*simUnlockSteps {
 		simStep(0)
 	}
@@ -148,7 +148,7 @@ func simReceive(c *hchan) {
 	}
 }
 
-// simReport tells the host of the steps, and pauses the goroutine if it is in a loop that never waits.
+// simReport reports the counted steps to the host, and pauses the goroutine if it is in a loop that never blocks.
 // The runtime also calls Gosched where it forbids write barriers, but only after system calls that js does not have.
 //
 //go:yeswritebarrierrec
@@ -174,7 +174,7 @@ func simReport() {
 	KeepAlive(stack)
 }
 
-// simEvent takes the place of eventHandler when the host resumes Go. It returns false for the runtime's own timeout.
+// simEvent replaces eventHandler, which runs when the host resumes Go. It returns false for the runtime's own timeout.
 func simEvent() bool {
 	simEvents, simYields, simRandom = simEvents+1, 0, 0
 	address := simKernel(simCompleted, 0, 0, 0, 0, 0, 0)
@@ -191,7 +191,7 @@ func simEvent() bool {
 		goready(simRelease((*simWaiter)(unsafe.Pointer(uintptr(address)))), 1)
 		return true
 	}
-	// Only syscall/js sets a handler. It has a result from Go 1.21 on.
+	// Only syscall/js sets an event handler. The handler returns a bool from Go 1.21 on, and nothing before.
 	switch handler := any(eventHandler).(type) {
 	case func() bool:
 		return handler != nil && handler()
@@ -207,7 +207,7 @@ func simEvent() bool {
 func simBelow(bound uint32) uint32 {
 	if simRandom == 0 {
 		simRandom = uint64(simKernel(simRate, 3, 0, 0, 0, 0, 0))
-		// The host adapts this rate to the program.
+		// Read the stall rate again in each event, because the host adapts it to the program's load.
 		simStallOneIn = uint32(simKernel(simRate, 1, 0, 0, 0, 0, 0))
 	}
 	simRandom = simRandom*6364136223846793005 + 1442695040888963407
@@ -224,8 +224,8 @@ func simMayYield(gp *g) bool {
 	return simYields < simYieldsPerEventMax && simMayPark(gp)
 }
 
-// SimYield is called before a lock and after an unlock. Gosched lets only runnable goroutines overtake this one, and a
-// stall also lets I/O and timers do so.
+// SimYield is called before a lock and after an unlock, and may interrupt the goroutine. A yield lets only runnable
+// goroutines overtake it. A stall lets virtual time pass, so I/O and timers can overtake it too.
 func SimYield(mutex uintptr, isUnlock bool) {
 	if isUnlock {
 		if simLocks--; simLocks < simLocksMin {
@@ -239,7 +239,7 @@ func SimYield(mutex uintptr, isUnlock bool) {
 	if simYieldOneIn == 0 || !simMayYield(gp) {
 		return
 	}
-	// A goroutine that locks again what it has just unlocked may act on a stale check. Most stalls go there.
+	// Stall most often where a goroutine relocks a mutex that it just unlocked, since it may act on a stale check.
 	slot, mark := &simUnlocks[mutex/8%uintptr(len(simUnlocks))], simUnlock{mutex, uint64(gp.goid), simEvents}
 	rarity := uint32(simOtherLocksRarity)
 	if isUnlock {
@@ -251,13 +251,13 @@ func SimYield(mutex uintptr, isUnlock bool) {
 		simYields++
 		Gosched()
 	}
-	// The host recognizes a program that exits as soon as it has started, so nothing stalls before the first wait.
+	// Never stall before the program first blocks, or the host could not detect an exit right at the start.
 	if simStallOneIn != 0 && simEvents > 0 && simBelow(simStallOneIn*rarity) == 0 {
-		// The host decides by the name of the function that locks, which ends with NUL in the symbol table.
+		// Pass the host the name of the function that locks. The name is NUL-terminated in the symbol table.
 		var caller [1]uintptr
 		Callers(simLockerDepth, caller[:])
 		if name := funcname(findfunc(caller[0])); name != "" {
-			// A host that spreads stalls declines most of these calls, so they must not count as the program's steps.
+			// Refund this call's steps. A host with per-module stall budgets declines most of these calls.
 			if simLateOneIn != 0 {
 				simStepsLeft += simCallSteps
 			}
@@ -266,7 +266,7 @@ func SimYield(mutex uintptr, isUnlock bool) {
 	}
 }
 
-// With the option preempt, the compiler calls this before a function checks its stack. That check then yields.
+// With the option preempt, the compiler calls simPreempt before each stack check. It may make that check yield.
 //
 //go:nosplit
 //go:linkname simPreempt
@@ -278,7 +278,7 @@ func simPreempt() {
 	}
 }
 
-// simTellStack gives the host the stack of this goroutine, and leaves no trace in the program: it allocates nothing, and
+// simTellStack passes this goroutine's stack trace to the host without affecting the program: it allocates nothing, and
 // cannot grow the stack. A traceback changes the caches and the random state of the thread, so those are restored.
 //
 //go:nosplit

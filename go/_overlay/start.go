@@ -2,10 +2,10 @@ package runtime
 
 import "unsafe"
 
-// simStartsLate may leave a new goroutine waiting for the host, as if a busy machine had no processor for it. The host
-// decides by the function that has the go statement. As in SimYield, nothing stalls before the first wait.
+// simStartsLate reports whether it delayed a new goroutine's start, as if a busy machine had no CPU for it. The host
+// decides based on the function with the go statement. Nothing is delayed before the program first blocks.
 func simStartsLate(gp *g) bool {
-	// The garbage collector can start its workers during the final dump of stacks, when the host allows no draw.
+	// Skip system goroutines: the collector may start workers during the final stack dump, when draws are forbidden.
 	if simLateOneIn == 0 || simEvents == 0 || isSystemGoroutine(gp, false) || simBelow(simLateOneIn) != 0 {
 		return false
 	}
@@ -18,7 +18,7 @@ func simStartsLate(gp *g) bool {
 		return false
 	}
 	simEscape = &simWaiter{gp: gp}
-	// The goroutine has no frame yet that could keep its waiter from the garbage collector.
+	// Keep the waiter reachable through param, because the goroutine has no stack frame yet that refers to it.
 	gp.param = unsafe.Pointer(simEscape)
 	gp.waitreason = waitReasonIOWait
 	casgstatus(gp, _Grunnable, _Gwaiting)

@@ -7,19 +7,19 @@ import (
 
 const (
 	simMappingBytes = 1009
-	// Go's allocator aligns an object of a multiple of this size to it.
+	// Go's allocator aligns an object to this size if the object's size is a multiple of it.
 	simPageBytes = 8192
 )
 
-// The memory of each mapping, by its address. The host fills it.
+// The memory that backs each mmap, keyed by address, to keep it from the garbage collector. The host fills it.
 var simMappings = map[uintptr][]byte{}
 
-// A stack can move while a call waits, so every entry point makes the compiler put what it points to on the heap.
+// A stack can move while a call blocks, so each entry point forces the targets of its pointer arguments onto the heap.
 //
 //go:uintptrescapes
 func Syscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
 	if trap == SYS_MMAP {
-		// Databases map gigabytes of a small file, so the host decides how much of the range gets memory.
+		// Databases map gigabytes for a small file, so the host decides how much of the range is backed by memory.
 		length := runtime.SimCall(simMappingBytes, a2, a3, a4, a5, a6, 0)
 		if length < 0 {
 			return ^uintptr(0), 0, Errno(-length)
@@ -59,7 +59,7 @@ func sim_rawSyscallNoError(trap, a1, a2, a3 uintptr) (r1, r2 uintptr) {
 	return
 }
 
-// The number of arguments depends on the release.
+// sim_rawVforkSyscall is variadic, because the original's number of arguments differs between Go releases.
 func sim_rawVforkSyscall(uintptr, ...uintptr) (uintptr, Errno) {
 	r1, _, err := Syscall6(SYS_CLONE, 0, 0, 0, 0, 0, 0)
 	return r1, err

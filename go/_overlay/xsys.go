@@ -1,4 +1,4 @@
-// What golang.org/x/sys/unix has in assembly.
+// Go implementations of the functions that golang.org/x/sys/unix defines in assembly.
 
 package unix
 

@@ -32,8 +32,8 @@ func errorOf(call, code string) error {
 	return os.NewSyscallError(call, syscall.EINVAL)
 }
 
-// A socket makes the non-blocking calls of runtime/guests/go/sockets.ts block. It needs no lock: under GOOS=js, a
-// goroutine runs until it waits.
+// A socket turns the non-blocking calls of runtime/guests/go/sockets.ts into blocking ones. It needs no lock: under
+// GOOS=js, a goroutine runs until it blocks.
 type socket struct {
 	handle   js.Value
 	onWake   js.Func
@@ -56,7 +56,7 @@ func (s *socket) wake() {
 	s.changed = make(chan struct{})
 }
 
-// call repeats a call until it does not block. Another goroutine may move the deadline meanwhile.
+// call retries the named socket method until it stops returning EAGAIN. Another goroutine may change the deadline.
 func (s *socket) call(deadline *time.Time, name string, args ...any) (js.Value, error) {
 	for {
 		if s.isClosed {
@@ -100,7 +100,7 @@ func (s *socket) close() error {
 	return nil
 }
 
-// address returns the "local" or the "remote" end.
+// address returns the address of the socket's "local" or "remote" end.
 func (s *socket) address(end string) *net.TCPAddr {
 	endpoint := s.handle.Get(end)
 	return &net.TCPAddr{IP: net.ParseIP(endpoint.Get("ip").String()), Port: endpoint.Get("port").Int()}

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A large write proceeds in parts, so that it blocks and meets its deadline as on a real socket.
+// Maximum size of one write to the socket. Larger writes are split, so they block and time out as on a real socket.
 const writeBytesMax = 16 << 10
 
 var (
@@ -20,7 +20,7 @@ var (
 	never      = new(time.Time)
 )
 
-// open calls "listen" or "dial".
+// open creates a socket by calling the host's "listen" or "dial", as op specifies.
 func open(op, network, address string) (*socket, error) {
 	if sockets.IsUndefined() {
 		return nil, errors.New("simnet: this build for GOOS=js runs only in Seedbed")
@@ -46,7 +46,7 @@ func open(op, network, address string) (*socket, error) {
 	return nil, errorOf(op, result.String())
 }
 
-// A name is an address as the program wrote it.
+// A name is a net.Addr that holds an unresolved address exactly as the program passed it, for error messages.
 type name string
 
 func (name) Network() string  { return "tcp" }

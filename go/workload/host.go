@@ -1,6 +1,6 @@
 package workload
 
-// What any simulated program can ask of its host. The other half is runtime/guests/go/host-device.ts.
+// Assertions and hooks for any simulated Go program. The host's side is runtime/guests/go/host-device.ts.
 
 import (
 	"encoding/json"
@@ -33,17 +33,17 @@ func Observe(kind string, record any) {
 	report("observe", kind, record)
 }
 
-// Action offers something to do during the faults, such as a transfer of leadership. It must preserve the guarantee.
+// Action registers a function to call among the faults, such as a leadership transfer. It must preserve the guarantee.
 func Action(name string, act func() error) {
 	offer("action", name, func() (any, error) { return nil, act() })
 }
 
-// State offers what must become equal on all running members, as JSON. A removed member returns nil.
+// State registers a reader of state that must become equal, as JSON, on all running members. Return nil once removed.
 func State(read func() any) {
 	offer("state", "", func() (any, error) { return visible(read()), nil })
 }
 
-// connect returns nil outside of a simulation.
+// connect opens the host's device and sends one message. It returns nil outside of a simulation.
 func connect(f, name string, value any) *server {
 	if runtime.GOARCH != "wasm" {
 		return nil
@@ -63,7 +63,7 @@ func report(f, name string, value any) {
 	}
 }
 
-// offer answers each byte from the host with one call.
+// offer registers a function with the host. Each byte that the host sends triggers one call, whose result is sent back.
 func offer(f, name string, run func() (any, error)) {
 	if s := connect(f, name, nil); s != nil {
 		s.functions = functions{"": func(call) (any, error) { return run() }}
@@ -75,7 +75,7 @@ func offer(f, name string, run func() (any, error)) {
 	}
 }
 
-// visible refuses a struct of which JSON shows nothing, since it would equal every other.
+// visible returns value, but panics for a struct without exported fields, whose JSON would equal that of any other.
 func visible(value any) any {
 	v := reflect.Indirect(reflect.ValueOf(value))
 	if v.Kind() == reflect.Struct && v.NumField() > 0 && !v.Field(0).CanInterface() && string(must(json.Marshal(value))) == "{}" {

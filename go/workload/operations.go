@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// operationsOf finds the methods that Serve offers, and says what is wrong with those that it cannot call.
+// operationsOf returns the methods of p that Serve exposes, and a message for each whose signature is invalid.
 func operationsOf(p any) (all functions, mistakes []string) {
 	all = functions{}
 	value := reflect.ValueOf(p)

@@ -1,6 +1,6 @@
 package workload
 
-// What a participant needs only for an option of its scenario.
+// Interfaces and helpers that a participant needs only if its scenario sets certain options.
 
 import "context"
 
@@ -13,7 +13,7 @@ func Name(ctx context.Context) string {
 	return name
 }
 
-// named adds argument i to a context as the name, if the call has it.
+// named returns ctx with the call's argument i attached as the value of Name, if the call has that argument.
 func (c call) named(ctx context.Context, i int) context.Context {
 	if i >= len(c.Args) {
 		return ctx
@@ -21,7 +21,7 @@ func (c call) named(ctx context.Context, i int) context.Context {
 	return context.WithValue(ctx, nameKey{}, c.text(i))
 }
 
-// An ItemUpdater is a Replica for the option hasItemUpdates.
+// An ItemUpdater has the methods that a Replica also needs if the scenario sets the option hasItemUpdates.
 type ItemUpdater interface {
 	Remover
 	// UpdateItem sets one field of an item's record, and keeps the others. It does nothing if the item is gone.
@@ -30,7 +30,7 @@ type ItemUpdater interface {
 	ReadRecords(ctx context.Context) (map[string]map[string]any, error)
 }
 
-// Methods that do not fit are no mistake here, because a participant without the option may use these names otherwise.
+// addItemUpdates exposes an ItemUpdater's methods. It ignores mismatched ones, which may serve another purpose.
 func (s *server) addItemUpdates(participant Replica) {
 	if p, ok := participant.(ItemUpdater); ok {
 		s.functions["updateItem"] = func(c call) (any, error) { return nil, p.UpdateItem(c, c.text(0), c.text(1)) }

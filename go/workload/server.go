@@ -1,7 +1,7 @@
 package workload
 
-// The program and its host exchange lines of JSON over a device. The other half is workloads/go-participant.ts.
-// Users may vendor this package, so the protocol has a version, and only grows.
+// The program and its host exchange lines of JSON over a device. The host's side is workloads/go-participant.ts.
+// Users may vendor this package, so the protocol is versioned and must stay backward compatible.
 
 import (
 	"bufio"
@@ -18,7 +18,7 @@ import (
 const (
 	devicePath = "/dev/seedbed"
 	version    = 1
-	// Older repros have lower IDs. Any further allocation, even for a new field, can change their interleaving.
+	// Calls with lower IDs are from older repros and get no refusal reason, as a new allocation can alter their schedule.
 	firstIDWithReason = 1 << 32
 )
 
@@ -27,14 +27,14 @@ type functions map[string]func(call) (any, error)
 type server struct {
 	workload  string
 	functions functions
-	// Optional methods that the participant has in another form.
+	// Error messages about methods of the participant that have the wrong signature or receiver.
 	mistakes []string
 	device   *os.File
-	// The callbacks that wait for the host.
+	// One channel for each callback that is waiting for the host to finish it.
 	waiting table[chan struct{}]
 }
 
-// A request calls the function F. Without one, it says that the callback with this ID has finished.
+// A request from the host calls the function F. If F is empty, it reports that the callback with this ID has finished.
 type request struct {
 	ID        int64
 	F         string
@@ -54,7 +54,7 @@ func newServer(workload string, p any, required functions) *server {
 	return s
 }
 
-// optional adds a function if the participant is an I. A method of that name that does not fit is a mistake.
+// optional exposes a function if the participant implements I. A mismatched method of that name is an error.
 func optional[I any](s *server, name string, participant any, method reflect.Value, run func(I, call) (any, error)) {
 	if fitting, ok := participant.(I); ok {
 		s.functions[name] = func(c call) (any, error) { return run(fitting, c) }
@@ -123,12 +123,12 @@ func argument[T any](c call, i int) (value T) {
 	return value
 }
 
-// notify calls the callback that this call was given.
+// notify invokes, on the host, the callback that belongs to this call. It does not wait.
 func (c call) notify(text string) {
 	c.server.send(map[string]any{"callback": c.ID, "text": text})
 }
 
-// await also waits until the callback has finished.
+// await invokes this call's callback on the host, and blocks until the callback has finished.
 func (c call) await(text string) {
 	done := make(chan struct{})
 	c.server.send(map[string]any{"callback": c.ID, "text": text, "waiter": c.server.waiting.add(done)})

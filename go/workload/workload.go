@@ -16,12 +16,12 @@ import (
 	"strconv"
 )
 
-// ErrRefused says that a call certainly had no effect, as on a follower. It may be wrapped, to give a reason.
+// ErrRefused reports that a call certainly had no effect, as on a follower. It may be wrapped, to give a reason.
 var ErrRefused = errors.New("refused")
 
-// A Rester is any participant that can say what is still wrong once all is quiet, such as a leaked connection.
+// A Rester is a participant that can report what is still wrong once the system is idle, such as a leaked connection.
 type Rester interface {
-	// AtRest returns "" if nothing is.
+	// AtRest describes the remaining problem, or returns "" if there is none.
 	AtRest(ctx context.Context) (string, error)
 }
 
@@ -41,7 +41,7 @@ type KeyValue interface {
 	Write(ctx context.Context, key, value string) error
 }
 
-// A Swapper writes to if the value is from, and returns whether it did.
+// A Swapper sets a key's value to "to" if it currently equals "from", and reports whether it did.
 type Swapper interface {
 	CompareAndSwap(ctx context.Context, key, from, to string) (bool, error)
 }
@@ -77,7 +77,7 @@ type Fencer[G any] interface {
 	Token(grant G) int64
 }
 
-// A Holder says whether a grant is still valid, for a library that gives no notice. Holds is polled, and must not block.
+// A Holder reports if a grant is still valid, for a library that signals no loss. Holds is polled and must not block.
 type Holder[G any] interface {
 	Holds(grant G) bool
 }
@@ -111,7 +111,7 @@ type Election interface {
 	IsLeader(ctx context.Context) (leads bool, term int64, err error)
 }
 
-// A Follower returns the host name that it takes for the leader, or "".
+// A Follower returns the name of the host that it believes to be the leader, or "" if it knows none.
 type Follower interface {
 	Leader(ctx context.Context) (string, error)
 }
@@ -192,7 +192,7 @@ type Remover interface {
 	Remove(ctx context.Context, item string) error
 }
 
-// A Stater returns anything else that must become equal on all replicas. It is encoded as JSON.
+// A Stater returns any state, besides the items, that must become equal on all replicas. It is encoded as JSON.
 type Stater interface {
 	State(ctx context.Context) (any, error)
 }
@@ -202,7 +202,7 @@ type Updater interface {
 	Update(ctx context.Context, key, value string) error
 }
 
-// A Settler says whether the library has nothing left to send or to receive.
+// A Settler reports whether the library has nothing left to send or to receive.
 type Settler interface {
 	IsSettled(ctx context.Context) (bool, error)
 }
@@ -287,12 +287,12 @@ func ServeTransactions(p Transactions) {
 	}).serve()
 }
 
-// list makes an empty list of nil, which JSON would have as null.
+// list converts a nil slice to an empty one, because JSON would encode nil as null.
 func list[T any](items []T, err error) (any, error) {
 	return append([]T{}, items...), err
 }
 
-// methods returns a value that also has the methods with a pointer receiver. The callers ask it for constant names, so
+// methods returns a value whose method set includes pointer receivers. Callers must look up only constant names, so
 // that the linker can still drop unused methods.
 func methods(participant any) reflect.Value {
 	value := reflect.ValueOf(participant)

@@ -1,18 +1,18 @@
-/** Addresses of simulated hosts: what a guest sees where a real program sees an IP address. */
+/** Maps the names of simulated hosts to the IP addresses that guest programs see, and classifies those addresses. */
 import { hashText } from "../../sim/hash.ts";
 
 const NAME = /^([a-z])([1-9]\d{0,4})$/;
 const ADDRESS = /^10\.(\d{1,2})\.(\d{1,3})\.(\d{1,3})$/;
 const LETTER_BEFORE_A = 96;
-/** Hosts with other names have addresses from 10.128.0.0 on, by a hash of the name. */
+/** Host names by address, for names other than a letter and a number. Their addresses are hashes in 10.128.0.0/9. */
 const named = new Map<string, string>();
 
-/** Whether the address of a name is computed from its number. Such a name resolves even without a host. */
+/** True if the name is a letter and a number up to 65,535, like n1. Such a name resolves even if no host has it. */
 export function isNumbered(hostName: string): boolean {
   return Number(NAME.exec(hostName)?.[2]) <= 65_535;
 }
 
-/** n1 is 10.14.0.1, c300 is 10.3.1.44. */
+/** Returns a host's IP address. For example, n1 is 10.14.0.1 and c300 is 10.3.1.44. */
 export function addressOf(hostName: string): string {
   if (!isNumbered(hostName)) {
     const { lo } = hashText(hostName);
@@ -25,7 +25,7 @@ export function addressOf(hostName: string): string {
   return `10.${found[1]!.charCodeAt(0) - LETTER_BEFORE_A}.${number >> 8}.${number & 255}`;
 }
 
-/** The host that has an address; null where none can have it. */
+/** Returns the host name that an IP address stands for, or null if the address maps to no name. */
 export function hostAt(address: string): string | null {
   const found = ADDRESS.exec(address);
   if (found === null) return named.get(address) ?? null;
@@ -33,7 +33,7 @@ export function hostAt(address: string): string | null {
   return isNumbered(name) && addressOf(name) === address ? name : null;
 }
 
-/** Whether the address means this host, to bind or to connect to. */
+/** True if the address refers to this host in a bind or connect: loopback, a wildcard, or the host's own address. */
 export function isOwnAddress(address: string, hostName: string): boolean {
   return isLoopback(address) || isWildcard(address) || hostAt(address) === hostName;
 }
@@ -42,7 +42,7 @@ export function isWildcard(address: string): boolean {
   return address === "0.0.0.0" || address === "::";
 }
 
-/** All hosts are in the network 10.0.0.0/8. */
+/** True for the limited broadcast address and for that of 10.0.0.0/8, the network that contains all hosts. */
 export function isBroadcast(address: string): boolean {
   return address === "255.255.255.255" || address === "10.255.255.255";
 }
@@ -55,17 +55,21 @@ export function isLoopback(address: string): boolean {
   return address.startsWith("127.") || address === "::1";
 }
 
-/** Where a packet to an address of the own host arrives: a wildcard means loopback. */
+/** Returns the address at which a packet sent within a host arrives. A wildcard destination means loopback. */
 export function destinationOf(address: string): string {
   return address === "0.0.0.0" ? "127.0.0.1" : address === "::" ? "::1" : address;
 }
 
-/** The address from which a host reaches one of its own, unless the socket is bound to another. */
+/**
+ * Returns the source address of a packet sent within a host, if the sending socket is not bound to a specific address.
+ */
 export function sourceOf(destination: string): string {
   return destination.startsWith("127.") ? "127.0.0.1" : destination;
 }
 
-/** Which of the addresses that sockets of a port are bound to gets a packet: the most specific one (ip(7)). */
+/**
+ * Returns which of a port's bound addresses receives a packet: the most specific match (ip(7)), or undefined if none.
+ */
 export function boundTo(addresses: readonly string[], destination: string): string | undefined {
   return [destination, ...(destination === "::1" ? [] : ["0.0.0.0"]), "::"].find((each) => addresses.includes(each));
 }

@@ -1,4 +1,4 @@
-/** What the parts of one booted guest share. */
+/** Defines the options of a Node guest, and `Boot`, the state that all its bindings share during one boot. */
 import type { Readable } from "node:stream";
 import type { Host } from "../../sim/host.ts";
 import { hostHas } from "./host-behaviour.ts";
@@ -82,39 +82,48 @@ export type Boot = {
   readonly host: Host;
   readonly options: GuestOptions & { readonly pipes?: Pipes };
   readonly internals: Internals;
-  /** False in repros of 0.4.0, which keep the behaviour that they were recorded with. */
+  /**
+   * True if the guest gets the behaviour that matches Linux. False in repros of 0.4.0, which keep their recorded
+   * behaviour.
+   */
   readonly followsLinux: boolean;
   /** The working directory. */
   directory: Folder;
-  /** Calls back in an event of its own, by default at this instant: as the event loop does with what has completed. */
+  /** Runs `callback` in a separate event after `delayUs` (default 0), and keeps the program alive until then. */
   soon(callback: () => void, delayUs?: number): void;
-  /** What the program waits for: it ends when there is nothing. */
+  /**
+   * The handles, timers and callbacks that may keep the program alive. Its event loop is empty when none is referenced.
+   */
   readonly waiting: Set<Waiting>;
   readonly fingerprint: Fingerprint;
-  /** The variables from which the thread pool takes its size, at the first asynchronous file call. */
+  /** The environment from which the thread pool reads `UV_THREADPOOL_SIZE` at the first asynchronous file call. */
   poolEnvironment: { readonly [name: string]: string | undefined };
-  /** Each carries out a file call that the thread pool has accepted and not yet done. */
+  /** File calls that the thread pool has accepted but not yet performed. Calling an element performs its call. */
   readonly startedFileCalls: Set<() => void>;
-  /** The program was asked to end: it may do so. */
+  /** True once the program has been asked to stop, so that an exit is expected and not a failure. */
   isStopping: boolean;
-  /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
+  /**
+   * True after process.exit. That call unwinds by throwing, which the program may catch, so later output is discarded.
+   */
   hasExited: boolean;
-  /** A top-level `await` of the program has not settled. */
+  /** True while a top-level `await` of the program is pending. */
   isAwaiting: boolean;
-  /** Called before the program hears of a connection to one of its servers. */
+  /** If set, called just before one of the program's servers is notified of an incoming connection. */
   beforeAccept: (() => void) | null;
-  /** Output of the program, up to a limit that it is told of. */
+  /**
+   * Writes the program's output. Unless it is piped, output beyond `PRINTED_MAX` per boot is discarded with a notice.
+   */
   print(stream: "stdout" | "stderr", chunk: string | Uint8Array): void;
-  /** The number that libuv gives an error, by its name. */
+  /** Returns libuv's error number for a code such as "ENOENT". */
   errno(code: string): number;
-  /** The error that Node throws for a failed system call. */
+  /** Creates the error that Node throws for a failed system call. */
   systemError(code: string, systemCall: string, path?: string, target?: string): Error;
 };
 
-/** Something that keeps a program running; asked, since a timer or a socket may say that it does not. */
+/** A handle, timer or callback that keeps the program alive for as long as its `hasRef` returns true. */
 export type Waiting = { hasRef(): boolean; readonly isConnected?: boolean };
 
-/** More than a person reads, and far less than fills the memory. */
+/** Maximum bytes of output per boot: more than a person reads, and far too little to exhaust memory. */
 export const PRINTED_MAX = 1_000_000;
 
 export function makeBoot(host: Host, options: Boot["options"], internals: Internals, fingerprint: Fingerprint): Boot {
@@ -125,7 +134,7 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
     numbers.set(code, number);
     reasons.set(code, reason);
   }
-  const errno = (code: string): number => numbers.get(code) ?? numbers.get("EIO")!; // EIO is known everywhere
+  const errno = (code: string): number => numbers.get(code) ?? numbers.get("EIO")!; // every platform defines EIO
   const waiting = new Set<Waiting>();
   let printed = 0;
   const boot: Boot = {

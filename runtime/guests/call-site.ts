@@ -1,7 +1,7 @@
 /**
- * Which line of the user's own code made a guest write to a connection, for traces with contents. Database drivers often
- * write in a later tick or immediate, so each of those remembers the stack that scheduled it. Query builders run when
- * they are awaited, in a job that has no stack of the caller, so each promise remembers where it was made.
+ * Finds the line of the user's own code that made a guest write to a connection, for traces with contents. Database
+ * drivers often write in a later tick or immediate, so each of those saves the stack that scheduled it. Query builders
+ * run when awaited, in a job without the caller's stack, so each promise saves the stack that created it.
  */
 import { promiseHooks } from "node:v8";
 import { eventHooks, ORIGINS } from "../engine/event-hooks.ts";
@@ -11,30 +11,38 @@ import type { Internal } from "./internals.ts";
 import { packageCallsIn } from "./package-calls.ts";
 import { GUEST_ROOT } from "./project/project.ts";
 
-/** V8 formats `stack` when it is first read, so keeping one is cheap. */
+/**
+ * A captured stack, with links to the stacks that led to it. Capturing is cheap, since V8 formats `stack` on first
+ * read.
+ */
 type Origin = {
   readonly stack?: string;
   readonly earlier: Origin | null;
   readonly promised: Origin | null;
-  /** The tick, callback or promise in whose continuation it was made. */
+  /** The origin of the tick, callback or promise that was running when this stack was captured. */
   readonly parent: Origin | null;
   readonly tag: string | undefined;
 };
 
 const FRAMES_MAX = 60;
 const HOPS_MAX = 4;
-/** A helper that moves a file first checks each folder above it. */
+/**
+ * Maximum length of a chain of parent stacks. Chains can be long: a helper that moves a file first checks each parent
+ * folder.
+ */
 const PARENTS_MAX = 32;
-/** A function that wraps the driver says less than its caller. */
+/**
+ * Maximum source lines shown for a call site. The innermost line is often only a wrapper, so its caller is shown too.
+ */
 const PLACES_MAX = 2;
 const CALLS_MAX = 3;
 const FRAME = new RegExp(`at (async )?(?:.*\\()?${GUEST_ROOT}/([^():\\n]+):(\\d+):\\d+\\)?$`, "gm");
 const ENHANCE_STACK = "kEnhanceStackBeforeInspector";
 const EMITTED = /\nEmitted 'error' event(?: on (\S*) instance)? at:(.*)/s;
-/** Packages, and Seedbed's own guests in a clone. */
+/** Matches paths that are not the user's code: packages, and Seedbed's own guest programs when run from a clone. */
 const FOREIGN = /(?:^|\/)(?:node_modules\/|servers\/\w+\/emulator\/|services\/default-client\/)/;
 
-/** For a run that is too long for `followCallSites`: only the present stack. */
+/** Returns the package calls on the current stack only. Used in runs that are too long for `followCallSites`. */
 export function presentPackageCalls(): ReturnType<typeof packageCallsIn> {
   return packageCallsIn([presentStack()]);
 }
@@ -47,11 +55,15 @@ function presentStack(): string {
   return stack;
 }
 
-/** Call it in the first event of the boot, before the program's code runs. */
+/**
+ * Installs the hooks that track stacks across ticks, immediates and promises. Call it before the program's code runs,
+ * in the boot's first event.
+ */
 export function followCallSites(process: Internal, globals: Internal, isFollowing: () => boolean): void {
   let current: Origin | null = null;
   let promised: Origin | null = null;
-  // Node's shared modules and the file binding call back in a tick of their own, right after the job of a promise.
+  // The origin of the last promise job in this event. Node's shared modules and the file binding call back in an
+  // untracked tick right after such a job.
   let latest: Origin | null = null;
   const ofBoot = eventHooks();
   ofBoot.afterEvent.push(() => {
@@ -118,7 +130,8 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
       },
       resume: (task) => {
         const before = current;
-        // The tag stays that of the present work, as in a run without a trace.
+        // Keep the tag of the current work, and not that of the saved stack, so that tags are the same with and without
+        // a trace.
         current = { earlier: held, promised: held.promised, parent: held, tag: tag() };
         try {
           return task();
@@ -149,8 +162,9 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
 }
 
 /**
- * Where an error came from that nothing handled: its own stack often has only the parser of a client. The creator of a
- * promise is known only while call sites are followed. Node itself attaches the emitter to the error of an event.
+ * Returns lines that describe where an unhandled error came from, because its own stack often shows only a client's
+ * parser. For an 'error' event, Node records the emitter. For a rejection, the promise's creator is known only while
+ * call sites are tracked.
  */
 export function originOf(error: unknown, rejected?: Promise<unknown>): readonly string[] {
   try {
@@ -160,12 +174,15 @@ export function originOf(error: unknown, rejected?: Promise<unknown>): readonly 
     if (emitted) return [`${ORIGINS.event} ${emitted[1] ?? "EventEmitter"}.`, ...calls];
     return calls.length === 0 ? [] : [ORIGINS.rejection, ...calls];
   } catch {
-    // The program has replaced a stack. To throw would change the error that ends it.
+    // The program has tampered with a stack. Throwing here would replace the error that ends the program.
     return [];
   }
 }
 
-/** Where the guest is now: the calls to show, and the outermost function of the program, or else of a package. */
+/**
+ * Returns the guest's current stack frames for display, and the outermost function of its own code, or else of a
+ * package.
+ */
 export function guestCalls(): { readonly frames: readonly string[]; readonly outermost: string | undefined } {
   const stack = presentStack();
   const all = [...stack.matchAll(FRAME)];
@@ -175,7 +192,7 @@ export function guestCalls(): { readonly frames: readonly string[]; readonly out
   return { frames, outermost: name === undefined ? file : `${name} of ${file}` };
 }
 
-/** The innermost calls of the program and its packages, and the first of the program itself. */
+/** Formats a stack's innermost guest frames for display, and adds the innermost frame of the user's own code. */
 function callsIn(stack = ""): readonly string[] {
   const frames = [...stack.matchAll(FRAME)];
   const own = frames.filter(([, , file]) => !FOREIGN.test(file!)).slice(0, 1);
@@ -184,20 +201,22 @@ function callsIn(stack = ""): readonly string[] {
   );
 }
 
-/** Goes back to the user's code, and takes the calls of each library from the latest stack that has any. */
+/**
+ * Follows parent stacks back to the user's code. Returns each library's calls from the most recent stack that has any.
+ */
 function callsBehind(origin: Origin): LibraryCall[] {
   const calls: LibraryCall[] = [];
   for (let each: Origin | null = origin; each !== null; each = each.parent) {
     const known = new Set(calls.map(({ library }) => library));
     const found = packageCallsIn([each.stack ?? ""]);
-    // Without the calls between them, an earlier line of the user would pass for the caller of another library.
+    // Skip the user's frames in older stacks. They would be mistaken for the direct caller of a different library.
     calls.push(...found.filter(({ library }) => !known.has(library) && (library !== OWN || each === origin)));
     if (found.some(({ library }) => library === OWN)) break;
   }
   return calls;
 }
 
-/** A loop of immediates must not keep all of its stacks. */
+/** Cuts the chain of stacks after `hops` links, so that a loop of immediates does not retain all of its stacks. */
 function shortened(origin: Origin, hops: number, link: "earlier" | "parent" = "earlier"): Origin {
   let last: Origin | null = origin;
   for (let i = 0; i < hops && last !== null; i++) last = last[link];

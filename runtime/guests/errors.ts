@@ -1,9 +1,9 @@
-/** How a guest ends by itself, and what it cannot have: by name, with what to do instead. */
+/** The errors thrown inside a guest: when it exits, and when it uses a feature that cannot be simulated. */
 import type { Refusal } from "../../sim/engine.ts";
 import { current } from "../guards/kit.ts";
 import { packageOf } from "./project/project.ts";
 
-/** Thrown inside a guest to leave its code after process.exit, or with null after a kill. */
+/** Thrown inside a guest to unwind its code after process.exit, or after its host was killed (`code` is then null). */
 export class GuestExit extends Error {
   constructor(code: number | null) {
     super(code === null ? "the host went down during this call" : `process.exit(${code})`);
@@ -25,9 +25,9 @@ export class GuestError extends Error {
   }
 }
 
-/** Records the refusals in an error that ends the program: the error itself, its causes, and those that it gathers. */
+/** Records as uncaught each GuestError behind a fatal error: the error itself, its causes and any aggregated errors. */
 export function noteUncaught(error: unknown): void {
-  // A set that grows while it is walked, since causes may form a cycle.
+  // The set grows during iteration, and visits each error once even if the causes form a cycle.
   const errors = new Set([error]);
   for (const each of errors) {
     if (!(each instanceof Error)) continue;
@@ -39,13 +39,14 @@ export function noteUncaught(error: unknown): void {
   }
 }
 
-/** For what a program may well do without: it goes on, and a failing run gets the note of a refusal. */
+/** Records that a feature is unsupported, without throwing. The program continues, and a failing run shows a note. */
 export function noteRefusal(what: string, instead: string): void {
   void new GuestError(what, instead);
 }
 
 /**
- * A function or class that throws when it is used. Others may derive from it: it has the prototype of the real one.
+ * Returns a function that throws a GuestError when called or constructed. It has the prototype of `real`, so that
+ * programs can still subclass it.
  */
 export function refusing(what: string, instead: string, real?: { readonly prototype?: object }): () => never {
   function refuse(): never {
@@ -55,16 +56,19 @@ export function refusing(what: string, instead: string, real?: { readonly protot
   return refuse;
 }
 
-/** The error for a call that the program or one of its packages is making. */
+/** Creates the error for an unsupported call. If a package made the call, the error names that package. */
 export function refusedCall(what: string, instead: string): GuestError {
   const name = callingPackage();
   if (name === null) return new GuestError(what, instead);
-  // The usual advice is for the author of the call, and the user cannot change a package.
+  // `instead` advises the author of the call. The user cannot change a package, so give different advice.
   const remedy = `the package ${name} has called it: turn that feature off in its options, or use the guest option replace.`;
   return new GuestError(what, `${instead} The package ${name} has called it.`, remedy);
 }
 
-/** Null if the program's own code is running. The stack of a guest has no frames of Seedbed. */
+/**
+ * Returns the name of the package that is calling, or null for the program's own code. Guest stacks omit Seedbed's
+ * frames.
+ */
 function callingPackage(): string | null {
   return packageOf(/^ +at (?:.*? \()?(\/.*)/m.exec(String(new Error("where").stack))?.[1] ?? "");
 }

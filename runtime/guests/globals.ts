@@ -1,6 +1,6 @@
 /**
- * What a guest finds as its globals. Each boot has an object of its own, with the language's below it: what the program
- * assigns to `globalThis` is gone after a restart and unseen by others.
+ * Builds a guest's global object. Each boot has its own, which inherits from the real one, so anything the program
+ * assigns to `globalThis` is invisible to other guests and gone after a restart.
  */
 import { Console } from "node:console";
 import { behavioursOn } from "../../sim/behaviours.ts";
@@ -14,7 +14,7 @@ import type { MachineOptions } from "./machine.ts";
 import type { GuestProcess } from "./process.ts";
 import { makeWebAssembly } from "./wasm.ts";
 
-/** When memory is collected must not change a run: what is referred to weakly stays. */
+/** Replaces WeakRef with a strong reference, so that the timing of garbage collection cannot affect a run. */
 class StrongRef<T extends object> {
   readonly #target: T;
   constructor(target: T) {
@@ -33,16 +33,19 @@ class SilentRegistry {
 }
 
 const TIMERS = ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "setImmediate", "clearImmediate"];
-/** Classes that come with fetch, and are made when one is used first. */
+/** Global classes that belong to fetch. They are loaded on first use. */
 const OF_FETCH = ["Response", "Request", "Headers", "FormData"];
-/** Only with a flag. */
+/** Globals that guests do not get, because Node provides them only with a command-line flag. */
 const ABSENT = ["EventSource"];
-/** Node 20 does not have it. */
+/** True if this version of Node has a global WebSocket. Node 20 does not. */
 const HAS_WEB_SOCKET = "WebSocket" in globalThis;
 
 const DISPATCHERS = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
 
-/** As the guards have it, but that measuring requests does nothing: fetch does it for each. */
+/**
+ * Returns a boot's `performance`. It delegates to the simulated one, but ignores the resource timing that fetch
+ * records.
+ */
 function makePerformance(): object {
   const own: Internal = Object.create(performance);
   for (const name of Object.getOwnPropertyNames(Object.getPrototypeOf(performance))) {
@@ -58,7 +61,7 @@ function makePerformance(): object {
 
 function makeNavigator(real: Internal, cpus: number): object {
   const own = Object.create(Object.getPrototypeOf(real));
-  // Its getters refuse any receiver but the real one.
+  // The getters of `navigator` throw for any other receiver, so read each value from the real object.
   for (const name in real)
     Object.defineProperty(own, name, {
       configurable: true,
@@ -68,20 +71,23 @@ function makeNavigator(real: Internal, cpus: number): object {
   return own;
 }
 
-/** What Node's library needs before it can be loaded; `completeGlobals` adds what is made of it. */
+/**
+ * Creates a boot's global object with what Node's library needs to load. `completeGlobals` adds the library's own
+ * globals.
+ */
 export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions, webCrypto: Internal): Internal {
   const globals: Internal = Object.create(globalThis);
   const define = (name: PropertyKey, value: unknown): void => defineValue(globals, name, value);
-  // An inherited setter would change the global of the process.
+  // Shadow each global that has a setter, because assigning through the inherited setter would change the real global.
   for (const name of Object.getOwnPropertyNames(globalThis))
     if (Object.getOwnPropertyDescriptor(globalThis, name)!.set !== undefined)
       defineLazily(globals, name, () => Reflect.get(globalThis, name));
   define("process", process);
   define("globalThis", globals);
   define("global", globals);
-  // reflect-metadata adds a registry that cannot be removed again.
+  // Each boot gets a copy of Reflect, because reflect-metadata adds a registry to it that cannot be removed.
   define("Reflect", Object.defineProperties({}, Object.getOwnPropertyDescriptors(Reflect)));
-  // Dexie saves and restores its descriptor, so it must be an own property.
+  // Promise must be an own property, because the package Dexie saves and restores its property descriptor.
   define("Promise", Promise);
   define("WeakRef", StrongRef);
   define("FinalizationRegistry", SilentRegistry);
@@ -96,13 +102,13 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
         "A transfer of a stream or a signal",
         "it goes through a real port: pass the object itself.",
       );
-    // A proxy cannot be cloned.
+    // process.env is a proxy, which cannot be cloned, so clone a plain copy.
     return structuredClone(value === process.env ? { ...process.env } : value, { transfer });
   });
   if ("navigator" in globalThis) define("navigator", makeNavigator(globals["navigator"], cpus));
   define("self", undefined);
   for (const name of HAS_WEB_SOCKET ? ABSENT : [...ABSENT, "WebSocket"]) define(name, undefined);
-  // The connections of fetch: the process may have some of its own.
+  // Hide the real process's fetch dispatchers, so that the guest does not use its connections.
   for (const key of DISPATCHERS) define(key, undefined);
   define(
     "console",
@@ -114,7 +120,10 @@ export function makeGlobals(process: GuestProcess, { cpus = 1 }: MachineOptions,
   return globals;
 }
 
-/** fetch times each step of a request, which must not move the program's clock. */
+/**
+ * Returns the globals for Node's library. There, `performance.now` does not advance the clock, since fetch calls it
+ * often.
+ */
 export function libraryGlobals(globals: Internal): Internal {
   const now = simulate(stampMs)(() => performance.now());
   return Object.create(globals, {
@@ -137,7 +146,7 @@ export function completeGlobals(globals: Internal, library: Library, channels: (
   defineLazily(globals, "SubtleCrypto", () => webCrypto.subtle.constructor);
 }
 
-/** A member that is computed when it is read, and that the program may assign. */
+/** Defines a property whose value `get` computes on each read, until the program assigns another value. */
 export function defineLazily(owner: Internal, name: string, get: () => unknown): void {
   const set = (value: unknown): void => defineValue(owner, name, value);
   Object.defineProperty(owner, name, { configurable: true, enumerable: isListed(owner, name), get, set });
@@ -147,7 +156,7 @@ function defineValue(owner: Internal, name: PropertyKey, value: unknown): void {
   Object.defineProperty(owner, name, { value, configurable: true, enumerable: isListed(owner, name), writable: true });
 }
 
-/** Whether the member of this name, which is usually Node's and inherited, is enumerable. */
+/** True if the property is enumerable on `owner`, or on the prototype from which `owner` inherits it. */
 function isListed(owner: object | null, name: PropertyKey): boolean {
   if (owner === null) return false;
   return Object.getOwnPropertyDescriptor(owner, name)?.enumerable ?? isListed(Object.getPrototypeOf(owner), name);

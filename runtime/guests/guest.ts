@@ -1,4 +1,4 @@
-/** Unmodified Node programs as programs of simulated hosts. */
+/** Defines `guest` and `guestClient`, which run unmodified Node programs on simulated hosts. */
 import { fileURLToPath } from "node:url";
 import { handleOf, offerLazily } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
@@ -47,11 +47,11 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   return isRedis ? Object.assign(boot, { isProvided: true }) : boot;
 }
 
-/** The named exports, and the members of a default export that is an object. */
+/** Returns a module's named exports, merged with the members of its default export if that is an object. */
 export function exportsOf({ exports }: { readonly exports: { readonly default?: unknown } | null }): unknown {
   const inner = exports?.default;
   if (typeof inner !== "object" || inner === null) return exports;
-  // A copy would lack the methods of a class.
+  // If the default export is the only one, return it itself. A copy of a class instance would lose its methods.
   return Object.keys(exports!).length === 1 ? inner : { ...inner, ...exports };
 }
 
@@ -61,7 +61,7 @@ function withRedisSettings(options: GuestOptions): GuestOptions {
   return { ...options, env: { ...options.env, ...order, SEEDBED_FOLLOWS_LINUX: String(hostHas("followsLinux")) } };
 }
 
-/** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */
+/** The function that a guest client exports. It runs one operation and resolves to its outcome. */
 type Invoke = { <Result = never>(operation: unknown): Promise<Result>; (operation: unknown): Promise<never> };
 
 /**
@@ -80,7 +80,7 @@ export function guestClient(
     const { module } = bootGuest(host, program, options, "client");
     return {
       invoke: async (operation: unknown): Promise<never> => {
-        // A mere error would count as an unknown outcome, and the service would get the blame.
+        // Fail the run explicitly. A thrown error would count as an unknown outcome, and be blamed on the service.
         if (!("invoke" in module.exports))
           host.always(false, "guest-runs", () => `${program.name} does not export invoke(operation).`);
         try {

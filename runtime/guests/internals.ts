@@ -1,9 +1,9 @@
 /**
- * What Node's own library is built on: its sources, its bindings to native code, and the copies of the language's
- * functions that it keeps for itself.
+ * Gives access to the internals of Node's library: its sources, its native bindings, and its primordials (private
+ * copies of the language's built-ins).
  *
- * They are taken through the inspector, from the scope of `process.binding`: so any process can boot guests, and none
- * has to be started with --expose-internals. Nothing is touched before the first guest boots.
+ * They are read through the inspector, from the scope of `process.binding`, so no process needs --expose-internals to
+ * boot guests. Nothing is accessed before the first guest boots.
  */
 import { UsageError } from "../command/errors.ts";
 import { runAs } from "../guards/guards.ts";
@@ -16,9 +16,9 @@ export type { Internal };
 export type Internals = {
   readonly internalBinding: (name: string) => Internal;
   readonly primordials: Internal;
-  /** Modules that all guests share: those without time, chance or outside. */
+  /** Loads the real instance of one of Node's modules. Guests share those that use no clock, randomness or I/O. */
   readonly requireBuiltin: (id: string) => Internal;
-  /** The sources of the library, by id ("net", "internal/timers"). */
+  /** The source text of Node's library modules, keyed by ID, such as "net" or "internal/timers". */
   readonly natives: { readonly [id: string]: string };
 };
 
@@ -26,7 +26,7 @@ const WANTED = ["internalBinding", "primordials", "requireBuiltin"] as const;
 
 let found: Internals | null = null;
 
-/** Throws UsageError on a major of Node that guests do not run on yet. */
+/** Returns Node's internals. Throws UsageError on a major version of Node that guests do not support. */
 export function internals(): Internals {
   found ??= runAs(null, find);
   return found;

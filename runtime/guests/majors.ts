@@ -1,4 +1,6 @@
-/** Majors of Node that guests run on: sources and bindings of its library differ, so each is tested by itself. */
+/**
+ * The major versions of Node that guests support. Node's internals differ between them, so each is tested separately.
+ */
 export const GUEST_MAJORS: readonly string[] = ["20", "22", "24", "26"];
 
 export function runsGuests(node: string): boolean {

@@ -1,4 +1,7 @@
-/** Scenarios in plain JavaScript have no compiler that would notice an option without effect. */
+/**
+ * Validates guest options at run time, because scenarios in plain JavaScript have no compiler to catch a misspelled
+ * option.
+ */
 import { quoted, UsageError } from "../command/errors.ts";
 import type { GuestOptions } from "./boot.ts";
 import { timeZoneOf } from "./time-zone.ts";
@@ -24,7 +27,7 @@ const OPTIONS = [
 ];
 const RANGES = [
   ["cpus", 1, 1024],
-  // More than the program is told that it uses.
+  // The minimum exceeds the fixed memory usage that a guest's `process.memoryUsage` reports.
   ["memoryBytes", 64 * 1024 * 1024, Number.MAX_SAFE_INTEGER],
   ["pid", 1, 4_194_304],
 ] as const;

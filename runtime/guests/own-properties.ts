@@ -1,7 +1,8 @@
 /**
- * Gives each boot its own properties on the objects that all share. They are taken off when another host runs, and put
- * on again afterwards. To compare all objects at each such switch is too slow. So that is done only if a module was
- * loaded; otherwise additions to the language's objects are found by counting, and definitions by a wrapper.
+ * Isolates each boot's changes to the built-in objects that all guests share. The changes are removed when another host
+ * runs, and reapplied afterwards. Comparing all objects at every switch is too slow, so that happens only after a
+ * module was loaded. Otherwise, additions to the language's objects are detected by counting keys, and definitions by
+ * wrapping `defineProperty`.
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import { current, proxied } from "../guards/kit.ts";
@@ -12,18 +13,23 @@ type Shared = {
   readonly name: string;
   readonly object: object;
   readonly first: Properties;
-  /** What a host sees that has not changed it: `first`, with the strays. */
+  /**
+   * The properties seen by a host that has not changed this object: the originals, plus changes not attributed to any
+   * boot.
+   */
   readonly common: Properties;
   readonly slots: Map<PropertyKey, Slot>;
 };
 type Slot = { readonly shared: Shared; readonly key: PropertyKey };
-/** Undefined stands for a deleted property. */
+/** One boot's values for the shared properties that it has changed. Undefined means that it deleted the property. */
 type Own = Map<Slot, PropertyDescriptor | undefined>;
 
-/** A change that was found too late to tell who made it. All hosts see it until the run ends. */
+/**
+ * A change to a shared object that was detected too late to attribute to a boot. All hosts see it until the run ends.
+ */
 export type Stray = { readonly name: string; readonly value: unknown };
 
-// Guests may replace these.
+// Keep references to the original functions, because guests may replace them.
 const { defineProperty, deleteProperty, getOwnPropertyDescriptor, ownKeys } = Reflect;
 const { keys, is } = Object;
 
@@ -32,11 +38,11 @@ export class OwnProperties {
   readonly #counted: { readonly shared: Shared; readonly listed: object; count: number }[] = [];
   readonly #ofBoots = new WeakMap<HostGlobals, Own>();
   readonly #strays: Stray[] = [];
-  /** The properties that are in place: those of the boot that ran last. */
+  /** The changes currently applied to the shared objects, which belong to the boot that ran last. */
   #own: Own = new Map();
   #hasLoaded = false;
 
-  /** Create it in an event. */
+  /** Must be called in an event of a host. */
   constructor() {
     this.#ofBoots.set(current()!, this.#own);
   }
@@ -52,7 +58,10 @@ export class OwnProperties {
     if (isCounted) this.#counted.push({ shared, listed: proxied.get(object) ?? object, count: keys(object).length });
   }
 
-  /** Returns the descriptor to define: a property that is not configurable could never be taken off. */
+  /**
+   * Attributes a property definition to the current boot. Returns the descriptor made configurable, so that it can be
+   * removed later.
+   */
   beforeDefinition(object: object, key: PropertyKey, descriptor: PropertyDescriptor): PropertyDescriptor {
     const shared = this.#shared.get(object);
     if (shared === undefined || current() === null || Object(descriptor) !== descriptor) return descriptor;
@@ -82,7 +91,9 @@ export class OwnProperties {
     for (const each of this.#counted) each.count = keys(each.listed).length;
   }
 
-  /** Compares all objects, and returns the strays of the run so far. */
+  /**
+   * Compares all shared objects, and returns every change in this run so far that could not be attributed to a boot.
+   */
   strays(): readonly Stray[] {
     this.#collect();
     for (const [{ name, object, common }, key] of this.#unclaimed()) {
@@ -94,7 +105,10 @@ export class OwnProperties {
     return this.#strays;
   }
 
-  /** The names of the changes that will become strays. It changes nothing, so only some runs may call it. */
+  /**
+   * Returns the names of changes that cannot be attributed to a boot. It has no side effects, so runs need not all call
+   * it.
+   */
   pendingStrays(): string[] {
     const isAdded = (shared: Shared, key: PropertyKey): boolean =>
       typeof key === "string" && !shared.common.has(key) && this.#counted.some((each) => each.shared === shared);
@@ -132,7 +146,7 @@ export class OwnProperties {
     if (isOwnValue(shared.object, key)) return;
     const slot = shared.slots.get(key) ?? { shared, key };
     shared.slots.set(key, slot);
-    // Its value is read at the next switch.
+    // Store a placeholder. The property's real value is saved at the next switch to another boot.
     this.#own.set(slot, undefined);
   }
 }
@@ -146,7 +160,10 @@ export function propertiesOf(object: object): Properties {
   return new Map(ownKeys(object).map((key) => [key, getOwnPropertyDescriptor(object, key)!]));
 }
 
-/** Accessors are not called. Node replaces many of them with their value when they are first read: that is no change. */
+/**
+ * Returns the keys added, changed or deleted since `before`. Former accessors never count as changed, because Node
+ * replaces many with their value on first read.
+ */
 export function changedKeys(before: Properties, object: object): PropertyKey[] {
   const changed: PropertyKey[] = [];
   let kept = 0;

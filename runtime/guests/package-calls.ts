@@ -1,11 +1,14 @@
-/** The calls in the stacks of a guest, at the lines of their sources. */
+/** Parses a guest's stack traces into library calls, with source-mapped locations. */
 import { type LibraryCall, OWN } from "../guest-bridge/library-calls.ts";
 import { placeInPackage } from "./modules/stacks.ts";
 import { GUEST_ROOT } from "./project/project.ts";
 
 const FRAME = new RegExp(`at (?:async )?(?:(.*) \\()?(${GUEST_ROOT}/[^():\\n]+):(\\d+):(\\d+)\\)?$`, "gm");
 const IN_PACKAGE = /^.*\/node_modules\/(?=((?:@[^/]+\/)?[^/]+))/;
-/** What V8 adds to the name of a function, and what compilers call the parts of an async one. */
+/**
+ * Matches the decorations that V8 adds to a function's name. HELPER, below, matches compilers' helpers for async
+ * functions.
+ */
 const NOISE = / \[as [^\]]*\]|^Object\.(?=\w)|^(?:\w+\.)?<anonymous>$/g;
 const HELPER = /^(?:step|fulfilled|rejected|__awaiter|__generator|asyncGeneratorStep|_next|next)$/;
 

@@ -1,4 +1,4 @@
-/** The `process` of one boot: its environment, its output, its end. */
+/** Builds the `process` object of one boot, with its environment, standard streams, signals and exit handling. */
 import { EventEmitter } from "node:events";
 import { Readable, Writable } from "node:stream";
 import { bootKey, eventHooks, uncaughtOrigins } from "../engine/event-hooks.ts";
@@ -18,10 +18,10 @@ import { addOnError } from "./packages/add-ons.ts";
 import { setTimeZone } from "./time-zone.ts";
 import { osConstants, linuxBindings } from "./platform/constants.ts";
 
-/** How often a program that stops is asked whether it still waits for something. */
+/** Interval between checks of whether a script or a stopping program has no pending work left, and so should exit. */
 const IDLE_US = 10_000;
 
-/** As in Node. */
+/** Node's exit code for a program whose top-level `await` never settles. */
 const EXIT_UNSETTLED_AWAIT = 13;
 
 const REFUSED_FINALIZATION = Object.fromEntries(
@@ -40,16 +40,19 @@ const REFUSED_CALLS = Object.fromEntries(
 
 export type GuestProcess = NodeJS.Process;
 
-/** `filename` is the program in argv. Whatever is not set here is Node's own, as the guards have it. */
+/**
+ * Creates a boot's `process`. `filename` becomes `argv[1]`. Members not set here are inherited from the guarded real
+ * `process`.
+ */
 export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const { host, options } = boot;
   const events = new EventEmitter();
-  // Node remembers the path, so it stays as it is when the folder is renamed.
+  // Node caches the result of `process.cwd()`, so it does not change when the directory is renamed.
   let cwd = boot.directory.path;
   let isExiting = false;
   const exit = (code?: number): never => {
     guest.exitCode = Number(code ?? guest.exitCode ?? 0);
-    // A listener may call process.exit again, or change the code.
+    // Emit "exit" only once, and read the code afterwards. A listener may call process.exit again, or change the code.
     if (!isExiting) {
       isExiting = true;
       events.emit("exit", guest.exitCode);
@@ -64,9 +67,10 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const own = {
     env: makeEnvironment({ NODE_ENV: "production", HOSTNAME: options.machine?.hostname ?? host.name, ...options.env }),
     argv: ["/usr/bin/node", filename, ...(options.argv ?? [])],
-    // Fake timers replace the member, which must not reach other hosts.
+    // Each boot has its own `hrtime`, because fake timer libraries modify it, and that must not affect other hosts.
     hrtime: Object.assign(process.hrtime.bind(null), { bigint: () => process.hrtime.bigint() }),
-    // Not counted in the guard, which vitest may replace with the real function at any time.
+    // Count the step here and not in the guard of nextTick, because vitest may replace that guard with the real
+    // function.
     nextTick: (...args: Parameters<typeof process.nextTick>) => {
       countStep(STEPS.job);
       process.nextTick(...args);
@@ -87,7 +91,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     exit,
     reallyExit: exit,
     abort: () => exit(134),
-    // Exit hooks raise a signal again after they have removed their listeners.
+    // A program may signal only itself. Exit hooks do that to re-raise a signal after removing their listeners.
     kill: (pid: number, signal: NodeJS.Signals | number = "SIGTERM") => {
       if (Number(pid) !== guest.pid && Number(pid) !== 0) throw boot.systemError("ESRCH", "kill");
       if (signal !== 0) raise(boot, events, signal);
@@ -95,21 +99,22 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     },
     binding: (name: string) => legacyBinding(boot, name),
     ...REFUSED_CALLS,
-    // A runner has a parent and a main module; a guest has neither.
+    // Hide the real process's IPC channel and main module, which exist under a test runner.
     ...{ send: undefined, disconnect: undefined, channel: undefined, connected: undefined, mainModule: undefined },
     ...{ _channel: undefined, _send: undefined, _disconnect: undefined, _handleQueue: undefined },
-    // Those of the tool depend on how it was started and on what has run in it.
+    // Hide the real values, which depend on how Seedbed was started and on what has run in its process.
     ...{ moduleLoadList: [], _events: Reflect.get(events, "_events") },
-    // Plug-in loaders look here to see whether they may load TypeScript.
+    // Pretend that tsx is preloaded, because plug-in loaders check this list to decide whether they may load
+    // TypeScript.
     _preload_modules: isTypeScript(filename) ? ["tsx"] : [],
     dlopen: (_module: object, file: string) => {
       throw addOnError(String(file));
     },
-    // The variables come from the option `env`, and stacks are always mapped.
+    // These do nothing: environment variables come from the option `env`, and stacks are always source-mapped.
     loadEnvFile: () => {},
     setSourceMapsEnabled: () => {},
     versions: { ...process.versions },
-    // Only Windows has libUrl.
+    // Omit `libUrl`, which exists only on Windows.
     release: Object.fromEntries(Object.entries(process.release).filter(([name]) => name !== "libUrl")),
     finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
     ...processFigures(options.machine ?? {}),
@@ -143,7 +148,9 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   return guest;
 }
 
-/** Old packages ask `process.binding` for tables and type checks, which reach nothing outside of the program. */
+/**
+ * Implements `process.binding` for old packages. It allows only constant tables and type checks, which perform no I/O.
+ */
 function legacyBinding({ internals }: Boot, name: string): object {
   if (name === "constants" || name === "uv") return { ...linuxBindings(internals)[name] };
   if (name === "natives") return { ...internals.natives };
@@ -151,13 +158,16 @@ function legacyBinding({ internals }: Boot, name: string): object {
   return refusing(`process.binding(${JSON.stringify(name)})`, "it reaches native code: use the public module.")();
 }
 
-/** As in Node, whatever is assigned becomes a string, and TZ takes effect at once. */
+/**
+ * Creates a guest's `process.env`. As in Node, assigned values become strings, and a change of TZ takes effect
+ * immediately.
+ */
 function makeEnvironment(variables: object): NodeJS.ProcessEnv {
   const environment = new Proxy<object>(
     {},
     {
       get: (target, name) => {
-        // Only a guest that was given the whole real environment has a PATH.
+        // Report reads only if the guest was given the whole real environment, which the presence of PATH indicates.
         if (guestUse.onVariable && "PATH" in variables && typeof name === "string" && isCalledByOwnCode())
           guestUse.onVariable(name);
         return Reflect.get(target, name);
@@ -175,7 +185,10 @@ function makeEnvironment(variables: object): NodeJS.ProcessEnv {
   return Object.assign(environment, variables) as NodeJS.ProcessEnv;
 }
 
-/** A signal that the program sends to itself: its listeners hear it later, and without any it ends at once. */
+/**
+ * Delivers a signal that the program sends to itself. Listeners run in a later event. Without any, a fatal signal ends
+ * it now.
+ */
 function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: string | number): void {
   const [name, number] = Object.entries(osConstants.signals).find((entry) => entry.includes(signal)) ?? [];
   if (name === undefined) throw systemError("EINVAL", "kill");
@@ -186,7 +199,10 @@ function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: 
   }
 }
 
-/** A service that closes its server ends when the last connection has, without a call of process.exit. */
+/**
+ * Makes the program exit once it has no pending work, as Node does when its event loop is empty. Emits "beforeExit"
+ * first.
+ */
 export function endWhenIdle(boot: Boot, process: GuestProcess): void {
   const { timers } = boot.host;
   const isWaiting = (): boolean => [...boot.waiting].some((each) => each.hasRef());
@@ -194,7 +210,8 @@ export function endWhenIdle(boot: Boot, process: GuestProcess): void {
   timers.after(IDLE_US, () => {
     if (isWaiting()) return endWhenIdle(boot, process);
     if (process.listenerCount("beforeExit") === 0) return end();
-    // What the listeners and their microtasks start may be over before the next event of this function.
+    // Check for new work after every event, because work that "beforeExit" listeners start may finish before the next
+    // check.
     const { afterEvent } = eventHooks();
     let hasWork = false;
     const look = (): void => {
@@ -211,7 +228,10 @@ export function endWhenIdle(boot: Boot, process: GuestProcess): void {
   });
 }
 
-/** A report has room for a few lines: the cause, and the program's own places rather than those of Node's library. */
+/**
+ * Returns an error's stack for a short report: with its cause, without columns, and without Node's frames if there are
+ * others.
+ */
 function toldToPeople(error: Error): string {
   const lines = withoutColumns(error.stack ?? "").split("\n");
   const own = lines.filter((line) => !/^\s+at .*\(?node:/.test(line));
@@ -221,7 +241,10 @@ function toldToPeople(error: Error): string {
   return [first, ...cause, ...frames].join("\n");
 }
 
-/** Offers an error to the program's own listeners, in Node's order; false: it crashes the process. */
+/**
+ * Passes an uncaught error to the program's listeners, in Node's order. Returns false if none handles it, which means a
+ * crash.
+ */
 function hearOfError(events: EventEmitter, error: unknown, rejected?: Promise<unknown>): boolean {
   if (error instanceof GuestExit) return true;
   if (rejected !== undefined && events.emit("unhandledRejection", error, rejected)) return true;
@@ -234,7 +257,7 @@ function input(text = ""): Readable {
   return text === "" ? Readable.from([]) : Readable.from([Buffer.from(text)], { objectMode: false });
 }
 
-/** Lines go where those of every program go: into the trace, and into what `run` shows. */
+/** Creates a guest's stdout or stderr. Like any program's output, it goes into the trace and the output of `run`. */
 function output({ print }: Boot, name: "stdout" | "stderr", fd: number): Writable {
   const stream = new Writable({
     decodeStrings: false,

@@ -1,11 +1,14 @@
 /**
- * What holds for every service once nobody asks anything of it any more: it does not keep the processor busy, and it
- * has given up the connections of clients that are gone and the timers that it set for them.
+ * Checks that a service becomes idle once clients stop sending requests: it no longer keeps the CPU busy, and it has
+ * released the connections and timers of clients that are gone.
  */
 import type { Control } from "../../sim/control.ts";
 import { timerGrowthOn } from "./timer-census.ts";
 
-/** Something that must come true after healing; the `eventually` of a scenario's `watch` takes a list of them. */
+/**
+ * A liveness condition that must become true after healing. A scenario's `watch` returns a list of them as
+ * `eventually`.
+ */
 type Claim = {
   readonly name: string;
   readonly withinUs: number;
@@ -13,13 +16,19 @@ type Claim = {
   pending(): string | null;
 };
 
-/** Heartbeats of a few nodes stay far below; a loop without an end is far above. */
+/**
+ * Maximum event rate of an idle system. The heartbeats of a few nodes stay far below it, and an endless loop is far
+ * above.
+ */
 const EVENTS_PER_SECOND_MAX = 2_000;
 const MEASURED_US = 1_000_000;
 const CALM_WITHIN_US = 10_000_000;
-/** Node's server gives a request five minutes, and looks every half a minute (`server.requestTimeout`). */
+/**
+ * Time allowed to release dead connections and timers. Node's `server.requestTimeout` is 300 s, and is checked every 30
+ * s.
+ */
 const GONE_WITHIN_US = 400_000_000;
-/** Idle connections of HTTP are closed by then: fastify keeps them longest, for 72 s. */
+/** Time after which idle HTTP connections have been closed. Fastify keeps them longest, for 72 s. */
 const IDLE_CLOSED_US = 80_000_000;
 
 /**
@@ -39,7 +48,8 @@ export function comesToRest(
   const calm: Claim = {
     name: "at-rest",
     withinUs: CALM_WITHIN_US,
-    // The last operations of the clients may take longer than the bound.
+    // Poll for at least one measurement period, because the clients' last operations may already have used up
+    // `withinUs`.
     measuredUs: MEASURED_US,
     pending: () => {
       if (sinceUs === null || control.nowUs >= sinceUs + MEASURED_US) {
@@ -64,7 +74,10 @@ export function comesToRest(
   return { eventually: [calm, gone, timersAreBack(control, nodes)] };
 }
 
-/** One more of each callback is no leak: programs start their housekeeping at the first request. */
+/**
+ * Returns the condition that no node leaks timers. One extra per callback is allowed, for housekeeping started by the
+ * first request.
+ */
 function timersAreBack(control: Control, nodes: readonly string[]): Claim {
   let sinceUs: number | null = null;
   return {
@@ -72,7 +85,8 @@ function timersAreBack(control: Control, nodes: readonly string[]): Claim {
     withinUs: GONE_WITHIN_US,
     pending: () => {
       sinceUs ??= control.nowUs;
-      // A connection that stays may have a heartbeat. One that is about to close must not excuse a leak.
+      // Allow one timer per connection, for a heartbeat, but only once idle connections have closed. Otherwise those
+      // could hide a leak.
       const areConnectionsStaying = control.nowUs >= sinceUs + IDLE_CLOSED_US;
       for (const name of nodes.filter((node) => control.stateOf(node) === "up"))
         for (const { callback, before, now, connections } of timerGrowthOn(name)) {

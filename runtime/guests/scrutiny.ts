@@ -1,18 +1,22 @@
 /**
- * What the second execution of a run does to guests. They share one realm with each other and with later runs, and
- * native code can read the real clock: neither shows while two executions are alike in every other respect.
+ * Extra checks on guests when a run is executed a second time to test determinism. Guests share built-in objects with
+ * each other and with later runs, and native code can read the real clock. Two identical executions would reveal
+ * neither problem.
  */
 import { eventHooks, scrutiny, SHARED_STATE_MARK } from "../engine/event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
 import { changes } from "./shared.ts";
 
 const EVENTS_PER_DISTURBANCE = 100;
-/** To compare all shared objects after each event is over half of the cost of a run. */
+/**
+ * Events between comparisons of shared objects when sampling. Comparing after every event takes over half of a run's
+ * time.
+ */
 const EVENTS_PER_COMPARISON = 64;
 const DELAY_MS_MAX = 4;
 const GARBAGE_ITEMS_MAX = 200_000;
 
-/** Called before the program's code runs. */
+/** Installs the disturbances and shared-state checks that this run requests. Called before the guest's code runs. */
 export function scrutinize(host: Host): void {
   if (scrutiny().isDisturbed) eventHooks().afterEvent.push(makeDisturbance());
   if (!scrutiny().isDeepChecking) return;
@@ -25,7 +29,10 @@ export function scrutinize(host: Host): void {
   });
 }
 
-/** Lets real time pass and moves the next garbage collection, by real chance, from the first event on. */
+/**
+ * Returns a hook that, at the first event and then at truly random ones, sleeps in real time and shifts garbage
+ * collection.
+ */
 function makeDisturbance(): () => void {
   const garbage: unknown[] = [];
   let eventsLeft = 0;

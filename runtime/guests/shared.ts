@@ -1,8 +1,9 @@
 /**
- * What all guests of a process share: the built-in objects, and the modules that only compute. A boot's changes to them
- * stay its own as far as possible, and all are undone at the end of the run.
+ * Manages the objects that all guests of a process share: the language's built-ins, and Node's purely computational
+ * modules. A boot's changes to them are kept private to it where possible, and all changes are undone at the end of the
+ * run.
  *
- * Other hosts and the scenario do not see:
+ * These changes are hidden from other hosts and from the scenario:
  * - any change in an event in which the guest loads a module, as at its start;
  * - a call of `Object.defineProperty`, `Object.defineProperties` or `Reflect.defineProperty`;
  * - a new property with a string key on JSON or Math, or on Object, Function, Array, String, Number, BigInt, Symbol,
@@ -22,7 +23,7 @@ import { changedKeys, OwnProperties, propertiesOf } from "./own-properties.ts";
 
 type Run = {
   readonly properties: OwnProperties;
-  /** The code of the modules that guests have loaded, by their paths. */
+  /** The compiled code of the modules that guests have loaded in this run, keyed by guest path. */
   readonly modules: Map<string, object>;
   readonly reported: Set<string>;
   realGlobals: ReturnType<typeof propertiesOf>;
@@ -31,7 +32,10 @@ type Run = {
 
 let run: Run | null = null;
 
-/** The objects that libraries extend most, with their prototypes. Additions to them are found at any time. */
+/**
+ * The globals that libraries extend most often. Additions to them or their prototypes are detected in any event, by
+ * counting keys.
+ */
 const COUNTED = "Object Function Array String Number BigInt Symbol Promise Error Map Set Date RegExp JSON Math".split(
   " ",
 );
@@ -40,7 +44,10 @@ const OTHER_GLOBALS =
   Atomics Intl URL URLSearchParams TextEncoder TextDecoder AbortController AbortSignal Event EventTarget Blob File
   PerformanceMark PerformanceObserver ReadableStream`.split(/\s+/);
 
-/** Settings that modules keep in variables of their own. */
+/**
+ * Process-wide settings that Node's modules keep in private variables, so they must be watched and restored through
+ * functions.
+ */
 const SETTINGS = [
   {
     name: "EventEmitter.defaultMaxListeners",
@@ -54,7 +61,7 @@ const SETTINGS = [
   })),
 ].map((setting) => ({ ...setting, first: 0, last: 0 }));
 
-/** Called at each boot, before anything else is shared. */
+/** Starts tracking changes to the shared built-in objects. Called at each boot, before any call of `share`. */
 export function shareBuiltIns(): void {
   run ??= start();
   run.boots++;
@@ -89,7 +96,10 @@ function start(): Run {
   return { properties, modules: new Map(), reported: new Set(), realGlobals: propertiesOf(globalThis), boots: 0 };
 }
 
-/** Returns the function that removes the wrappers. */
+/**
+ * Wraps `defineProperty` and `defineProperties` to attribute definitions to the current boot. Returns a function that
+ * undoes it.
+ */
 function wrapDefinitions(properties: OwnProperties): () => void {
   const { replace, undo } = makeReplace();
   for (const owner of [Object, Reflect])
@@ -109,7 +119,7 @@ function wrapDefinitions(properties: OwnProperties): () => void {
   return undo;
 }
 
-/** Called before a guest gets the object. */
+/** Starts tracking changes to an object that all guests share. Must be called before a guest gets the object. */
 export function share(name: string, object: object): void {
   if (run?.properties.has(object) === false) run.properties.add(name, object);
 }
@@ -120,9 +130,9 @@ export function beforeModule(path: string, code: object): void {
   run?.properties.beforeModule();
 }
 
-/** The names of what has changed for all hosts since the last call. */
+/** Yields the names of the shared properties and settings that have changed for all hosts since the last call. */
 export function* changes(): Generator<string> {
-  const { properties, reported, realGlobals } = run!; // called in a guest's event
+  const { properties, reported, realGlobals } = run!; // `run` is set, because this is called in a guest's event
   for (const key of changedKeys(realGlobals, globalThis)) yield `globalThis.${String(key)}`;
   run!.realGlobals = propertiesOf(globalThis);
   for (const name of properties.pendingStrays()) if (!reported.has(name) && reported.add(name)) yield name;
@@ -132,7 +142,10 @@ export function* changes(): Generator<string> {
   }
 }
 
-/** A function leads to its module by its text. */
+/**
+ * Returns the functions that a guest put on a built-in object for all guests to see. Their modules are found by source
+ * text.
+ */
 function sharedFunctions(): SharedFunction[] {
   if (run === null || run.boots < 2) return [];
   const modules = [...run.modules];

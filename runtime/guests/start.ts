@@ -1,8 +1,8 @@
 /**
- * A program that ends as soon as it has started: a service that misses a setting, or a file that only defines things.
- * The supervisor would boot it again and again, and clients would only see that nobody answers. So the first boot of a
- * host fails the run with the property "guest-runs". Later boots may end like this: after a crash there can be a reason.
- * With the option `mustRun` no boot may end by itself, whenever it is.
+ * Detects a program that exits as soon as it starts, such as a service that lacks a setting or a file that only defines
+ * things. The supervisor would restart it forever, and clients would only see that it never responds. So on a host's
+ * first boot, this fails the property "guest-runs". Later boots may exit that way, since a crash can give them a
+ * reason. With the option `mustRun`, no boot may exit by itself at any time.
  */
 import { handleOf } from "../../sim/handles.ts";
 import type { Boot } from "./boot.ts";
@@ -31,7 +31,10 @@ export function watchStart(boot: Boot, process: GuestProcess): void {
   });
 }
 
-/** A function or an instance of a class can be called without having a key. */
+/**
+ * True if a module exports nothing that a script could call. A function or class instance counts even if it has no
+ * keys.
+ */
 function isEmpty(exports: object): boolean {
   return Object.keys(exports).length === 0 && (exports.constructor?.name ?? "Object") === "Object";
 }

@@ -1,6 +1,6 @@
 /**
- * Counts the steps of each event of a Node guest, and abandons the event in which they pass the limit: that is a loop
- * that never waits. Only what the program does is counted, never real time, so the verdict replays.
+ * Detects loops that never yield in a Node guest. It counts the steps in each event, and abandons an event that exceeds
+ * the limit. Only the program's actions are counted, never real time, so the verdict is reproducible.
  */
 import { promiseHooks } from "node:v8";
 import type { LoopWatch } from "../../sim/loops.ts";
@@ -11,22 +11,35 @@ import { abandonEvent } from "../engine/abandon.ts";
 import { guestCalls } from "./call-site.ts";
 import type { Internals } from "./internals.ts";
 
-/** From here on, promises are looked at more closely. That is too slow for ordinary events. */
+/**
+ * Once an event has taken this many steps, its pending and rejected promises are tracked too. That is too slow for
+ * every event.
+ */
 const CLOSELY_STEPS = 50_000;
-/** Chains of pending promises take memory, and rejections take time, so loops of them must reach the limit sooner. */
+/**
+ * Extra steps charged for a pending promise and a rejection. They cost memory and time, so such loops must hit the
+ * limit sooner.
+ */
 const PENDING_STEPS = 8;
 const REJECTION_STEPS = 40;
 const REJECTED = 2;
-/** Only one in so many promises is asked for its state. A prime, so that it fits the length of few loops. */
+/**
+ * Only one in this many settled promises is checked for rejection. It is prime, so that it rarely aligns with a loop's
+ * length.
+ */
 const SAMPLED_ONE_IN = 23;
-/** A promise reaction has no stack yet, so a loop may go on for this long until a step has one. */
+/**
+ * Extra steps allowed while waiting for a step with a stack trace to report. A promise reaction starts without a stack.
+ */
 const STACK_STEPS = 10_000;
-/** In the second half of the limit a reading of the clock takes this long, so that a busy wait for a time ends. */
+/**
+ * Virtual time that each clock read takes once half of the step limit is used, so that a busy wait for a deadline ends.
+ */
 const READING_US = 40;
 
 let stopHook: (() => void) | null = null;
 
-/** Call it in the first event of the boot. */
+/** Starts counting the steps of each event of the current boot. Must be called in the boot's first event. */
 export function countSteps(watch: LoopWatch, internals: Internals): void {
   let steps = 0;
   let stopLooking: (() => void) | null = null;
@@ -59,16 +72,19 @@ export function countSteps(watch: LoopWatch, internals: Internals): void {
   });
 }
 
-/** Returns the function that stops it. */
+/** Starts charging extra steps for pending and rejected promises. Returns a function that stops doing so. */
 function lookAtPromises({ internalBinding }: Internals): () => void {
   const { getPromiseDetails } = internalBinding("util");
   let pending = 0;
   let pendingMax = 0;
   let settledCount = 0;
-  /** The state of a promise changes only after the hook has heard of it. */
+  /**
+   * The promise sampled by the previous `settled` hook. It is checked one call later, as its state changes only after
+   * the hook.
+   */
   let last: object | null = null;
   const init = (): void => {
-    // A step of no weight still lets the counter take the stack.
+    // Count a step even if its weight is zero, because that gives the step counter a chance to capture the stack.
     countStep(++pending > pendingMax ? PENDING_STEPS : 0);
     pendingMax = Math.max(pendingMax, pending);
   };

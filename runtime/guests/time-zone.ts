@@ -1,14 +1,17 @@
-/** The TZ of each boot. The engine has one time zone, so it is changed when the running host has another. */
+/**
+ * The time zone of each boot. V8 has one zone per process, so it is switched whenever a host with a different zone
+ * runs.
+ */
 import type { HostGlobals } from "../../sim/engine.ts";
 import { eventHooks } from "../engine/event-hooks.ts";
 import { current, setEnterListener } from "../guards/kit.ts";
 import { noteRefusal } from "./errors.ts";
 
 const zones = new WeakMap<HostGlobals, string>();
-/** Null while no boot of the run has a zone of its own. */
+/** The time zone currently set in the process. Null until a boot of this run chooses a zone other than UTC. */
 let applied: string | null = null;
 
-/** The zone that a value of TZ names. Null if the engine would have to ask the real machine about it. */
+/** Returns the time zone that a value of TZ names, or null if it is invalid or would depend on the real machine. */
 export function timeZoneOf(value: string): string | null {
   if (/^(?:(?:Etc\/)?(?:UTC|GMT))?$/.test(value)) return "UTC";
   try {
@@ -19,7 +22,7 @@ export function timeZoneOf(value: string): string | null {
   }
 }
 
-/** For the boot whose event runs now. */
+/** Sets the current boot's time zone from a value of TZ. An unsupported value is noted, and UTC is used instead. */
 export function setTimeZone(value: string): void {
   const zone = timeZoneOf(value);
   if (zone === null) noteRefusal(`TZ=${value}`, 'the host uses UTC. Name a zone such as "Europe/Paris".');
@@ -27,7 +30,7 @@ export function setTimeZone(value: string): void {
   if (owner === null || (zone ?? "UTC") === (zones.get(owner) ?? "UTC")) return;
   if (applied === null) {
     setEnterListener(apply);
-    // The guards put the real variable back.
+    // Only reset this file's state after the run. The determinism guards restore the real TZ variable.
     eventHooks().afterRun.push(() => {
       setEnterListener(null);
       applied = null;

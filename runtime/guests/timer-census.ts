@@ -1,31 +1,39 @@
-/** Which timers a service has, against those that it had before its first client came. */
+/** Counts a guest's timers, and compares them with the count before its first client connected, to detect leaks. */
 import type { DueTimer } from "../../sim/engine.ts";
 import { eventHooks } from "../engine/event-hooks.ts";
 import { current } from "../guards/kit.ts";
 import type { Boot } from "./boot.ts";
 import type { Internal } from "./internals.ts";
 
-/** Timers with the same callback, by its name and source. */
+/**
+ * How many timers with one callback a guest had before its first client, and has now. `callback` is the name and source
+ * text.
+ */
 export type TimerGrowth = {
   readonly callback: string;
   readonly before: number;
   readonly now: number;
-  /** The open connections of the program. */
+  /** The number of connections that the program has open. */
   readonly connections: number;
 };
 
-/** A longer timeout is taken for an expiry, such as that of a session: it ends by itself, later than a run. */
+/**
+ * Longer one-shot timeouts are not counted as leaks. They are assumed to be expiries, as of a session, which outlast a
+ * run.
+ */
 const TIMEOUT_MS_MAX = 60_000;
 
-/** Of the last boot of each host of the present run. */
+/** For each host of the current run, the function that compares the timer counts of its latest boot. */
 const censuses = new Map<string, () => TimerGrowth[]>();
 
-/** Empty for a host that runs no guest, or has had no client in this boot. */
+/**
+ * Returns a host's timer counts per callback. Empty if it runs no Node guest, or no client has connected in this boot.
+ */
 export function timerGrowthOn(hostName: string): readonly TimerGrowth[] {
   return censuses.get(hostName)?.() ?? [];
 }
 
-/** The timers of the last boot of each host of the present run. */
+/** For each host of the current run, the module internal/timers of its latest boot. */
 const timersByHost = new Map<string, Internal>();
 
 /** The durations of the pending timers that keep the host's guest running, in milliseconds. */
@@ -35,7 +43,10 @@ export function timerDurationsOn(hostName: string): readonly number[] {
   return pending.filter((timer) => timer["hasRef"]()).map((timer) => timer["_idleTimeout"] as number);
 }
 
-/** `timers` is the boot's internal/timers. */
+/**
+ * Starts tracking a boot's timers, and counts them when its first client connects. `timers` is the boot's
+ * internal/timers.
+ */
 export function startCensus(boot: Boot, timers: Internal): void {
   reportDurations(timers);
   current()?.listTimersWith?.(() => [...eachTimer(timers)].map((timer) => timer["_idleTimeout"] * 1000));
@@ -57,7 +68,10 @@ export function startCensus(boot: Boot, timers: Internal): void {
   };
 }
 
-/** Node queues a list when the first timer of its duration is set. */
+/**
+ * Reports each timer duration that a guest uses. Node enqueues a timer list whenever the first timer of a duration is
+ * set.
+ */
 function reportDurations({ timerListQueue: queue }: Internal): void {
   const insert = queue.insert.bind(queue);
   queue.insert = (list: Internal): void => {
@@ -66,7 +80,10 @@ function reportDurations({ timerListQueue: queue }: Internal): void {
   };
 }
 
-/** `timers` is the boot's internal/timers. Each list ends with its oldest timer. */
+/**
+ * Returns the timers in a boot's internal/timers that are due at `nowUs`. Each list is read from its end, the oldest
+ * timer.
+ */
 export function dueTimers({ timerListMap }: Internal, nowUs: number): DueTimer[] {
   const due: DueTimer[] = [];
   for (const list of Object.values<Internal>(timerListMap))
@@ -78,7 +95,7 @@ export function dueTimers({ timerListMap }: Internal, nowUs: number): DueTimer[]
   return due;
 }
 
-/** Node has a circular list for each duration. */
+/** Yields all pending timers of a boot. Node keeps one circular linked list for each duration. */
 function* eachTimer({ timerListMap }: Internal): Generator<Internal> {
   for (const list of Object.values<Internal>(timerListMap))
     for (let timer = list["_idleNext"]; timer !== list; timer = timer._idleNext) yield timer;

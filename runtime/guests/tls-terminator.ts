@@ -1,20 +1,23 @@
 /**
- * Offers simulated TLS on the plain port of a server, as a proxy in front of it would. The server needs no key, and sees
- * only the data after the handshake. A client that does not ask for TLS passes through.
+ * Adds simulated TLS to a server's plain port, like a TLS-terminating proxy. The server needs no key, and sees only the
+ * data after the handshake. Connections that do not request TLS pass through unchanged.
  */
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { ANY_NAME, decode, encode } from "./bindings/tls-handshake.ts";
 
-/** With Postgres and MySQL, a client may also ask for TLS by a message of that protocol. */
+/**
+ * The protocol behind the TLS terminator. Postgres and MySQL clients may request TLS with a message of their own
+ * protocol.
+ */
 export type Terminated = "postgres" | "mysql" | "grpc" | "any";
 
 const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
-/** The header of MySQL's request for TLS, which has no reply. */
+/** The packet header of MySQL's SSLRequest, to which the server sends no reply. */
 const MYSQL_REQUEST = Buffer.from([32, 0, 0, 1]);
-/** The application protocol that a client must be offered in the handshake. */
+/** The ALPN name that the server selects in the handshake for each protocol, or null if it selects none. */
 const ALPN = { postgres: "postgresql", mysql: null, grpc: "h2", any: null };
 
-/** The same host, with TLS on every port that it listens on, or only on `onlyPort`. */
+/** Returns a view of the host that terminates TLS on every port it listens on, or only on `onlyPort`. */
 export function withTls(host: Host, protocol: Terminated, onlyPort?: number): Host {
   const listen: Host["net"]["listen"] = (port, accept, options) =>
     port === (onlyPort ?? port)
@@ -23,7 +26,10 @@ export function withTls(host: Host, protocol: Terminated, onlyPort?: number): Ho
   return Object.create(host, { net: { value: { ...host.net, listen } } }) as Host;
 }
 
-/** The handlers of one connection, from its next bytes on. */
+/**
+ * Wraps a server's connection handlers, so that a TLS handshake in the next incoming bytes is completed and hidden from
+ * them.
+ */
 export function terminate(
   connection: Connection,
   server: ConnectionHandlers,
@@ -31,7 +37,7 @@ export function terminate(
 ): ConnectionHandlers {
   let expected: "client-hello" | "finished" | "data" = "client-hello";
   let input: Buffer = Buffer.alloc(0);
-  /** Takes one message of the handshake from the input. False if it needs more bytes. */
+  /** Consumes one handshake message from the buffered input. Returns false if more bytes are needed. */
   const step = (): boolean => {
     const start = input.subarray(0, SSL_REQUEST.length);
     if (protocol === "postgres" && expected === "client-hello" && start.equals(SSL_REQUEST.subarray(0, start.length))) {
@@ -52,7 +58,8 @@ export function terminate(
     }
     const decoded = decode(input);
     if (decoded === "incomplete") return false;
-    // The server refuses in its own way what is not TLS.
+    // Pass anything other than the expected TLS message to the server as plain data, to accept or reject as it normally
+    // would.
     if (decoded === "not-tls" || decoded.message.type !== expected) expected = "data";
     else {
       const { message, rest } = decoded;

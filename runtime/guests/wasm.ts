@@ -1,12 +1,15 @@
 /**
- * WebAssembly without threads: what Node compiles at some later time is compiled at once, and once for the process.
- * Instances, with their memory, are new at every boot.
+ * Makes a guest's WebAssembly deterministic. Modules that Node would compile on a background thread are compiled
+ * synchronously, and cached per process. Instances and their memory are new in every boot.
  */
 import { createHash } from "node:crypto";
 
 export type WasmMemory = { readonly buffer: ArrayBuffer };
 
-/** Part of the global that the compiler's library does not know here. */
+/**
+ * The types of the parts of the global `WebAssembly` used here, which this project's TypeScript libraries do not
+ * declare.
+ */
 type Engine = {
   readonly Module: {
     new (bytes: Uint8Array): object;
@@ -30,7 +33,10 @@ function moduleOf(source: ArrayBuffer | ArrayBufferView): object {
   return module;
 }
 
-/** One for each boot, which may replace its members. */
+/**
+ * Returns a `WebAssembly` object that compiles synchronously. Each boot has its own, because programs may replace its
+ * members.
+ */
 export function makeWebAssembly(): object {
   const own = {
     compile: async (source: ArrayBuffer) => moduleOf(source),

@@ -1,4 +1,4 @@
-/** What the scenarios of published packages share. */
+/** Settings, faults and workloads shared by the scenarios that test published npm packages. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { linkOf } from "../../run/environment.ts";
@@ -11,7 +11,7 @@ export const SETTINGS = {
   clients: { kind: "integer", min: 2, max: 3, about: "client processes" },
   chaosUs: { kind: "integer", min: 4_000_000, max: 8_000_000, about: "length of the chaos phase" },
   healing: { kind: "choice", of: ["all"], about: "every host restarts at healing" },
-  // A short one breaks connections often; with a long one only the program's own timeouts can rescue it.
+  // A short TCP timeout breaks connections often. With a long one, the program must recover through its own timeouts.
   userTimeoutUs: {
     kind: "integer",
     min: 200_000,
@@ -23,7 +23,7 @@ export const SETTINGS = {
 
 type Context = ScenarioContext<typeof SETTINGS>;
 
-/** What a server that keeps its state in memory must survive. */
+/** Network faults and pauses, but no crashes: the faults that a server with only in-memory state must survive. */
 export const WITHOUT_CRASHES: readonly FaultKind[] = [
   ...(["partition", "loss", "delay", "hold", "slow-link", "reorder", "pause"] as const),
   ...CONNECTION_KINDS,
@@ -33,7 +33,7 @@ export function network({ settings }: Context): NetworkOptions {
   return { link: linkOf(settings), stream: { userTimeoutUs: settings.userTimeoutUs } };
 }
 
-/** `count` operations of any process, spread over the chaos phase. */
+/** Plans `count` operations on random client processes, spread over the chaos phase. */
 export function spread(
   random: Random,
   { clients, settings }: Context,
@@ -48,10 +48,13 @@ export function spread(
   }));
 }
 
-/** The time that resending and catching up get, once a client reaches its server again. */
+/** Time allowed for clients to resend and catch up, once they can reach their server again. */
 const SETTLING_US = 10_000_000;
 
-/** The workload that `delivery` judges. A `ping` succeeds when the client is connected. */
+/**
+ * The workload that the check `delivery` verifies: clients add values, then read them. A `ping` succeeds if the client
+ * is connected.
+ */
 export const ADDING = {
   network: network as typeof network,
   operations: (random: Random, context: Context): PlannedOperation[] =>

@@ -1,20 +1,26 @@
-/** The check of scenarios in which clients `add` unique values, and in the end each `read`s the list that it has got. */
+/**
+ * The delivery guarantee to check, for scenarios in which clients `add` unique values, and each finally `read`s its
+ * list of values.
+ */
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check, RunData } from "../../run/scenario.ts";
 
 export type Guarantee = {
-  /** Whether a value may be missing although its add was acknowledged. */
+  /** If true, a value may be missing from a list even though its add was acknowledged. */
   readonly mayLose?: boolean;
-  /** How often a list may hold a value. Default: once. */
+  /** Maximum number of times that a value may occur in one list. Default: 1. */
   readonly timesMax?: number;
-  /** Whether all lists must be equal, in their order too. */
+  /** If true, all clients must end with equal lists, in the same order. */
   readonly converges?: boolean;
 };
 
 const NAME = "delivery";
 
-/** No list holds a value that nobody added, and each keeps the guarantee. */
+/**
+ * Returns a check that no client's final list contains a value that was never added, and that each list meets the
+ * guarantee.
+ */
 export function delivery(guaranteeOf: (settings: RunData["settings"]) => Guarantee = () => ({})): Check {
   return {
     name: NAME,
@@ -37,7 +43,7 @@ const listOf = ({ value }: HistoryEvent): readonly PlainJson[] => value as reado
 
 function violationsOf(read: HistoryEvent, adds: readonly HistoryEvent[], guarantee: Guarantee): string[] {
   const { mayLose = false, timesMax = 1 } = guarantee;
-  // The last entry of an add is its outcome, or its invocation where it has none.
+  // Maps each value to the last history entry of its add: the outcome, or "invoke" if the add never completed.
   const outcomes = new Map(adds.map(({ value, type }) => [value, type]));
   const lines: string[] = [];
   for (const value of new Set([...outcomes.keys(), ...listOf(read)])) {

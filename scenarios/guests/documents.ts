@@ -1,4 +1,7 @@
-/** Peers append to a shared list, online or not, and converge after healing. They outlive the server between them. */
+/**
+ * Yjs peers append to a shared list, online or offline, and must converge after healing. Only the relaying server
+ * crashes.
+ */
 import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";

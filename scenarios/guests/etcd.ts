@@ -15,7 +15,10 @@ const KEYS = ["a", "b", "c"];
 const BACKOFF_US = { step: 200_000, max: 2_000_000 };
 const READY_US_MAX = 15_000_000;
 
-/** Restarts a member later each time that it exits. One with a damaged disk does so at every boot, and boots are costly. */
+/**
+ * Wraps a program to restart with exponential backoff after a failed exit. A damaged disk fails every boot, and boots
+ * are costly.
+ */
 export function withBackoff(program: Program): Program {
   let delayUs = 0;
   return (host) => {
@@ -27,15 +30,21 @@ export function withBackoff(program: Program): Program {
   };
 }
 
-/** A member that serves may print these at any time. The host warns of a full disk, and the member waits for space. */
+/**
+ * Matches the log lines that a healthy etcd member may print at any time. That includes a full disk, as the member
+ * waits for space.
+ */
 const WHILE_SERVING = /"(leader elected|disconnected a client|The disk of \S+ is full\.)"/;
 
-/** The last line that tells whether a member serves. */
+/** Returns the last log line that shows whether an etcd member is serving, skipping routine messages. */
 export function lastStatus(lines: readonly string[]): string {
   return lines.findLast((line) => !WHILE_SERVING.test(line)) ?? "nothing";
 }
 
-/** A majority would hide a member that has lost its files to a power loss, and refuses to start. */
+/**
+ * Requires every member with an undamaged disk to become ready. Otherwise a working majority would hide one that cannot
+ * start.
+ */
 function membersReady(control: Control, nodes: readonly string[]): Eventually {
   const whyNot = (name: string): string[] => {
     if (control.host(name).disk.hasLastingHarm || control.quarantined.has(name)) return [];

@@ -1,4 +1,6 @@
-/** Packages that keep data in files, each behind an express service with fetch clients. */
+/**
+ * Scenarios for packages that store data in files. Each runs behind an express service, with clients that use fetch.
+ */
 import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
@@ -8,7 +10,10 @@ import { floorsOf } from "../floors.ts";
 
 const points = { disk: ["open", "write", "sync", "rename"] };
 
-/** NeDB appends without syncing and says so: it promises to survive the end of its process, not of its machine. */
+/**
+ * NeDB appends without syncing, as it documents. So its data must survive a kill, and is not tested against a power
+ * loss.
+ */
 export const guestNedb: Scenario = scenario({
   ...listed("guest-nedb"),
   floors: floorsOf(1),
@@ -20,7 +25,10 @@ export const guestNedb: Scenario = scenario({
   checks: [delivery()],
 });
 
-/** The package promises a whole file. For the newest one to survive a power loss, the service must sync the folder. */
+/**
+ * write-file-atomic guarantees an intact file. For the latest version to survive a power loss, the service must sync
+ * the directory.
+ */
 export const guestWriteFileAtomic: Scenario = scenario({
   ...listed("guest-write-file-atomic"),
   floors: floorsOf(1),

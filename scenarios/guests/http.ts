@@ -1,4 +1,4 @@
-/** Guests: a service on node:http and clients with fetch, both as they would run on real machines. */
+/** A scenario with unmodified Node programs: a ticket service on node:http, and clients that use fetch. */
 import { guest, guestClient } from "../../servers/index.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";

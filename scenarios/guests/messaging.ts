@@ -1,4 +1,6 @@
-/** Messages from every client to every client, through a server that keeps its sessions in memory. */
+/**
+ * Scenarios in which every client sends messages to all clients, through a server that keeps its sessions in memory.
+ */
 import { guest, guestClient } from "../../servers/index.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";

@@ -1,4 +1,7 @@
-/** A bank in Postgres, and clients with pg: money is neither made nor lost, and a committed transfer stays. */
+/**
+ * A bank in Postgres, with clients that use pg. The total balance must stay constant, and committed transfers must
+ * persist.
+ */
 import { guestClient, postgres } from "../../servers/index.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
@@ -13,7 +16,10 @@ const OPERATIONS = 100;
 const SCHEMA = `CREATE TABLE IF NOT EXISTS ledger (id int);
   CREATE TABLE IF NOT EXISTS accounts AS SELECT generate_series(1, ${ACCOUNTS}) AS id, ${BALANCE} AS balance`;
 
-/** Each transfer adds its id to the ledger, which an `audit` reads. */
+/**
+ * Checks that every committed transfer appears exactly once in the ledger table, which the final `audit` operation
+ * reads.
+ */
 const ledger: Check = {
   name: "delivery",
   check: (run) => {
@@ -46,7 +52,8 @@ export const guestPostgres: Scenario = scenario({
     }),
   livenessOperations: (process) => [{ process, afterUs: 1_000, f: "read", value: null }],
   finalOperations: () => [
-    // Faults may have stopped every other transfer. This one is covered whatever the balances are.
+    // A transfer of 0 succeeds whatever the balances are, so the ledger has an entry even if faults blocked all other
+    // transfers.
     { process: 0, afterUs: 1_000, f: "transfer", value: { id: OPERATIONS, from: 1, to: 2, amount: 0 } },
     { process: 0, afterUs: 1_000, f: "audit", value: null },
   ],

@@ -1,4 +1,6 @@
-/** Counters in a Redis server that keeps every change before it answers, and clients with ioredis. */
+/**
+ * A scenario with counters in a Redis server that syncs every change before it replies, and clients that use ioredis.
+ */
 import { guest, guestClient, redisServer } from "../../servers/index.ts";
 import { linearizable } from "../../run/named-checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
@@ -7,7 +9,10 @@ import { WITHOUT_CRASHES } from "./common.ts";
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
-/** Redis does not start on the garbage that a power loss may leave of an unsynced append, unless it may cut it off. */
+/**
+ * Returns a Redis server with an append-only file. It may truncate a corrupt tail left by a power loss, or it would not
+ * start.
+ */
 export function durableRedis({ syncsLate }: { readonly syncsLate: boolean }): Program {
   const policy = syncsLate ? "everysec" : "always";
   return guest(redisServer, {
@@ -27,7 +32,7 @@ export const guestRedis: Scenario = scenario({
     resends: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: clients resend unanswered commands" },
   },
   node: (_, { settings }) => durableRedis(settings),
-  // Repeating is what ioredis does unless it is told otherwise.
+  // Resending commands after a reconnect is the default of ioredis. The client turns it off unless `resends` is set.
   client: (host, { settings }) =>
     guestClient("./programs/ioredis-client.mjs", { env: { RESEND: settings.resends ? "yes" : "no" } })(host),
   operations: (random, { clients, settings }) => {

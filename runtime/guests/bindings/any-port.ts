@@ -1,23 +1,23 @@
-/** The ports that sockets get when they bind to port 0. They lie below those that the host gives to its connections. */
+/** Allocates ports to sockets that bind to port 0. The range lies below the host's ports for outgoing connections. */
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { hostHas } from "../host-behaviour.ts";
 
 const FIRST = 33_000;
 const COUNT = 7000;
-/** It has no factor in common with COUNT, so every port gets its turn. */
+/** Distance between consecutive allocated ports. It is coprime with COUNT, so the sequence visits every port. */
 const STEP = 2671;
 
 const inTurn: WeakSet<object> = new WeakSet();
 
-/** For a boot that must get the same ports each time: its scenario names the one that its requests go to. */
+/** Makes the current boot allocate ports sequentially, so that the scenario can predict the port of its server. */
 export function keepPortsInTurn(): void {
-  inTurn.add(current()!); // a program starts in an event of its host
+  inTurn.add(current()!); // a program always starts in an event of its host, so current() is set
 }
 
 export class AnyPort {
   readonly #host: Host;
-  /** Repros of 0.4.0 get the ports in turn too. */
+  /** True if allocation starts at a random port. False in repros of 0.4.0 and after a request for sequential ports. */
   readonly #isRandom: boolean = hostHas("followsLinux") && !inTurn.has(current()!);
   #count = 0;
 
@@ -25,9 +25,10 @@ export class AnyPort {
     this.#host = host;
   }
 
-  /** Returns one that is taken only if all are. */
+  /** Returns the next free port. If every port in the range is taken, returns a taken port. */
   next(isTaken: (port: number) => boolean = () => false): number {
-    // A port that was just closed does not come again soon: programs close a few to find free ones.
+    // Pick a random start once, then cycle, so a closed port is not reused soon: programs find free ports by closing
+    // them.
     if (this.#isRandom && this.#count === 0) this.#count = COUNT + this.#host.random.below(COUNT);
     for (let tried = 1; ; tried++) {
       const port = FIRST + (this.#count % COUNT);

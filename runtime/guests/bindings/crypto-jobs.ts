@@ -1,4 +1,7 @@
-/** The jobs of Web Crypto, which Node runs on its thread pool. Here each is computed at once, and ends in a later event. */
+/**
+ * Simulates Node's crypto jobs, which normally run on the thread pool. Each job is computed immediately, and reports
+ * its result in a later event.
+ */
 import { pendingJobsOf } from "../../guards/crypto-callbacks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
@@ -6,10 +9,13 @@ import type { Internal } from "../internals.ts";
 
 type NativeJob = new (...args: unknown[]) => { run(): [error: Error | undefined, result: unknown] };
 
-/** Node's crypto binding with such jobs. library/web-crypto.ts keeps away those that would draw random numbers. */
+/**
+ * Returns Node's crypto binding with its job classes made deterministic. library/web-crypto.ts keeps jobs that draw
+ * random numbers from reaching it.
+ */
 export function makeCryptoJobs(boot: Boot): Internal {
   const real = boot.internals.internalBinding("crypto");
-  const pending = pendingJobsOf(current()!); // called in the boot's first event
+  const pending = pendingJobsOf(current()!); // current() is set, because this runs in the boot's first event
   boot.waiting.add({ hasRef: () => pending.count > 0 });
   const deferring = (Native: NativeJob): object =>
     function Job(mode: number, ...args: unknown[]): object {

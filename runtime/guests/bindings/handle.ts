@@ -1,4 +1,4 @@
-/** What all handles of libuv have in common. */
+/** Base class of the simulated libuv handles. It implements ref, unref and close. */
 import type { Boot, Waiting } from "../boot.ts";
 
 export abstract class Handle {
@@ -19,7 +19,7 @@ export abstract class Handle {
     boot.waiting.add(this.#waiting);
   }
 
-  /** No file descriptor stands behind it. */
+  /** Always -1, because a simulated handle has no file descriptor. */
   get fd(): number {
     return -1;
   }
@@ -56,14 +56,14 @@ export abstract class Handle {
     return false;
   }
 
-  /** A connect or a write is under way: it keeps the program running even after `unref`. */
+  /** True while a connect or write is pending, which keeps the program running even after `unref`. */
   protected get hasRequests(): boolean {
     return false;
   }
 
-  /** It listens or reads. A handle that is merely open does not keep the program running. */
+  /** True while the handle listens or reads. A handle that is merely open does not keep the program running. */
   protected abstract get isActive(): boolean;
 
-  /** Gives back what the handle holds of the host. */
+  /** Frees the handle's resources on the host, such as its port or connection. Called once, by `close`. */
   protected abstract release(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * When requests began, in virtual time. Node keeps this in native code, by the real clock: a server would end requests
- * that took long to simulate.
+ * Wraps Node's HTTP parser so that request timeouts use virtual time. Node measures them in native code with the real
+ * clock, so a server would abort requests that were merely slow to simulate.
  */
 import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Boot } from "../boot.ts";
@@ -18,7 +18,9 @@ type Events = {
   readonly kOnHeadersComplete: number;
   readonly kOnMessageComplete: number;
 };
-/** Of one connection: when its present request began (null between requests), and whether its headers are complete. */
+/**
+ * The state of a connection's current request: its start time (null between requests), and whether all headers arrived.
+ */
 type Progress = { sinceMs: number | null; hasHeaders: boolean };
 
 export function makeHttpParser({ host, internals }: Boot): Internal {
@@ -26,7 +28,8 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
   const RealParser = real["HTTPParser"] as new () => Native;
   const { kOnMessageBegin, kOnHeadersComplete, kOnMessageComplete } = real["HTTPParser"] as Events;
   const nowMs = (): number => host.clock.monotonicUs() / 1000;
-  // Native code holds a parser until it is closed, also one in the library's pool, and the parser holds the whole boot.
+  // Parsers to close when the boot ends. Native code retains each open parser, even a pooled one, and with it the whole
+  // boot.
   const open = new Set<Native>();
   eventHooks().afterBoot.push(() => {
     for (const parser of open) parser.close();
@@ -57,7 +60,10 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
       return this.#where(({ sinceMs }) => sinceMs !== null);
     }
 
-    /** Requests that take longer than they may, each once; 0 is without limit. */
+    /**
+     * Removes and returns the parsers whose request exceeds the headers timeout or the request timeout. 0 means no
+     * limit.
+     */
     expired(headersMs: number, requestMs: number): object[] {
       const late = this.#where(({ sinceMs, hasHeaders }) => {
         if (sinceMs === null) return false;
@@ -89,7 +95,7 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
       this.#list = (args[4] as ConnectionsList | undefined) ?? null;
       if (this.#list === null) return;
       this.#progress = this.#list.add(this);
-      // The library clears it before each use of the parser.
+      // Node's HTTP library clears this callback before each use of the parser, so set it again.
       this[kOnMessageBegin] = () => void Object.assign(this.#progress, begun());
     }
 
@@ -102,7 +108,9 @@ export function makeHttpParser({ host, internals }: Boot): Internal {
       this.#list = null;
     }
 
-    /** The library sets its own function for the event; the parser calls both. */
+    /**
+     * Applies `change` to the request's progress whenever the parser calls the callback that Node has set for `event`.
+     */
     #follow(event: number, change: Partial<Progress>): void {
       let own: Callback | undefined;
       const both: Callback = (...args) => {

@@ -1,18 +1,23 @@
-/** For traces with contents. HTTP/2 writes to its socket from native code, so each stream keeps the stacks of its writers. */
+/**
+ * Attributes HTTP/2 frames to the code that wrote them, for traces with contents. Native code writes the frames to the
+ * socket, so the stack of each write is saved with its stream.
+ */
 import { eventHooks, type HeldStack } from "../../engine/event-hooks.ts";
 import type { Internal } from "../internals.ts";
 import { hidden } from "./http2-remains.ts";
 
 const PREFACE_BYTES = 24;
 const HEADER_BYTES = 9;
-/** DATA and HEADERS have the lowest types. The session sends the other frames by itself. */
+/**
+ * Frame type of HEADERS. Types up to it (DATA is 0) come from a program's write; the session sends the others itself.
+ */
 const HEADERS = 1;
 
 const writers = new WeakMap<object, readonly HeldStack[]>();
-/** By socket, the open streams of its session. */
+/** Maps a socket to the open streams of its HTTP/2 session, keyed by stream ID. */
 const streamsOf = new WeakMap<object, ReadonlyMap<number, object>>();
 
-/** `prototype`: that of this boot's Http2Stream. */
+/** Saves the caller's stack on each `write` and `end`. `prototype` is that of this boot's Http2Stream class. */
 export function followWriters(prototype: Internal): void {
   const { holdStack } = eventHooks();
   if (holdStack === undefined) return;
@@ -29,7 +34,10 @@ export function followWriters(prototype: Internal): void {
     });
 }
 
-/** Calls `write` under the stack that these frames came from. A write has one stack, so frames of several get none. */
+/**
+ * Calls `write` with the saved stack of the code that produced the HTTP/2 frames in `chunks`. If the frames come from
+ * different stacks, none is used.
+ */
 export function asWriter<T>(socket: object, chunks: readonly Uint8Array[], write: () => T): T {
   const streams = streamsOf.get(socket);
   if (streams === undefined) return write();

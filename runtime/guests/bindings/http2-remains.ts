@@ -1,16 +1,19 @@
 /**
- * What HTTP/2 leaves when its program is killed. Native code holds open streams, unfinished writes and the callbacks of
- * unanswered pings, and each of them holds the whole boot. Closing the sessions as Node does would call the dead
- * program.
+ * Releases the native HTTP/2 objects of a killed program. Native code retains open streams, unfinished writes and the
+ * callbacks of pending pings, and each of those retains the whole boot. Closing the sessions normally would call into
+ * the dead program.
  */
 import { eventHooks } from "../../engine/event-hooks.ts";
 import { current, perHost } from "../../guards/kit.ts";
 import type { Internal } from "../internals.ts";
 
 export type Remains = {
-  /** Native sessions that are not destroyed. */
+  /** Native HTTP/2 sessions that have not been destroyed yet. */
   readonly sessions: Set<object>;
-  /** Objects through which native code will call back. They lose all their properties. */
+  /**
+   * Pending requests that native code will call back. Their properties are deleted when the boot ends, to free its
+   * memory.
+   */
   readonly requests: Set<object>;
 };
 
@@ -20,7 +23,7 @@ const remainsOf = perHost((): Remains => {
   return own;
 });
 
-/** Of the boot whose event runs now. */
+/** Returns the native HTTP/2 objects of the current boot that must be released when it ends. */
 export const remains = (): Remains => remainsOf(current()!);
 
 function release({ sessions, requests }: Remains): void {
@@ -29,7 +32,7 @@ function release({ sessions, requests }: Remains): void {
     const streams: Map<number, object> | undefined = hidden(hidden(session, "owner_symbol"), "state")?.["streams"];
     for (const stream of streams?.values() ?? []) {
       const handle = hidden(stream, "kHandle");
-      // Without its streams a session is collected like any object.
+      // Once its streams are destroyed, the session can be garbage-collected.
       handle?.["destroy"]();
     }
   }
@@ -39,7 +42,7 @@ function empty(object: object): void {
   for (const key of Reflect.ownKeys(object)) Reflect.deleteProperty(object, key);
 }
 
-/** What Node's library keeps under a symbol of its own. */
+/** Returns the property that Node's library stores on `owner` under the private symbol with this description. */
 export function hidden(owner: object | undefined, description: string): Internal | undefined {
   const key = Object.getOwnPropertySymbols(owner ?? {}).find((symbol) => symbol.description === description);
   return key === undefined ? undefined : Reflect.get(owner!, key);

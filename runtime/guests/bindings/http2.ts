@@ -1,6 +1,6 @@
 /**
- * HTTP/2: Node's native nghttp2 sessions, reading and writing simulated sockets through its adapter for
- * JavaScript streams. runtime/engine/event-hooks.ts says how their native immediates become part of an event.
+ * Runs Node's native HTTP/2 sessions (nghttp2) over simulated sockets, through Node's adapter for JavaScript streams.
+ * runtime/engine/event-hooks.ts explains how their native immediates become part of a simulated event.
  */
 import type { Socket } from "node:net";
 import { eventHooks, resumeEvent } from "../../engine/event-hooks.ts";
@@ -18,7 +18,10 @@ type NativeSession = {
   destroy(...args: unknown[]): void;
 };
 
-/** The binding has one set of callbacks for the process, and each boot its own copy of the library. */
+/**
+ * Each boot's HTTP/2 callbacks. The native binding holds only one set per process, so calls are routed through this
+ * map.
+ */
 const callbacksOf = new WeakMap<object, readonly Callback[]>();
 const routerOf = (index: number): Callback =>
   function (...args) {
@@ -28,14 +31,19 @@ const routerOf = (index: number): Callback =>
     return callbacksOf.get(owner)![index]!.apply(this, args);
   };
 
-/** The callback as part of the host's event. Outside of any event it does nothing. */
+/**
+ * Wraps a callback from native code so that it runs as part of the host's current event. Outside an event it is
+ * skipped.
+ */
 const resuming = (callback: Callback): Callback =>
   function (...args) {
     resumeEvent();
     return current() === null ? 0 : callback.apply(this, args);
   };
 
-/** A callback that native code calls once, and that does not hold the boot beyond its end. */
+/**
+ * Wraps a callback that native code calls once. The reference is dropped when the boot ends, so the boot can be freed.
+ */
 function releasable(request: { callback?: Callback }): Callback {
   remains().requests.add(request);
   return (...args) => {
@@ -47,7 +55,7 @@ function releasable(request: { callback?: Callback }): Callback {
   };
 }
 
-/** A native class whose named callbacks are made `resuming` when the library sets them. */
+/** Subclasses a native class so that the callbacks assigned to the named properties run as part of the host's event. */
 function withResuming(Real: new () => object, names: readonly string[]): new () => object {
   const Own = class extends Real {};
   for (const name of names)
@@ -59,11 +67,13 @@ function withResuming(Real: new () => object, names: readonly string[]): new () 
   return Own;
 }
 
-/** The bindings by their names in Node. */
+/** Returns the bindings `http2` and `js_stream` for one boot, keyed by those names. */
 export function makeHttp2({ host, internals }: Boot): { readonly [name: string]: Internal } {
   const real = internals.internalBinding("http2");
   let callbacks: readonly Callback[] = [];
-  /** Native code measures round trips by the real clock. */
+  /**
+   * Wraps a ping or settings callback to report the round trip in virtual time. Native code would use the real clock.
+   */
   const timed = (callback: Callback): Callback => {
     const startUs = host.clock.monotonicUs();
     return releasable({
@@ -86,7 +96,7 @@ export function makeHttp2({ host, internals }: Boot): { readonly [name: string]:
       super.destroy(...args);
     }
 
-    /** The default payload would be the real time. */
+    /** Sends a ping. The default payload is zeros, because Node would fill it with the real time. */
     override ping(payload: Uint8Array | undefined, callback: Callback): boolean {
       return super.ping(payload ?? new Uint8Array(8), timed(callback));
     }
@@ -102,12 +112,13 @@ export function makeHttp2({ host, internals }: Boot): { readonly [name: string]:
   };
 }
 
-/** The exports of a module of the library, as HTTP/2 needs them. */
+/** Returns the exports of Node's internal module `id`, patched if simulated HTTP/2 needs changes to that module. */
 export function adaptForHttp2(id: string, exports: Internal): object {
   if (id === "internal/js_stream_socket") return forSockets(exports as never);
   if (id === "internal/http2/core") followWriters(exports["Http2Stream"].prototype);
   if (id !== "internal/stream_base_commons") return exports;
-  // The writes of a destroyed stream are cancelled from a native immediate.
+  // Node cancels a destroyed stream's writes from a native immediate, so each write callback must rejoin the host's
+  // event.
   const adapted =
     (write: Callback): Callback =>
     (...args) => {
@@ -132,7 +143,10 @@ const SOCKET_METHODS: readonly string[] =
   "_getpeername _getsockname ref unref getPeerCertificate getCertificate getCipher getProtocol".split(" ");
 const TLS_FIELDS: readonly string[] = "encrypted alpnProtocol servername authorized authorizationError".split(" ");
 
-/** The adapter knows only streams. A session also needs the socket's addresses, and to wait until it is connected. */
+/**
+ * Extends Node's adapter for JavaScript streams with what an HTTP/2 session needs from a socket: its addresses, its TLS
+ * details and the "connect" event.
+ */
 function forSockets(Adapter: new (socket: Socket) => Socket & { doWrite(...args: unknown[]): number }): object {
   return class extends Adapter {
     constructor(socket: Socket & Internal) {
@@ -147,7 +161,10 @@ function forSockets(Adapter: new (socket: Socket) => Socket & { doWrite(...args:
       );
     }
 
-    /** A closing session may write while its socket shuts down. TCP answers EPIPE, where the adapter would assert. */
+    /**
+     * Fails with EPIPE, as TCP does, if a closing session writes during shutdown. Node's adapter would fail an
+     * assertion.
+     */
     override doWrite(...args: unknown[]): number {
       if (hidden(this, "kCurrentShutdownRequest")) return -osConstants.errno.EPIPE;
       return asWriter(this, args[1] as Uint8Array[], () => super.doWrite(...args));

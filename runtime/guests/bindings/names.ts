@@ -1,4 +1,4 @@
-/** Names and addresses: those of the hosts, and the names that the scenario gives. Only A records exist. */
+/** Simulated DNS: resolves host names and the additional names that the scenario defines. Only A records exist. */
 import { eventHooks } from "../../engine/event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isNumbered, isOwnAddress } from "../addresses.ts";
@@ -7,16 +7,16 @@ import { noteRefusal } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import type { Request } from "./tcp.ts";
 
-/** A resolver on the machine itself answers within this. */
+/** Duration of a DNS lookup, typical of a resolver on the same machine. */
 const LOOKUP_US = 200;
 const NAME_LENGTH_MAX = 255;
 const TTL_SECONDS = 60;
 const DNS_PORT = 53;
 
-/** The servers of the present run that have further names. */
+/** For each host that has additional DNS names in this run, the predicate that matches those names. */
 const answering = new Map<string, (name: string) => boolean>();
 
-/** Until the run ends, the names that `isOwn` accepts lead to this host, unless a guest's `dns` has them. */
+/** Resolves the names that `isOwn` accepts to this host until the run ends. A guest's `dns` option takes precedence. */
 export function answerFor(hostName: string, isOwn: (name: string) => boolean): void {
   answering.set(hostName, isOwn);
   eventHooks().afterRun.push(() => answering.delete(hostName));
@@ -26,7 +26,7 @@ export function makeNames(boot: Boot): Internal {
   const { internals, errno, soon } = boot;
   const real = internals.internalBinding("cares_wrap");
   const answer = (request: Request, results: () => unknown[]): number => {
-    // The connection that follows belongs to the caller of the lookup.
+    // Keep the caller's stack, so that the trace attributes the connection that follows the lookup to that caller.
     const caller = eventHooks().holdStack?.();
     const complete = () => request.oncomplete(...results());
     soon(caller === undefined ? complete : () => caller.resume(complete), LOOKUP_US);
@@ -34,11 +34,12 @@ export function makeNames(boot: Boot): Internal {
   };
   return {
     ...real,
-    // The hints have the numbers of Linux.
+    // The getaddrinfo hint flags, with their values on Linux.
     ...{ AI_ADDRCONFIG: 32, AI_ALL: 16, AI_V4MAPPED: 8 },
     getaddrinfo: (request: Request, name: string) => {
       if (name.length > NAME_LENGTH_MAX) return errno("EINVAL");
-      // The name is looked up at the end, because its server may boot later in the same microsecond.
+      // Resolve the name when the lookup completes, because the host that has it may boot later in this same
+      // microsecond.
       return answer(request, () => {
         const address = lookUp(boot, name);
         return address === null ? [errno("EAI_NONAME"), null] : [null, [address]];
@@ -62,7 +63,10 @@ function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   return null;
 }
 
-/** The host that a packet to this address goes to. A failing run gets a note about an address that no host has. */
+/**
+ * Returns the host to which a packet for `address` goes, or null. An address that no host has is recorded, and shown as
+ * a note if the run fails.
+ */
 export function routeTo({ host, options }: Boot, address: string): string | null {
   const target = isOwnAddress(address, host.name) ? host.name : (hostAt(address) ?? options.dns?.[address] ?? null);
   const isMissing = target === null || (isNumbered(target) && current()?.hasHost?.(target) === false);
@@ -72,13 +76,16 @@ export function routeTo({ host, options }: Boot, address: string): string | null
 
 const nameAt = (address: string): string | null => (isLoopback(address) ? "localhost" : hostAt(address));
 
-/** Whether a name server is on a host of the run, and is not the resolver of the machine. */
+/** True if a configured DNS server is a program in the simulation, and not the machine's default resolver. */
 function isProgram([address, port]: readonly unknown[]): boolean {
   if (isLoopback(String(address))) return port !== DNS_PORT;
   return current()?.hasHost?.(hostAt(String(address)) ?? "") === true;
 }
 
-/** What stands under dns.resolve and dns.Resolver. Whichever server is set, it knows the same names. */
+/**
+ * Returns the class behind dns.resolve and dns.Resolver. It resolves the same names regardless of the configured
+ * servers.
+ */
 function makeChannel(boot: Boot, methods: readonly string[]): object {
   class Channel {
     #servers: unknown[][] = [["127.0.0.1", DNS_PORT]];

@@ -1,6 +1,6 @@
 /**
- * The TCP ports of one boot, with the addresses of its host. The simulated network knows only hosts and ports, so a
- * connection within the host is matched to its listener here.
+ * Tracks the TCP ports of one boot, and the local addresses bound on each. The simulated network knows only hosts and
+ * ports, so this file matches a connection within the host to the listener for its address.
  */
 import { type Connection, type Host, type Listener, type Net, NetError } from "../../../sim/host.ts";
 import type { SocketConnectOptions } from "../../../sim/net/socket-options.ts";
@@ -14,9 +14,12 @@ type Port = { readonly listener: Listener; readonly accepts: Map<string, Accept>
 export class TcpPorts {
   readonly #host: Host;
   readonly #followsLinux: boolean = hostHas("followsLinux");
-  /** Servers often listen twice on a port: on loopback, and on their own address. */
+  /**
+   * The listeners by port. A port can have several, because servers often listen on both loopback and their own
+   * address.
+   */
   readonly #ports: Map<number, Port> = new Map();
-  /** The address that each connection within the host was made to, by its two ports. */
+  /** The destination address of each connection within the host, keyed by "sourcePort destinationPort". */
   readonly #dialed: Map<string, string> = new Map();
   readonly #any: AnyPort;
 
@@ -25,7 +28,7 @@ export class TcpPorts {
     this.#any = new AnyPort(host);
   }
 
-  /** For a listener on port 0. */
+  /** Returns an unused port, for a socket that binds to port 0. */
   free(): number {
     return this.#any.next((port) => this.#ports.has(port));
   }
@@ -36,7 +39,7 @@ export class TcpPorts {
     return others.some((other) => other === address || covers(other, address) || covers(address, other));
   }
 
-  /** `listen` of the host, on one of its addresses. */
+  /** Returns a version of the host's `listen` that binds only to the given local address. */
   listenerAt(address: string): Net["listen"] {
     return (port, accept, options) => {
       if (this.isTaken(address, port)) throw new NetError("EADDRINUSE", `port ${port} is taken`);
@@ -51,7 +54,10 @@ export class TcpPorts {
     };
   }
 
-  /** `connect` of the host, to an address of the target. With `localPort` 0, any port will do. */
+  /**
+   * Returns a version of the host's `connect` that dials the given IP address. If `localPort` is 0, any local port is
+   * used.
+   */
   dialerOf(address: string, localPort: number): Net["connect"] {
     const { name, net, timers } = this.#host;
     return (to, handlers, given) => {
@@ -71,12 +77,17 @@ export class TcpPorts {
     };
   }
 
-  /** For an accepted connection, the address that was dialed. Undefined if it comes from another host. */
+  /**
+   * Returns the local address that an accepted connection dialed, or undefined if the connection is from another host.
+   */
   destinationOf({ local, remote }: Connection): string | undefined {
     return remote.host === this.#host.name ? this.#dialed.get(`${remote.port} ${local.port}`) : undefined;
   }
 
-  /** A connection from another host goes to a listener on loopback if there is no other, which may then reset it. */
+  /**
+   * Chooses which listener of a port accepts a connection. If no bound address matches, the first listener gets it. So
+   * a loopback listener can receive a connection from another host, and may then reset it.
+   */
   #acceptOf(accepts: Port["accepts"], connection: Connection): Accept {
     const { name } = this.#host;
     const addresses = [...accepts.keys()];

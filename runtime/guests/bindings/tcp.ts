@@ -1,6 +1,6 @@
 /**
- * The handle under net.Socket and net.Server, over the connections of the host. Error codes, the order of events and
- * the states of a socket are Node's own code above it.
+ * The simulated TCP handle behind net.Socket and net.Server, built on the host's connections. Node's own code above the
+ * handle still determines the error codes, the order of events and the socket's states.
  */
 import type { Connection, ConnectionHandlers, KeepAliveOptions, Listener, NetError } from "../../../sim/host.ts";
 import { addressOf, destinationOf, isOwnAddress, sourceOf } from "../addresses.ts";
@@ -10,23 +10,33 @@ import { Handle } from "./handle.ts";
 import { routeTo } from "./names.ts";
 import { TcpPorts } from "./tcp-ports.ts";
 
-/** What Node hands to a call that completes later. */
+/**
+ * The request object that Node passes to an asynchronous binding call. The binding calls `oncomplete` with the result.
+ */
 export type Request = { oncomplete(...results: unknown[]): void; [name: string]: unknown };
-/** An error number, or 0. Node 26 gives no request, and gets one back when the write has to wait. */
+/**
+ * The result of a write: 0 or an error number. Node 26 passes no request object, and gets one back if the write must
+ * wait.
+ */
 type Written = number | Request;
 type Destination = { readonly accepted?: string | undefined; readonly dialed?: string | undefined };
 type NodeName = { address?: string; port?: number; family?: string };
 
-/** Linux sends a SYN seven times before it gives up (tcp_syn_retries): programs have shorter limits of their own. */
+/**
+ * Connect timeout. Linux gives up after seven SYNs (tcp_syn_retries). Programs usually set shorter timeouts themselves.
+ */
 const CONNECT_US = 127_000_000;
 /** The default of net.core.somaxconn, to which Linux reduces a larger or negative backlog. */
 const BACKLOG_MAX = 4_096;
-/** MAX_TCP_KEEPIDLE of Linux. */
+/** Maximum idle time in seconds before the first keep-alive probe (MAX_TCP_KEEPIDLE in Linux). */
 const KEEP_IDLE_S_MAX = 32_767;
-/** The defaults of tcp(7). */
+/** Linux's default keep-alive settings, from tcp(7). */
 const LINUX_KEEP_ALIVE: KeepAliveOptions = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probesMax: 9 };
 
-/** How a stream tells its numbers to the code above it (src/stream_base.h); they are read at once, so all share them. */
+/**
+ * The array through which a stream handle passes results to Node's library, and its indexes (src/stream_base.h). Node
+ * reads the values immediately, so all streams share one array.
+ */
 type StreamState = {
   readonly values: Int32Array;
   readonly readBytesOrError: number;
@@ -57,7 +67,7 @@ export function makeTcp(boot: Boot): Internal {
 }
 
 class TcpHandle extends Handle {
-  /** False: the HTTP parser must not read the stream by itself, behind the library. */
+  /** False, so that Node's native HTTP parser does not try to read directly from this handle. */
   readonly isStreamBase = false;
   bytesRead = 0;
   bytesWritten = 0;
@@ -67,19 +77,19 @@ class TcpHandle extends Handle {
   readonly #state: StreamState;
   readonly #ports: TcpPorts;
   readonly #makeClient: () => TcpHandle;
-  /** The port that the program has chosen itself, or 0. */
+  /** The local port that the program bound explicitly, or 0 if it chose none. */
   #ownPort = 0;
   #listener: Listener | null = null;
   #connection: Connection | null = null;
   #isKeptAlive = false;
   #probing: KeepAliveOptions = LINUX_KEEP_ALIVE;
   #isReading = false;
-  /** After the end of the stream libuv reads no more, so only a write learns of a reset. */
+  /** True once the peer has ended the stream. libuv then stops reading, so only a write can detect a reset. */
   #hasEnded = false;
   #userBuffer: Uint8Array | null = null;
-  /** The rest of a segment, which waits for the user's buffer while the reader pauses. */
+  /** Received bytes not yet copied into the `onread` buffer, because the reader has paused. */
   #unread: Uint8Array = new Uint8Array(0);
-  /** Gives up the attempt to connect that is under way. */
+  /** Cancels the pending connect. Null if no connect is pending. */
   #cancelConnect: (() => void) | null = null;
   /** Writes that wait until the send buffer has room. */
   #writes: Request[] = [];
@@ -128,7 +138,7 @@ class TcpHandle extends Handle {
       this.onconnection?.(0, client);
       return handlers;
     };
-    // The queue of Linux holds one connection more than the backlog.
+    // Linux's accept queue holds one connection more than the backlog.
     const backlogMax = Math.min(backlog >>> 0, BACKLOG_MAX) + 1;
     const { address = "0.0.0.0", port = 0 } = this.#local;
     const listen = this.boot.followsLinux ? this.#ports.listenerAt(address) : this.boot.host.net.listen;
@@ -159,7 +169,7 @@ class TcpHandle extends Handle {
     };
     const dialed =
       this.boot.followsLinux && isOwnAddress(address, this.boot.host.name) ? destinationOf(address) : undefined;
-    // A name that the scenario maps to this host reaches it as other hosts do.
+    // An address that the `dns` option maps to this host is dialed as another host would dial it, and not as loopback.
     const connect =
       target === this.boot.host.name && dialed === undefined
         ? this.boot.host.net.connect
@@ -168,7 +178,8 @@ class TcpHandle extends Handle {
       timeoutUs: CONNECT_US,
       onStart,
     }).then(
-      // As ticks: inside a microtask the callback's own microtasks would overtake its ticks.
+      // Complete in nextTick. Inside a microtask, the callback's own microtasks would run before its ticks, unlike in
+      // Node.
       () => process.nextTick(settled, 0),
       (error: NetError) => process.nextTick(settled, this.boot.errno(error.code)),
     );
@@ -198,7 +209,10 @@ class TcpHandle extends Handle {
     return 0;
   }
 
-  /** Within the host, `accepted` or `dialed` is the address of the listening end. */
+  /**
+   * Binds this handle to an established connection, and returns the connection's handlers. For a connection within the
+   * host, `accepted` (server side) or `dialed` (client side) is the address of the listening end.
+   */
   #attach(connection: Connection, { accepted, dialed }: Destination): ConnectionHandlers {
     this.#connection = connection;
     if (!this.#isReading) connection.pause();
@@ -226,9 +240,12 @@ class TcpHandle extends Handle {
     };
   }
 
-  /** Hands bytes to the reader. TLS gives back those that came with the end of its handshake. */
+  /**
+   * Passes received bytes to the reader. TLS also calls this with data that arrived together with the end of its
+   * handshake.
+   */
   receive(bytes: Uint8Array): void {
-    // The reader may keep and change the memory; that of a segment belongs to the network.
+    // Copy the bytes, because the reader may keep and modify them, and the segment's memory belongs to the network.
     if (this.#userBuffer === null) this.#deliver(bytes.length, new Uint8Array(bytes).buffer);
     else {
       this.#unread = Buffer.concat([this.#unread, bytes]);
@@ -243,7 +260,7 @@ class TcpHandle extends Handle {
     this.#userBuffer = this.onread?.(buffer) ?? this.#userBuffer;
   }
 
-  /** The `onread` option of a socket. */
+  /** Makes reads fill this buffer. Node calls it for a socket with the `onread` option. */
   useUserBuffer(buffer: Uint8Array): void {
     this.#userBuffer = buffer;
   }
@@ -297,7 +314,9 @@ class TcpHandle extends Handle {
     return this.#write(request, new Uint8Array(Buffer.from(text, "utf16le")));
   }
 
-  /** The bytes are the connection's from here on. */
+  /**
+   * Writes to the connection, which takes ownership of `bytes`. If the send buffer is full, the write completes later.
+   */
   #write(request: Request | null, bytes: Uint8Array): Written {
     const { values, bytesWritten, lastWriteWasAsync, lastWriteError } = this.#state;
     values[bytesWritten] = bytes.length;
@@ -319,7 +338,7 @@ class TcpHandle extends Handle {
     for (const request of writes) request.oncomplete(status, this, undefined);
   }
 
-  // ---- The end ----
+  // ---- Closing ----
 
   shutdown(request: Request): number {
     if (this.#connection === null) return this.boot.errno("ENOTCONN");
@@ -343,7 +362,7 @@ class TcpHandle extends Handle {
     if (this.#writes.length > 0) this.boot.soon(() => this.#completeWrites(this.boot.errno("ECANCELED")));
   }
 
-  // ---- Names and options ----
+  // ---- Addresses and options ----
 
   getsockname(out: NodeName): number {
     return fill(out, this.#local);
@@ -353,12 +372,15 @@ class TcpHandle extends Handle {
     return this.#remote === null ? this.boot.errno("ENOTCONN") : fill(out, this.#remote);
   }
 
-  /** Nothing is held back to be sent together. */
+  /** Does nothing, because the simulated network never delays small writes (no Nagle's algorithm). */
   setNoDelay(): number {
     return 0;
   }
 
-  /** Times in seconds; the defaults are libuv's. Without a delay that Linux accepts the timing stays as it was. */
+  /**
+   * Configures keep-alive. Times are in seconds, with libuv's defaults. A delay that Linux rejects leaves the timing
+   * unchanged.
+   */
   setKeepAlive(isOn: boolean, delay: number, interval?: number, count?: number): number {
     if (isOn && delay > 0 && delay <= KEEP_IDLE_S_MAX)
       this.#probing = { idleUs: delay * 1e6, intervalUs: (interval || 1) * 1e6, probesMax: count || 10 };

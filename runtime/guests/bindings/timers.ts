@@ -1,4 +1,6 @@
-/** libuv's one timer and its check phase, over the timers of the host. Node's own timer lists run on top. */
+/**
+ * Simulates libuv's timer and check phases with the host's timers. Node's own timer lists run on top of this binding.
+ */
 import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { Host, Timer } from "../../../sim/host.ts";
 import { eventHooks } from "../../engine/event-hooks.ts";
@@ -8,15 +10,19 @@ import type { DueTimer } from "../../../sim/engine.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
-/** Where Node counts the immediates that wait (src/env.h, ImmediateInfo). */
+/**
+ * Indexes into Node's ImmediateInfo array (src/env.h): the counts of all pending immediates and of the referenced ones.
+ */
 const COUNT = 0;
 const REFERENCED = 1;
 
 export type TimerCallbacks = {
-  /** Runs what is due; the time of the next one, negative when it keeps no process alive, or 0. */
+  /**
+   * Runs the due timers. Returns the next expiry in ms, negated if no timer is referenced, or 0 if no timer is left.
+   */
   readonly processTimers: (nowMs: number) => number;
   readonly processImmediate: () => void;
-  /** The timers that `processTimers` would run at this time of the host's monotonic clock. */
+  /** Returns the timers that `processTimers` would run at `nowUs`, a time of the host's monotonic clock. */
   readonly dueTimers: (nowUs: number) => readonly DueTimer[];
 };
 
@@ -43,14 +49,17 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
       () => callbacks!.processTimers(nowMs()),
       () => at(0),
     );
-    // Unreferenced immediates do not wake the loop: they run when something else has.
+    // Unreferenced immediates do not wake the event loop. Run them now that a timer has woken it.
     if (immediateInfo[COUNT]! > 0) scheduleImmediates();
     if (nextMs !== 0) schedule(Math.abs(nextMs) - nowMs());
   };
   const scheduleImmediates: () => void = turnsOf(host, immediateInfo, () =>
     goingOn(() => callbacks!.processImmediate(), scheduleImmediates),
   );
-  /** An error leaves the callbacks behind it undone: they are for the next event, if the program outlives the error. */
+  /**
+   * Calls `run`. If it throws, `again` schedules the remaining callbacks for a later event, in case the program
+   * survives.
+   */
   const goingOn = <T>(run: () => T, again: () => void): T => {
     try {
       return run();
@@ -79,7 +88,7 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
   };
 }
 
-/** Returns the function that schedules the next turn of the loop, unless one is due already. */
+/** Returns a function that schedules the event loop's next run of immediates, unless one is already scheduled. */
 function turnsOf(host: Host, immediateInfo: Uint32Array, runImmediates: () => void): () => void {
   const chain = new ImmediateChain();
   let nextTurn: Timer | null = null;
@@ -92,7 +101,7 @@ function turnsOf(host: Host, immediateInfo: Uint32Array, runImmediates: () => vo
       if (immediateInfo[COUNT]! > 0) schedule();
     });
   };
-  // Only once the promises have run is it known whether the chain goes on.
+  // Runs after each event, because only after the microtasks is it known whether the chain of immediates continues.
   const followChain = (): void => {
     if (isTurning) chain.turned(immediateInfo[COUNT]!);
     else chain.woken();

@@ -7,7 +7,7 @@ export type Message =
   | { readonly type: "client-hello"; readonly servername: string | false; readonly protocols: readonly string[] }
   | {
       readonly type: "server-hello";
-      /** DER in base64, or `ANY_NAME`; null if the server has none. */
+      /** The server's certificate as base64 DER, or `ANY_NAME`. Null if the server has no certificate. */
       readonly certificate: string | null;
       readonly protocol: string | false;
       readonly wantsCertificate: boolean;
@@ -15,10 +15,13 @@ export type Message =
   | { readonly type: "finished"; readonly certificate: string | null }
   | { readonly type: "no-protocol" };
 
-/** In place of a certificate: it is valid for the name that the client expects, which a client need not send. */
+/**
+ * Placeholder for a certificate that is valid for whichever name the client expects. Clients do not always send that
+ * name.
+ */
 export const ANY_NAME = "*";
 
-/** The start of a real handshake record, by which servers tell TLS from plain text on one port. */
+/** The first bytes of a real TLS handshake record. Servers use them to distinguish TLS from plain text on one port. */
 const RECORD: Buffer = Buffer.from([0x16, 3, 3]);
 const HEADER_BYTES = RECORD.length + 2;
 
@@ -27,7 +30,7 @@ export function encode(message: Message): Buffer {
   return Buffer.concat([RECORD, Buffer.from([body.length >> 8, body.length & 0xff]), body]);
 }
 
-/** The first message, and the bytes after it. */
+/** Decodes the first handshake message in `bytes`, and returns it with the remaining bytes. */
 export function decode(bytes: Buffer): { readonly message: Message; readonly rest: Buffer } | "incomplete" | "not-tls" {
   if (!RECORD.every((byte, i) => i >= bytes.length || bytes[i] === byte)) return "not-tls";
   const end = bytes.length < HEADER_BYTES ? HEADER_BYTES : HEADER_BYTES + bytes.readUInt16BE(RECORD.length);
@@ -39,7 +42,7 @@ export function decode(bytes: Buffer): { readonly message: Message; readonly res
   }
 }
 
-/** The names in ALPN's format, where each follows a byte with its length. */
+/** Parses an ALPN protocol list, in which a length byte precedes each name. */
 export function protocolsIn(list: Buffer): string[] {
   const names: string[] = [];
   for (let at = 0; at < list.length; at += 1 + list[at]!)

@@ -1,4 +1,6 @@
-/** The stream side of a TLS handle: it holds data back during the handshake, and then passes it through. */
+/**
+ * The stream part of a simulated TLS handle. It queues writes during the handshake, and afterwards passes data through.
+ */
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
@@ -9,24 +11,27 @@ const WRITES: readonly string[] =
   "writeBuffer writev writeUtf8String writeLatin1String writeAsciiString writeUcs2String".split(" ");
 
 export abstract class TlsStream {
-  /** As for the TCP handle. */
+  /** False, so that Node's native HTTP parser does not try to read directly from this handle. */
   readonly isStreamBase = false;
   readonly writeQueueSize = 0;
   readonly fd = -1;
   onread: ((buffer: ArrayBuffer | undefined) => Uint8Array | undefined) | undefined;
   protected readonly boot: Boot;
-  /** The handle below: that of TCP, or of an outer TLS connection. */
+  /** The underlying handle: a TCP handle, or the TLS handle of an outer connection. */
   readonly #parent: Internal;
   readonly #stream: Internal;
   #input: Buffer = Buffer.alloc(0);
-  /** Handshake messages that wait for the writes of the plain socket; null if there are none to wait for. */
+  /** Handshake messages queued until the plain socket's earlier writes finish. Null if no such write is pending. */
   #held: Buffer[] | null;
-  /** Calls that wait for the handshake; null after it. */
+  /** Writes and shutdowns queued until the handshake completes. Null after the handshake. */
   #waiting: { readonly request: Request; readonly call: () => number | Request; readonly isWrite: boolean }[] | null =
     [];
   #userBuffer: Uint8Array | null = null;
   #isDestroyed = false;
-  /** The parent's counts at the end of the handshake. */
+  /**
+   * The underlying handle's byte counts at the end of the handshake. They are subtracted to count only application
+   * data.
+   */
   #before = { bytesRead: 0, bytesWritten: 0 };
 
   static {
@@ -46,7 +51,10 @@ export abstract class TlsStream {
 
   protected abstract onMessage(message: Message | "not-tls"): void;
 
-  /** Not refused at once: http2-wrapper, and so got, wraps a stream when it is loaded, and never uses it. */
+  /**
+   * True if the underlying handle is a simulated socket. Other streams are refused only on first use, because the
+   * package http2-wrapper (used by got) wraps one in TLS at load time and never uses it.
+   */
   get #isSocket(): boolean {
     return "receive" in this.#parent;
   }
@@ -96,7 +104,7 @@ export abstract class TlsStream {
     return undefined;
   }
 
-  /** Takes bytes that have been read from the parent. */
+  /** Processes bytes read from the underlying handle: handshake messages first, then application data. */
   receive(bytes: Uint8Array): void {
     this.#requireSocket();
     this.#input = Buffer.concat([this.#input, bytes]);
@@ -118,7 +126,9 @@ export abstract class TlsStream {
     else this.#held.push(encode(message));
   }
 
-  /** A failure shows as the end of the connection, or in the next write. */
+  /**
+   * Writes handshake bytes and ignores the result. A failure surfaces when the connection ends, or in the next write.
+   */
   #sendNow(bytes: Buffer): void {
     this.#parent["writeBuffer"]({ oncomplete: () => {} }, bytes);
   }
@@ -145,7 +155,10 @@ export abstract class TlsStream {
     return 0;
   }
 
-  /** Ends the handshake. `announce` comes before any data is written: it may still reject the peer. */
+  /**
+   * Completes the handshake and performs the queued writes. `announce` is called first, because it may still reject the
+   * peer.
+   */
   protected establish(announce: () => void): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = null;

@@ -1,6 +1,6 @@
 /**
- * The handle under tls.TLSSocket. Options, events, SNI and the check of the host name are Node's own code above it. Every
- * certificate is trusted: no simulated server can have one from a public authority.
+ * The simulated handle behind tls.TLSSocket. Node's own code above it still handles options, events, SNI and the host
+ * name check. Every certificate is trusted, because no simulated server can get one from a public authority.
  */
 import { isIP } from "node:net";
 import type { Boot } from "../boot.ts";
@@ -16,7 +16,7 @@ type Hello = Extract<Message, { type: "client-hello" }>;
 const CIPHER = "TLS_AES_256_GCM_SHA384";
 const NO_SECRETS = "the simulated handshake has no secrets: turn this feature of the program off.";
 
-/** Sessions are never resumed, and there are no keys to log and no OCSP responses. */
+/** Handle methods that do nothing: sessions are never resumed, and there are no keys to log and no OCSP responses. */
 const WITHOUT_EFFECT: readonly string[] =
   `setSession getSession getTLSTicket enableSessionCallbacks enableKeylogCallback
   enableTrace requestOCSP`.split(/\s+/);
@@ -24,7 +24,7 @@ const REFUSED: readonly string[] =
   "renegotiate exportKeyingMaterial getFinished getPeerFinished enablePskCallback".split(" ");
 
 export function makeTls(boot: Boot): Internal {
-  // Node's library adds methods to the prototype.
+  // Each boot gets its own subclass, because Node's library adds methods to the prototype.
   class TLSWrap extends TlsHandle {}
   const wrap = (parent: Internal, context: Context, isServer: boolean, hasActiveWrite: boolean): TLSWrap =>
     new TLSWrap(boot, parent, { context, isServer, hasActiveWrite });
@@ -35,7 +35,9 @@ class TlsHandle extends TlsStream {
   declare onhandshakedone: () => void;
   declare onerror: (error: Error) => void;
   declare oncertcb: (info: { servername: string; OCSPRequest: boolean }) => void;
-  /** Returns the offset of the chosen protocol in the list. */
+  /**
+   * The server's ALPN callback. It returns the byte offset of the chosen protocol in `list`, or undefined if none fits.
+   */
   declare ALPNCallback: (list: Buffer) => number | undefined;
   declare sni_context: Context | undefined;
   #context: Context;
@@ -99,7 +101,7 @@ class TlsHandle extends TlsStream {
     else this.certCbDone();
   }
 
-  /** The server has chosen its certificate. */
+  /** Called once the server has chosen its certificate. Negotiates the ALPN protocol and sends the server hello. */
   certCbDone(): void {
     this.#context = this.sni_context ?? this.#context;
     const offered = this.#hello?.protocols ?? [];
@@ -129,7 +131,9 @@ class TlsHandle extends TlsStream {
     return offset === undefined ? undefined : protocolsIn(list.subarray(offset))[0];
   }
 
-  /** `reason` is OpenSSL's. */
+  /**
+   * Reports a handshake error in OpenSSL's format. `reason` is OpenSSL's text, from which the error code is derived.
+   */
   #fail(reason: string): void {
     const code = `ERR_SSL_${reason.toUpperCase().replaceAll(" ", "_")}`;
     this.onerror(Object.assign(new Error(`SSL routines: ${reason}`), { library: "SSL routines", reason, code }));
@@ -165,7 +169,7 @@ class TlsHandle extends TlsStream {
     return 1;
   }
 
-  // ---- What was agreed ----
+  // ---- Negotiated parameters ----
 
   getServername(): string | false {
     return this.#servername;
@@ -236,17 +240,17 @@ class TlsHandle extends TlsStream {
   }
 }
 
-/** The name that Node checks the certificate of a client's socket against. */
+/** Returns the host name against which Node verifies the server's certificate on this client socket. */
 function expectedName(socket: Internal): string {
   const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === "connect-options");
   const options = (key && Reflect.get(socket, key)) ?? {};
   return options.servername || options.host || options.socket?._host || "localhost";
 }
 
-/** Adapts Node's module of TLS sockets, of which each boot has its own copy. */
+/** Patches this boot's copy of Node's TLS module so that it accepts simulated TCP handles. */
 export function adaptForTls({ TLSSocket, Server }: Internal, TCP: new () => object, owner: symbol): void {
   const wrapHandle = TLSSocket.prototype._wrapHandle;
-  // Node asserts that the handle is a native stream.
+  // Node asserts that the wrapped handle is a native stream, so set `isStreamBase` for the duration of the call.
   TLSSocket.prototype._wrapHandle = function (wrap: unknown, given: Internal | undefined, ...rest: unknown[]) {
     if (!given && this._tlsOptions.pipe) return wrapHandle.call(this, wrap, given, ...rest);
     const handle: Internal = given ?? Object.assign(new TCP(), { [owner]: this });

@@ -1,4 +1,7 @@
-/** The UDP ports of one boot. As on Linux, sockets may share a port, and memberships decide which of them hear a group. */
+/**
+ * Tracks the UDP ports of one boot. As on Linux, sockets may share a port, and memberships determine which sockets
+ * receive a multicast group's datagrams.
+ */
 import { withImmutableMessages } from "../../../sim/net/snapshot.ts";
 import { type Codec, NetError } from "../../../sim/host.ts";
 import { type GroupSocket, type Origin, openWithGroups } from "../../../sim/net/groups.ts";
@@ -7,30 +10,32 @@ import { addressOf, boundTo, destinationOf, isBroadcast, isMulticast, isWildcard
 import type { Boot } from "../boot.ts";
 import { AnyPort } from "./any-port.ts";
 
-/** Without a source, the datagrams of every sender are accepted. */
+/** A socket's membership in a multicast group. If `source` is undefined, datagrams from every sender are accepted. */
 export type Membership = {
   readonly group: string;
   readonly isOnLoopback: boolean;
   readonly source: string | undefined;
 };
 
-/** A bound socket. */
+/** A bound UDP socket, as the port table sees it when it delivers datagrams. */
 export type Receiver = {
   readonly address: string;
-  /** It has SO_REUSEADDR or SO_REUSEPORT. */
+  /** True if the socket has SO_REUSEADDR or SO_REUSEPORT, so that others may bind the same port. */
   readonly isShared: boolean;
-  /** Only its own host can reach it. */
+  /**
+   * True if the socket accepts only IPv6. Only its own host can then reach it, because hosts have only IPv4 addresses.
+   */
   readonly isIpv6Only: boolean;
   readonly memberships: Membership[];
-  /** A connected socket accepts only its peer. */
+  /** True if the socket accepts datagrams from this sender. A connected socket accepts only those from its peer. */
   accepts(from: Origin): boolean;
-  /** `source` is the sender's address, if it is on the same host. */
+  /** Delivers a datagram to the socket. `source` is the sender's IP address if the sender is on the same host. */
   receive(bytes: Uint8Array, from: Origin, source?: string): void;
 };
 
 type Port = { readonly socket: GroupSocket<Uint8Array>; readonly receivers: Set<Receiver> };
 
-/** net.core.rmem_max and wmem_max. */
+/** Maximum size of a socket's receive or send buffer: Linux's default for net.core.rmem_max and wmem_max. */
 export const BUFFER_BYTES_MAX = 212_992;
 
 const BYTES: Codec<Uint8Array> = withImmutableMessages({
@@ -46,7 +51,10 @@ export class UdpPorts {
   readonly #followsLinux: boolean;
   readonly #ports: Map<number, Port> = new Map();
   readonly #any: AnyPort;
-  /** The addresses of the datagrams within the host, which the simulated network does not carry. */
+  /**
+   * The IP addresses of each datagram sent within the host. They are kept here because the network carries only host
+   * names.
+   */
   readonly #local: WeakMap<Uint8Array, { readonly source: string; readonly destination: string }> = new WeakMap();
 
   constructor({ host, followsLinux }: Pick<Boot, "host" | "followsLinux">) {
@@ -55,14 +63,20 @@ export class UdpPorts {
     this.#any = new AnyPort(host);
   }
 
-  /** To be called before `bytes` are sent from a socket that is bound to `from`, to an address of the own host. */
+  /**
+   * Records the source and destination of a datagram within the host. Call it before sending. `from` is the bound
+   * address.
+   */
   addressLocally(bytes: Uint8Array, from: string, to: string): void {
     const destination = destinationOf(to);
     if (this.#followsLinux)
       this.#local.set(bytes, { source: isWildcard(from) ? sourceOf(destination) : from, destination });
   }
 
-  /** Throws NetError EADDRINUSE. */
+  /**
+   * Binds a receiver to the port `wanted`, or to a free port if that is 0. Throws a NetError with EADDRINUSE on a
+   * conflict.
+   */
   bind(wanted: number, receiver: Receiver): GroupSocket<Uint8Array> {
     const number = wanted === 0 && this.#followsLinux ? this.#any.next((each) => this.#ports.has(each)) : wanted;
     const port = this.#ports.get(number) ?? this.#open(number);
@@ -76,7 +90,7 @@ export class UdpPorts {
   }
 
   unbind(number: number, receiver: Receiver): void {
-    const { socket, receivers } = this.#ports.get(number)!; // open while it has a receiver
+    const { socket, receivers } = this.#ports.get(number)!; // a port stays open while it has a receiver
     receivers.delete(receiver);
     if (receivers.size > 0) return;
     this.#ports.delete(number);
@@ -114,7 +128,8 @@ export class UdpPorts {
       );
       return able.filter(({ address }) => address === best).slice(-1);
     }
-    // Any other datagram goes to one socket: the one bound last to the interface that it came by, or else to any.
+    // Repros of 0.4.0: a unicast datagram goes to the last socket bound to the interface it arrived on, or else to any
+    // socket.
     const unicast = willing.filter(({ address }) => !isBroadcast(address) && !isMulticast(address));
     const chosen =
       unicast.findLast(({ address }) => address.startsWith(isLocal ? "127." : "10.")) ??
@@ -123,7 +138,10 @@ export class UdpPorts {
     return chosen === undefined ? [] : [chosen];
   }
 
-  /** A socket that has not joined a group hears it if another socket of the host has (IP_MULTICAST_ALL). */
+  /**
+   * True if the socket receives this broadcast or multicast datagram. A socket that has not joined the group still
+   * receives it if another socket on the host has joined (IP_MULTICAST_ALL).
+   */
   #isIn(receiver: Receiver, from: Origin): boolean {
     if (isBroadcast(from.group!)) return true;
     const joined = ({ memberships }: Receiver): Membership[] => memberships.filter(({ group }) => group === from.group);

@@ -1,4 +1,4 @@
-/** The handle under dgram.Socket, over the datagrams of the host: they may be lost, doubled and reordered. */
+/** The simulated UDP handle behind dgram.Socket. Its datagrams may be lost, duplicated and reordered. */
 import { isIPv4, isIPv6 } from "node:net";
 import { DATAGRAM_BYTES_MAX, type NetError } from "../../../sim/host.ts";
 import type { GroupSocket, Origin } from "../../../sim/net/groups.ts";
@@ -11,7 +11,9 @@ import { routeTo } from "./names.ts";
 import { BUFFER_BYTES_MAX, type Receiver, UdpPorts } from "./udp-ports.ts";
 
 type Target = { address: string; port: number; family?: string; size?: number };
-/** `host` is null for a group, and for an address that no host has. */
+/**
+ * The destination of a datagram. `host` is null for a broadcast or multicast address, and for an unroutable address.
+ */
 type Peer = { readonly address: string; readonly port: number; readonly host: string | null };
 type Options = { mayBroadcast: boolean; loopsBack: boolean; hasHops: boolean; isOnLoopback: boolean };
 
@@ -26,7 +28,8 @@ export function makeUdp(boot: Boot): Internal {
   const real = boot.internals.internalBinding("udp_wrap");
   const ports = new UdpPorts(boot);
   class UDP extends UdpHandle {
-    // A udp6 socket has both stacks. Node assigns these to `bind`, `connect` and `send`, so they must not call those.
+    // A udp6 socket is dual-stack. Node copies these methods over `bind`, `connect` and `send`, so they must use
+    // `super`.
     readonly bind6 = super.bind;
     readonly connect6 = super.connect;
     readonly send6 = super.send;
@@ -41,7 +44,9 @@ export function makeUdp(boot: Boot): Internal {
 class UdpHandle extends Handle {
   onmessage: ((count: number, handle: UdpHandle, bytes: Buffer, from: Target) => void) | undefined;
   readonly #ports: UdpPorts;
-  /** Until then libuv has no descriptor, so options fail with EBADF. */
+  /**
+   * The bound socket, or null before `bind`. Until then libuv has no descriptor, so setting an option fails with EBADF.
+   */
   #bound: (Receiver & { readonly socket: GroupSocket<Uint8Array> }) | null = null;
   readonly #bufferBytes = new Map<boolean, number>();
   #isReceiving = false;
@@ -57,7 +62,7 @@ class UdpHandle extends Handle {
     return this.#isReceiving;
   }
 
-  /** Node leaves it to this call to convert the port, which may be text. */
+  /** Binds the socket. Node passes `port` unconverted, so it may be a string. */
   bind(address: string, port: unknown, flags: number): number {
     const { host, errno } = this.boot;
     if (this.#bound !== null) return errno("EINVAL");
@@ -89,7 +94,10 @@ class UdpHandle extends Handle {
     return 0;
   }
 
-  /** With port and address, or without them to the peer. What it returns says that the request is done already. */
+  /**
+   * Sends a datagram to the port and address in `to`, or else to the connected peer. On success it returns the length
+   * plus one, which signals to Node that the send completed synchronously.
+   */
   send(_request: unknown, chunks: readonly ArrayBufferView[], _count: number, ...to: unknown[]): number {
     const { address, port, host } = to.length >= 3 ? this.#peerAt(to[1] as string, to[0] as number) : this.#peer!;
     const views = chunks.map(({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength));
@@ -140,7 +148,7 @@ class UdpHandle extends Handle {
     return this.#peer === null ? this.boot.errno("ENOTCONN") : fill(out, this.#peer.address, this.#peer.port);
   }
 
-  /** Every datagram that is sent has left. */
+  /** Always 0, because datagrams are sent immediately and never queued. */
   getSendQueueSize(): number {
     return 0;
   }
@@ -151,7 +159,10 @@ class UdpHandle extends Handle {
 
   // ---- Options ----
 
-  /** A size of 0 asks. Linux limits what is set, and doubles it. An error goes into `context`. */
+  /**
+   * Sets a buffer size, or only returns it if `size` is 0. As on Linux, the size is capped and doubled. Errors go into
+   * `context`.
+   */
   bufferSize(size: number, isReceiving: boolean, context: object): number | undefined {
     if (size > INT_MAX || this.#bound === null) {
       const [code, message] = size > INT_MAX ? ["EINVAL", "invalid argument"] : ["EBADF", "bad file descriptor"];
@@ -164,7 +175,7 @@ class UdpHandle extends Handle {
     return this.#bufferBytes.get(isReceiving) ?? BUFFER_BYTES_MAX;
   }
 
-  /** There is no router, so one hop reaches every host. */
+  /** Only validates the TTL. The simulated network has no routers, so one hop reaches every host. */
   setTTL(hops: number): number {
     return (hops | 0) >= 1 && (hops | 0) <= 255 ? this.#set({}) : this.boot.errno("EINVAL");
   }
@@ -216,7 +227,7 @@ class UdpHandle extends Handle {
     if (isIPv6(group)) throw new GuestError("IPv6 multicast", "join a group of IPv4, such as 239.1.1.1.");
     const card = givenCard ?? ANY;
     if (![group, card, source ?? ANY].every(isIPv4)) return errno("EINVAL");
-    // As libuv does. A later bind then fails.
+    // Bind an unbound socket implicitly, as libuv does. A later explicit bind then fails.
     if (this.#bound === null) this.bind(ANY, 0, REUSE_ADDRESS);
     if (change === "add" && !isMulticast(group)) return errno("EINVAL");
     if (!isOwnAddress(card, host.name)) return errno(change === "add" ? "ENODEV" : "EADDRNOTAVAIL");

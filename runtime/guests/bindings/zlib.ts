@@ -1,9 +1,11 @@
-/** Compression without threads: the work is done at once, and its result is an event of its own. */
+/**
+ * Simulates Node's zlib binding without threads. Each write is compressed immediately, and completes in a later event.
+ */
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
 type Callback = (this: object, ...args: unknown[]) => void;
-/** One of Node's native compressors. */
+/** The interface of Node's native compression and decompression classes, such as Zlib and BrotliEncoder. */
 type Native = {
   onerror: Callback | undefined;
   init(...args: unknown[]): unknown;
@@ -68,7 +70,10 @@ function withoutThread(Real: new (...args: unknown[]) => Native, boot: Boot): ne
   };
 }
 
-/** After each write, `state` begins with the number of bytes that are still free in the output. */
+/**
+ * Makes a gzip compressor write Unix as the operating system in its header, so that output is the same on all
+ * platforms. After each write, `state[0]` holds the number of free bytes left in the output buffer.
+ */
 function writeUnixHeaders(gzip: Native, state: Uint32Array): void {
   const { writeSync, reset } = gzip;
   let written = 0;

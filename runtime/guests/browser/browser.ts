@@ -20,7 +20,7 @@ export function addBrowserGlobals(boot: Boot, globals: Internal, builtin: (id: s
   define("WebSocket", () => makeWebSocket(boot, undici(), location));
   for (const name of ["CloseEvent", "MessageEvent"]) define(name, () => undici()[name]);
   define("location", () => makeLocation(location));
-  // fetch resolves relative URLs against it.
+  // Node's fetch resolves relative URLs against this global origin.
   if (boot.options.location !== undefined)
     Object.defineProperty(globals, Symbol.for("undici.globalOrigin.1"), { value: new URL(location), writable: true });
   define("document", () => makeDocument(globals));
@@ -47,7 +47,7 @@ export function addBrowserGlobals(boot: Boot, globals: Internal, builtin: (id: s
     isOnline = !isIsolated;
     dispatch(new Event(isOnline ? "online" : "offline"));
   });
-  // Node 20 has none.
+  // Node 20 has no global `navigator`, so supply one.
   const navigator = globals["navigator"] ?? {
     userAgent: "Node.js/20",
     platform: "linux",

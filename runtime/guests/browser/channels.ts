@@ -8,21 +8,24 @@ export const CHANNEL_NAMES: readonly string[] = ["MessageChannel", "MessagePort"
 
 type Message = { readonly data: unknown; readonly ports: readonly unknown[] };
 
-/** So that a program that yields through a channel in a loop sees the clock move. */
+/**
+ * Delivery delay of a message. It is not zero, so that time advances for a program that yields through a channel in a
+ * loop.
+ */
 const MESSAGE_US = 10;
 
-/** The classes, and `receiveMessageOnPort` of node:worker_threads. */
+/** Returns one boot's message channel classes, and `receiveMessageOnPort` of node:worker_threads. */
 export function makeChannels({ internals, soon, waiting }: Boot): Internal {
   const { NodeEventTarget, defineEventHandler, ...symbols } = internals.requireBuiltin("internal/event_target");
   const kCreateEvent: unique symbol = symbols["kCreateEvent"] as never;
   const kNewListener: unique symbol = symbols["kNewListener"] as never;
   const kRemoveListener: unique symbol = symbols["kRemoveListener"] as never;
-  // Node loads it on first use.
+  // Node loads MessageEvent on first use, so read it outside the guest's context.
   const RealMessageEvent = runAs(null, () => MessageEvent);
   const broadcasts = new Set<BroadcastChannel>();
 
   class Receiver extends NodeEventTarget {
-    /** Null stands for the close of the other end. */
+    /** Messages awaiting delivery. A null entry means that the other end has closed. */
     #inbox: (Message | null)[] = [];
     #ports: readonly unknown[] = [];
     #isStarted = false;
@@ -138,7 +141,7 @@ export function makeChannels({ internals, soon, waiting }: Boot): Internal {
     }
   }
 
-  /** A transferred port is handed over as the same object. */
+  /** Returns a structured clone of a message. A transferred port is not cloned: the receiver gets the same object. */
   function copy(value: unknown, transfer: readonly unknown[]): Message {
     const ports = transfer.filter((each) => each instanceof MessagePort);
     const options = { transfer: transfer.filter((each) => each instanceof ArrayBuffer) };

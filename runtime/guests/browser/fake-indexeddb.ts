@@ -1,4 +1,4 @@
-/** Evaluates the package fake-indexeddb for one boot, since libraries change its prototypes. */
+/** Loads a separate copy of the package fake-indexeddb for each boot, because libraries modify its prototypes. */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
@@ -7,13 +7,13 @@ import { runAs } from "../../guards/guards.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
-/** Each request takes time, so a crash can fall into a transaction. */
+/** Duration of each IndexedDB task. It is not zero, so that a crash can happen in the middle of a transaction. */
 const TASK_US = 100;
 
 const compiled = new Map<string, (...values: unknown[]) => void>();
 let folder: string | undefined;
 
-/** Returns the function that loads one of its files, such as "lib/Database.js". */
+/** Returns a function that loads a file of fake-indexeddb, such as "lib/Database.js", for this boot. */
 export function fakeIndexedDb({ soon }: Boot): (name: string) => Internal {
   folder ??= runAs(null, () => path.dirname(createRequire(import.meta.url).resolve("fake-indexeddb")));
   const modules = new Map<string, { exports: Internal }>();
@@ -37,7 +37,10 @@ function compile(file: string): (...values: unknown[]) => void {
   return compiled.get(file)!;
 }
 
-/** The package wraps what listeners throw in an AggregateError without a message, which would hide the cause of a crash. */
+/**
+ * Replaces AggregateError in fake-indexeddb, which wraps listeners' errors without a message and so hides a crash's
+ * cause.
+ */
 function firstError(errors: readonly unknown[]): unknown {
   return errors[0];
 }

@@ -14,7 +14,10 @@ export const INDEXED_DB_NAMES: readonly string[] =
   `indexedDB IDBCursor IDBCursorWithValue IDBDatabase IDBFactory IDBIndex IDBKeyRange IDBObjectStore IDBOpenDBRequest
   IDBRecord IDBRequest IDBTransaction IDBVersionChangeEvent`.split(/\s+/);
 
-/** The map has a database's version at [database], a store's schema at [database, store], and a record below that. */
+/**
+ * Returns a key of the stored map: [database] for a version, [database, store] for a schema, [database, store, id] for
+ * a record.
+ */
 const placeOf = (...names: unknown[]): string => JSON.stringify(names);
 
 export function makeIndexedDb(boot: Boot, map: StoredMap): Internal {
@@ -26,7 +29,10 @@ export function makeIndexedDb(boot: Boot, map: StoredMap): Internal {
   const removalOf = (name: string): Change[] =>
     [...map.entries.keys()].filter((place) => JSON.parse(place)[0] === name).map((place) => [place, null]);
 
-  /** No other transaction can be using the stores of one that writes. */
+  /**
+   * Returns the changes to store for a finished transaction. A writing transaction has exclusive use of its object
+   * stores.
+   */
   const changesOf = ({ db, mode, _scope }: Internal): Change[] => {
     const { name, version, rawObjectStores } = db._rawDatabase;
     const isUpgrade = mode === "versionchange";
@@ -64,7 +70,10 @@ export function makeIndexedDb(boot: Boot, map: StoredMap): Internal {
   return exports;
 }
 
-/** Returns the keys that have been written or deleted, by store. An aborted transaction leaves its keys there. */
+/**
+ * Tracks writes and deletes. Returns a live map of the changed keys of each store, including keys of aborted
+ * transactions.
+ */
 function followChanges(stores: Internal, KeyRange: Internal): Map<Internal, unknown[]> {
   const touched = new Map<Internal, unknown[]>();
   const note = (store: Internal, keys: unknown[]): void => {
@@ -93,7 +102,7 @@ function followChanges(stores: Internal, KeyRange: Internal): Map<Internal, unkn
 function restore(load: (name: string) => Internal, map: StoredMap, databases: Map<string, Internal>): void {
   const create = (name: string, ...args: unknown[]): Internal =>
     Reflect.construct(load(`lib/${name}.js`) as never, args);
-  // The map has each database before its stores, and each store before its records.
+  // Restore in the map's order, in which each database precedes its object stores, and each store precedes its records.
   for (const [place, text] of map.entries) {
     const [name, storeName, id] = JSON.parse(place);
     const value = decode(text);
@@ -119,7 +128,7 @@ function keysOf(store: Internal, range?: unknown): unknown[] {
   return [...store["records"].values(range)].map(({ key }) => key);
 }
 
-/** Equal keys have the same JSON. */
+/** Converts an IndexedDB key to a JSON value, such that equal keys produce the same JSON. */
 function idOf(key: unknown): unknown {
   if (Array.isArray(key)) return key.map(idOf);
   if (typeof key === "string") return key;

@@ -1,4 +1,7 @@
-/** A copy of nested arrays and plain objects, cycles included, with `replace` applied to every other value. */
+/**
+ * Returns a copy of nested arrays and plain objects, which may have cycles, with `replace` applied to all remaining
+ * values.
+ */
 export function mapDeep(
   value: unknown,
   replace: (leaf: unknown) => unknown,

@@ -1,4 +1,4 @@
-/** A page that is always visible, and has no DOM. */
+/** Emulates a browser page that is always visible and has no DOM: `location`, `document` and animation frames. */
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import type { Source } from "../modules/source.ts";
@@ -22,7 +22,7 @@ export function makeDocument(window: Internal): object {
   return Object.assign(document, state, { location: window["location"], defaultView: window });
 }
 
-/** `requestAnimationFrame` and `cancelAnimationFrame`. The callbacks of a frame get the same time. */
+/** Returns `requestAnimationFrame` and `cancelAnimationFrame`. All callbacks of one frame get the same timestamp. */
 export function makeFrames(timers: Internal): Internal {
   const callbacks = new Map<number, (timeMs: number) => void>();
   let lastId = 0;
@@ -50,8 +50,9 @@ const VISIBILITY = /visibilitychange|visibilityState|document\.hidden/;
 const hidden = new WeakMap<Source, readonly string[]>();
 
 /**
- * Libraries test for `document` to learn whether there is a DOM. The names that such a module tests for are hidden from
- * it. Exempt are the project's modules and those that ask for the visibility, unless they use the DOM.
+ * Returns the globals (`document`, `location`) to hide from a module, because it tests `typeof document` to detect a
+ * DOM. Nothing is hidden from the project's own modules or from modules that check page visibility, unless they use the
+ * DOM.
  */
 export function hiddenNames(source: Source): readonly string[] {
   const { file, text } = source;

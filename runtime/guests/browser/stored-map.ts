@@ -1,8 +1,11 @@
-/** A map of strings in the browser's profile on a guest's disk. Its calls block, and throw as a browser's storage does. */
+/**
+ * A persistent map of strings, stored in the browser profile on a guest's disk. Its calls block, and throw
+ * DOMExceptions.
+ */
 import type { Internal } from "../internals.ts";
 import { RecordLog, readRecords, runBlocking, type Steps } from "../storage/log.ts";
 
-/** Null deletes the key. */
+/** A key and its new value. A null value deletes the key. */
 export type Change = readonly [key: string, value: string | null];
 
 const PROFILE = "/root/.browser";
@@ -14,7 +17,9 @@ export class StoredMap {
   readonly #fs: Internal;
   readonly #log: RecordLog | null = null;
 
-  /** Without a name it is only in memory. Like a browser, it discards data that it finds damaged. */
+  /**
+   * Loads the map from disk, and discards damaged data as a browser does. If `name` is null, the map is only in memory.
+   */
   constructor(fs: Internal, name: string | null) {
     this.#fs = fs;
     if (name === null) return;
@@ -23,7 +28,7 @@ export class StoredMap {
     for (const record of this.#run(readRecords(file)) ?? []) this.#apply(JSON.parse(Buffer.from(record).toString()));
   }
 
-  /** Applies all changes, or none. */
+  /** Applies the changes atomically. If `isSynced` is true, they are also synced to disk. */
   commit(changes: readonly Change[], isSynced: boolean = false): void {
     if (changes.length === 0) return;
     if (this.#log !== null) this.#run(this.#log.append(encode(changes), isSynced));

@@ -1,6 +1,6 @@
 /**
- * The states and events of the WHATWG standard, over Node's WebSocket, which speaks the protocol. Node's own differ
- * between its versions: 20 never closes a failed attempt, and reports an error from within `close`.
+ * Wraps Node's WebSocket so that its states and events follow the WHATWG standard. Node's own behaviour differs between
+ * versions: Node 20 never closes a failed attempt, and reports an error from within `close`.
  */
 import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Boot } from "../boot.ts";
@@ -10,7 +10,9 @@ const STATES = { CONNECTING: 0, OPEN: 1, CLOSING: 2, CLOSED: 3 };
 const { CONNECTING, OPEN, CLOSING, CLOSED } = STATES;
 const ABNORMAL = { code: 1006, reason: "", wasClean: false };
 
-/** `undici` is the boot's own copy. Relative URLs are resolved against `base`. */
+/**
+ * Returns a boot's WebSocket class. `undici` is that boot's copy of the module. Relative URLs resolve against `base`.
+ */
 export function makeWebSocket(boot: Boot, undici: Internal, base: string): Internal {
   const tasks = makeTasks(boot);
   class WebSocket extends EventTarget {
@@ -18,7 +20,7 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
     #state = CONNECTING;
     #hasOpened = false;
     #binaryType = "blob";
-    /** What was sent too late stays in `bufferedAmount`. */
+    /** Bytes passed to `send` after the socket began closing. They are never sent, but count in `bufferedAmount`. */
     #unsentBytes = 0;
 
     constructor(url: string, protocols: unknown = []) {
@@ -28,13 +30,13 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
       this.#inner = Object.assign(inner, { binaryType: "arraybuffer" });
       inner.onopen = () => tasks.run(() => this.#open());
       inner.onmessage = ({ data }: MessageEvent) => tasks.run(() => this.#receive(data));
-      // Only a violation of the protocol has a reason. Newer versions also report a lost connection here.
+      // Only a protocol violation has an error message. Newer versions of Node also report a lost connection here.
       inner.onerror = ({ error }: Internal) => tasks.run(() => this.#end(ABNORMAL, Boolean(error?.["message"])));
       inner.onclose = (event: typeof ABNORMAL) => tasks.run(() => this.#end(event));
     }
 
     get readyState(): number {
-      // The server's closing handshake comes after the messages that still wait.
+      // Report the server's closing handshake only after the queued messages have been dispatched.
       return this.#state === OPEN && this.#inner["readyState"] !== OPEN && tasks.isIdle() ? CLOSING : this.#state;
     }
 
@@ -60,7 +62,7 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
     close(code?: number, reason?: string): void {
       const isConnecting = this.#state === CONNECTING;
       tasks.hold();
-      // It checks the arguments. A reason needs a code.
+      // Node's WebSocket validates the arguments. A reason requires a code, so the code defaults to 1000.
       this.#inner["close"](code ?? (reason ? 1000 : undefined), reason);
       if (this.#state !== CLOSED) this.#state = CLOSING;
       if (isConnecting) tasks.run(() => this.#end(ABNORMAL));
@@ -82,7 +84,7 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
     #end({ code, reason, wasClean }: typeof ABNORMAL, isViolation = false): void {
       if (this.#state === CLOSED) return;
       this.#state = CLOSED;
-      // An open connection that is lost only closes.
+      // Losing an open connection fires only "close", without "error", except in repros of 0.4.0.
       const hasFailed = isViolation || !this.#hasOpened || !boot.followsLinux;
       if (code === ABNORMAL.code && hasFailed) this.dispatchEvent(new Event("error"));
       this.dispatchEvent(new undici["CloseEvent"]("close", { code, reason, wasClean }));
@@ -103,7 +105,7 @@ export function makeWebSocket(boot: Boot, undici: Internal, base: string): Inter
   return Object.assign(WebSocket, STATES);
 }
 
-/** Defines `onopen` and the like. A handler keeps the place among the listeners at which it was first set. */
+/** Defines handler properties such as `onopen`. A replaced handler keeps its original position among the listeners. */
 export function defineHandlers(owner: object, types: readonly string[]): void {
   for (const type of types) {
     const handlers = new WeakMap<object, Internal | null>();
@@ -123,21 +125,24 @@ export function defineHandlers(owner: object, types: readonly string[]): void {
 }
 
 type Tasks = {
-  /** Runs a task at once if it is the first of the host's event, and otherwise in an event of its own. */
+  /** Runs a task immediately if it is the first in the host's current event, and otherwise in a separate event. */
   run(task: () => void): void;
-  /** No further task runs in this event of the host. */
+  /** Defers all further tasks until after the host's current event. */
   hold(): void;
   isIdle(): boolean;
 };
 
-/** Promises settle between two tasks, so a program that awaits each message misses none. */
+/**
+ * Returns a queue that runs one task per event. Promises settle in between, so a program that awaits each message
+ * misses none.
+ */
 function makeTasks({ soon }: Boot): Tasks {
   const waiting: (() => void)[] = [];
   let isBusy = false;
   eventHooks().afterEvent.push(() => (isBusy = false));
   const next = (): void => {
     isBusy = true;
-    waiting.shift()!(); // each task has one call
+    waiting.shift()!(); // `next` is called once per queued task
   };
   return {
     run: (task) => (waiting.push(task) > 1 || isBusy ? soon(next) : next()),

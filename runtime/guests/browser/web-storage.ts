@@ -3,7 +3,7 @@ import type { StoredMap } from "./stored-map.ts";
 
 const maps = new WeakMap<object, StoredMap>();
 
-/** A class for each boot, since programs replace its methods. */
+/** Returns a new Storage class. Each boot needs its own, because programs replace its methods. */
 export function makeStorageClass(): { readonly prototype: object } {
   const mapOf = (storage: object): StoredMap => {
     if (!maps.has(storage)) throw new TypeError("Illegal invocation");

@@ -1,4 +1,4 @@
-/** The guest behind `t.fetch`. It returns a `ScriptResponse`. */
+/** Runs inside the guest that implements `t.fetch`: performs the request and returns a `ScriptResponse`. */
 
 export async function invoke({ url, init }: { url: string; init: RequestInit }): Promise<object> {
   const { status, headers, body } = await fetch(url, init);

@@ -1,6 +1,7 @@
 /**
- * The files that were installed with the program: its project and its packages. They are read from the real disk, and lie
- * below the simulated one. Before the guest changes one, it is copied to the simulated disk as if it had always been there.
+ * The files installed with a guest: its project and its packages. They are read from the real disk, and form a
+ * read-only layer under the simulated disk. Before the guest changes such a file, it is copied to the simulated disk as
+ * if it had always been there.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -22,13 +23,17 @@ import { forgettable } from "../../user-code/reload.ts";
 
 type Entry = { readonly real: string; readonly size: number; readonly isDirectory: boolean };
 
-/** By real path. Read once for the process, as the code is: WebAssembly modules have megabytes. */
+/**
+ * File contents by real path. Each file is read once per process, because WebAssembly modules can be megabytes in size.
+ */
 const contents = forgettable(new Map<string, Uint8Array>());
 const listings = forgettable(new Map<string, readonly string[]>());
 const hashes = forgettable(new Map<string | Uint8Array, FileHash>());
-/** By the guest's path. */
+/** For each project, the installed file or directory at each guest path looked up so far, or null if there is none. */
 const entries = new WeakMap<Project, Map<string, Entry | null>>();
-/** The paths that the simulated disk has taken over, by its root directory: a wiped disk has a new one. */
+/**
+ * The installed paths already copied to each simulated disk. Keyed by the disk's root directory, which a wipe replaces.
+ */
 const copied = new WeakMap<Node, Set<string>>();
 
 export class Assets {
@@ -36,7 +41,7 @@ export class Assets {
   readonly #disk: FileSystem;
   readonly #fingerprint: Fingerprint;
   readonly #seesProject: boolean;
-  /** The `files` of the options. */
+  /** The paths in the guest option `files`, each as the guest sees it and as it is on the real disk. */
   readonly #named: readonly { readonly guest: string; readonly real: string }[];
 
   constructor({ host, options, fingerprint }: Boot, { project, name, entry }: GuestProgram) {
@@ -51,13 +56,15 @@ export class Assets {
     if (!entries.has(project)) entries.set(project, new Map());
   }
 
-  /** Undefined where there is nothing. */
+  /** Returns the size and type of an installed file or directory, or undefined if nothing is installed at that path. */
   status(file: string): { readonly size: number; readonly isDirectory: boolean } | undefined {
     const isMountPoint = (): boolean => this.#project.mountNames(file).length > 0;
     return this.#entryOf(file) ?? (isMountPoint() ? { size: 0, isDirectory: true } : undefined);
   }
 
-  /** Undefined where there is no such file. All boots share the bytes. */
+  /**
+   * Returns an installed file's contents, or undefined if there is no such file. All boots share the returned bytes.
+   */
   read(file: string): Uint8Array | undefined {
     const entry = this.#entryOf(file);
     if (entry === null || entry.isDirectory) return undefined;
@@ -68,14 +75,14 @@ export class Assets {
     return bytes;
   }
 
-  /** Adds what the guest has read of its project to the hash of the program. */
+  /** Adds content that the guest has read from its project to the program's fingerprint. */
   note(read: string | Uint8Array): void {
     const hash = hashes.get(read) ?? runAs(null, () => hashOf(read));
     hashes.set(read, hash);
     this.#fingerprint(hash);
   }
 
-  /** The names in a directory; undefined where there is none. */
+  /** Returns the names in an installed directory, or undefined if there is no such directory. */
   list(folder: string): readonly string[] | undefined {
     const entry = this.#entryOf(folder);
     if (entry === null) return this.status(folder) && this.#project.mountNames(folder);
@@ -86,24 +93,30 @@ export class Assets {
     return names.filter((name) => this.#entryOf(path.posix.join(folder, name)) !== null);
   }
 
-  /** Whether it is a file that the option `files` shows. */
+  /** True if the path is a regular file that the guest option `files` makes visible. */
   isNamed(file: string): boolean {
     return this.#namedPath(file) !== null && this.#entryOf(file)?.isDirectory === false;
   }
 
-  /** Where a guest's path would be on the real disk. */
+  /**
+   * Maps a guest path to its place on the real disk, whether or not a file exists there. Null if the path has no such
+   * place.
+   */
   locate(file: string): string | null {
     return this.#namedPath(file) ?? this.#project.locate(file);
   }
 
-  /** The text of a file on the simulated disk, without an operation of the disk. */
+  /**
+   * Returns the text of a file on the simulated disk, or undefined. It bypasses disk operations, so it has no latency
+   * or faults.
+   */
   written(file: string): string | undefined {
     const node = this.#nodeAt(file);
     if (node === undefined || node.isDirectory) return undefined;
     return Buffer.from(readCache(node.data, 0, node.data.size)).toString();
   }
 
-  /** Puts the installed directories above a path on the simulated disk, so that the guest can create it. */
+  /** Creates a path's installed parent directories on the simulated disk, so that the guest can create the path. */
   copyParents(file: string): void {
     const parent = parentOf(file);
     if (this.#nodeAt(parent) !== undefined) return;
@@ -111,11 +124,14 @@ export class Assets {
     if (this.status(parent)?.isDirectory && this.#nodeAt(parentOf(parent))?.isDirectory) this.#disk.install(parent);
   }
 
-  /** Moves an installed file, or a directory with all that it holds, to the simulated disk. */
+  /**
+   * Copies an installed file or directory tree to the simulated disk, and hides the installed original from then on.
+   */
   copy(file: string): void {
     this.copyParents(file);
     const status = this.status(file);
-    // The crash checker rebuilds a disk from its recorded changes, and those have no installed files.
+    // Skip a disk that the crash checker rebuilt from recorded changes, because those changes include no installed
+    // files.
     if (status === undefined || this.#disk.isRebuilt || !this.#nodeAt(parentOf(file))?.isDirectory) return;
     if (status.isDirectory) this.#disk.install(file);
     else this.#disk.installFile(file, this.read(file)!);
@@ -157,7 +173,7 @@ export class Assets {
   }
 }
 
-/** Null for a socket, a pipe or a device. */
+/** Describes the real file or directory at a path. Returns null if it is missing, or is a socket, pipe or device. */
 function entryAt(real: string | null): Entry | null {
   const status = real === null ? undefined : fs.statSync(real, { throwIfNoEntry: false });
   if (status === undefined || !(status.isFile() || status.isDirectory())) return null;

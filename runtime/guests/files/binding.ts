@@ -1,6 +1,6 @@
 /**
- * Node's file binding over the simulated disk. Each function can be called in three ways: with a request that hears of
- * the result later, with a mark that asks for a promise, or with neither, when it blocks.
+ * Implements Node's `fs` binding on the simulated disk. Each function has three calling modes: with a request object
+ * whose callback gets the result later, with the marker `kUsePromises` to get a promise, or with neither, to block.
  */
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
@@ -20,7 +20,10 @@ import { type ThreadPool, threadPoolOf, untilExit } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
 import { inertWatcher } from "./watchers.ts";
 
-/** What no program can ask for: module resolution, which the loader does, and what the library refuses. */
+/**
+ * Functions of Node's `fs` binding that need no simulation: the loader resolves modules, and the library refuses the
+ * rest.
+ */
 export const NOT_SIMULATED: readonly string[] = [
   "getFormatOfExtensionlessFile",
   "legacyMainResolve",
@@ -29,12 +32,12 @@ export const NOT_SIMULATED: readonly string[] = [
 ];
 
 type Call = (...args: unknown[]) => unknown;
-/** What a blocking call reports an error in instead of throwing it, where Node's library wants that. */
+/** An object that Node's library passes to some blocking calls, to receive the error instead of having it thrown. */
 type ErrorContext = { errno?: number; code?: string; syscall?: string; path?: string };
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
-/** The bindings by their names in Node. */
+/** Returns the bindings `fs`, `fs_dir` and `fs_event_wrap` for one boot, keyed by those names. */
 export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]: Internal } {
   const real = boot.internals.internalBinding("fs");
   const { host } = boot;
@@ -94,7 +97,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
   return (...all) => {
     countStep(STEPS.call);
     const args = all.slice(0, arity);
-    // The prefix may end with a slash, which a canonical path would lose.
+    // Append the template before canonicalizing the path, which would drop a trailing slash of the prefix.
     if (name === "mkdtemp") args[0] = `${args[0]}XXXXXX`;
     for (let i = 0; i < paths; i++) args[i] = pathOf(boot, args[i] as string | Uint8Array);
     const [request, context] = all.slice(arity);
@@ -105,7 +108,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       boot.soon(() => (request as { oncomplete: Call }).oncomplete(null, written));
       return undefined;
     }
-    // Errors name paths as the program wrote them.
+    // Keep the paths as the program passed them, for error messages.
     const names = all.slice(0, paths).map(String);
     const path = paths > 0 ? (args[0] as string) : files.descriptors.pathOf(args[0] as number);
     const asked = {
@@ -127,7 +130,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     const submit = (): Promise<unknown> => {
       const pending = { hasRef: () => true };
       boot.waiting.add(pending);
-      // The caller is not on the stack when a thread of the pool submits the call.
+      // Capture the call site now, because the caller is no longer on the stack when the thread pool submits the call.
       const located = untilExit(boot, { ...call, work: calls.fileSystem.recorder?.located(call.work) ?? call.work });
       const onEnd = calls.fileSystem.recorder?.onCall?.(call.name, path);
       const synced = pool(() => {
@@ -146,7 +149,8 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       });
     if (request !== undefined) {
       const { oncomplete } = request as { oncomplete: Call };
-      // As a tick: inside a microtask the callback's own microtasks would overtake its ticks.
+      // Complete in nextTick. Inside a microtask, the callback's own microtasks would run before its ticks, unlike in
+      // Node.
       const done = (...results: unknown[]): void => process.nextTick(() => oncomplete.apply(request, results));
       void submit().then(
         (value) => (value === undefined ? done(null) : done(null, value)),
@@ -157,7 +161,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     try {
       const done = calls.block(call);
       if (done !== null && (sync === null || calls.block(sync) !== null)) return done.value;
-      // The host has crashed in the call.
+      // The host crashed during the blocking call, so unwind the program's code.
       boot.hasExited = true;
       throw new GuestExit(null);
     } catch (error) {
@@ -171,7 +175,7 @@ function pathOf({ followsLinux, directory }: Boot, given: string | Uint8Array): 
   return canonical(followsLinux && typeof given !== "string" ? textOfPath(given) : given, directory.path);
 }
 
-/** Bytes that a read or a write moves. */
+/** Returns the number of bytes that a read or write call transfers, and 0 for any other call. */
 function lengthOf(name: string, args: readonly unknown[]): number {
   if (name !== "read" && name !== "write") return 0;
   if (typeof args[3] === "number") return args[3];
@@ -180,7 +184,10 @@ function lengthOf(name: string, args: readonly unknown[]): number {
   return data?.length ?? 0;
 }
 
-/** A blocking call that failed: some say by a flag that nothing is to be thrown, some want the error written down. */
+/**
+ * Reports the error of a blocking call as `context` demands: suppresses it (a flag), stores it (an object) or throws
+ * it.
+ */
 function failed(name: string, error: Error & ErrorContext, context: unknown): undefined {
   const isAbsent = error.code === "ENOENT" || error.code === "ENOTDIR";
   if ((name === "stat" || name === "lstat") && context === false && isAbsent) return undefined;
@@ -191,7 +198,7 @@ function failed(name: string, error: Error & ErrorContext, context: unknown): un
   return undefined;
 }
 
-/** Files that are read or written as a whole, in one call of the library. */
+/** Returns the binding functions that test, read or write a whole file in one call, built from the basic calls. */
 function wholeFiles(binding: Internal): Internal {
   const { open, close, fstat, read, writeBuffer, writeString, stat } = binding;
   const using = <T>(file: string | number, flags: number, use: (fd: number) => T): T => {
@@ -204,7 +211,7 @@ function wholeFiles(binding: Internal): Internal {
     }
   };
   return {
-    // With a context, every error is recorded there and none is thrown.
+    // Passing a context object makes `stat` store any error there instead of throwing it.
     existsSync: (path: string) => stat(path, false, undefined, {}) !== undefined,
     readFileUtf8: (file: string | number, flags: number) =>
       using(file, flags, (fd) => {
@@ -226,7 +233,7 @@ function wholeFiles(binding: Internal): Internal {
   };
 }
 
-/** What fs.promises.open resolves to, and what fs.opendir reads. */
+/** Returns the FileHandle class behind fs.promises.open, and the binding function that opens such a handle. */
 function handles(binding: Internal, kUsePromises: unknown): Internal {
   class FileHandle {
     fd: number;
@@ -252,7 +259,9 @@ function handles(binding: Internal, kUsePromises: unknown): Internal {
   };
 }
 
-/** The folders that every machine has: the program's own, its working folder, and those for temporary files. */
+/**
+ * Returns the directories that exist when a guest starts: /app, /tmp, /root, and `cwd` and `own` with their parents.
+ */
 export function foldersOf(own: readonly string[], cwd: string): readonly string[] {
   const withParents = (folder: string): string[] => (folder === "/" ? [] : [...withParents(parentOf(folder)), folder]);
   return ["/app", "/tmp", "/root", ...[cwd, ...own].flatMap(withParents)];

@@ -1,32 +1,32 @@
-/** Open files of one boot, by number. */
+/** An open file of a guest, to which a file descriptor number refers. */
 import { DiskError } from "../../../sim/host.ts";
 import type { OpenDirectory, OpenFile } from "../../../sim/disk/file-system.ts";
 
 export type Descriptor = {
   readonly path: string;
-  /** A file of the simulated disk, the bytes of an installed one, or a directory. */
+  /** The open object: a file on the simulated disk, the read-only contents of an installed file, or a directory. */
   readonly is: { readonly file: OpenFile } | { readonly bytes: Uint8Array } | { readonly directory: OpenDirectory };
   readonly isAppending: boolean;
   readonly isReadable: boolean;
   readonly isWritable: boolean;
-  /** Opened with O_SYNC or O_DSYNC: a write is durable when it returns. */
+  /** True if the file was opened with O_SYNC or O_DSYNC, so that a write is durable when it returns. */
   readonly isSynchronous: boolean;
-  /** Not O_SYNC, but at most O_DSYNC. */
+  /** True unless opened with O_SYNC. A synchronous write then has only the guarantee of O_DSYNC. */
   readonly isDataOnly?: boolean;
-  /** With O_DIRECT, positions and lengths must be multiples of DIRECT_BYTES. */
+  /** True if the file has O_DIRECT, so that positions and lengths must be multiples of DIRECT_BYTES. */
   isDirect?: boolean;
   position: number;
 };
 
-/** The first three are the standard streams. */
+/** The lowest descriptor number for files. Numbers 0 to 2 are the standard streams. */
 const FIRST = 3;
 
 export const STDIN_PATH = "/dev/stdin";
-/** The logical block size of most devices. */
+/** The alignment that O_DIRECT requires: the logical block size of most devices. */
 export const DIRECT_BYTES = 512;
 
 export class Descriptors {
-  /** The bytes of the latest write to any file. */
+  /** The byte range of the most recent write to any file, which a synchronous write then syncs. */
   written: readonly [start: number, end: number] = [0, 0];
   readonly #open: Map<number, Descriptor> = new Map();
 
@@ -43,27 +43,29 @@ export class Descriptors {
     return number;
   }
 
-  /** Throws DiskError EBADF. */
+  /** Returns the open descriptor with this number. Throws a DiskError with EBADF if there is none. */
   get(number: number): Descriptor {
     const found = this.#open.get(number);
     if (found === undefined) throw new DiskError("EBADF", `there is no open file ${number}`);
     return found;
   }
 
-  /** Throws DiskError EBADF unless it is a file of the simulated disk. */
+  /**
+   * Returns the simulated disk's file behind a descriptor. Throws EISDIR for a directory, and EBADF for anything else.
+   */
   file(number: number): OpenFile {
     const { is, path } = this.get(number);
     if ("file" in is) return is.file;
     throw new DiskError("directory" in is ? "EISDIR" : "EBADF", `${path} cannot be changed`);
   }
 
-  /** Null unless it is a file that was opened with O_SYNC or O_DSYNC. */
+  /** Returns the file behind a descriptor that was opened with O_SYNC or O_DSYNC, and null for any other descriptor. */
   synchronous(number: number): { readonly file: OpenFile; readonly isDataOnly: boolean } | null {
     const { is, isSynchronous, isDataOnly = false } = this.#open.get(number) ?? {};
     return isSynchronous && is !== undefined && "file" in is ? { file: is.file, isDataOnly } : null;
   }
 
-  /** Throws DiskError EBADF unless it is open or a standard stream. */
+  /** Throws a DiskError with EBADF unless the number is an open descriptor or a standard stream. */
   require(number: number): void {
     if (number >= FIRST) this.get(number);
   }

@@ -1,6 +1,6 @@
-/** An open directory, as fs.opendir reads it: all of its names at the time when it was opened. */
+/** The directory handle behind fs.opendir. It lists the entries that existed when the directory was opened. */
 
-/** What hears of the result of a call that completes later. */
+/** Node's request object for an asynchronous call. Its `oncomplete` receives the result. */
 type Waiting = { oncomplete(error: null, result?: unknown): void };
 
 export class DirectoryHandle {
@@ -12,7 +12,10 @@ export class DirectoryHandle {
     this.#soon = soon;
   }
 
-  /** Names and types in turn; null at the end. */
+  /**
+   * Reads all entries as one flat array of alternating names and types. Later calls yield null, for the end of the
+   * directory.
+   */
   read(_encoding: string, _bufferSize: number, request?: Waiting): unknown {
     const entries = this.#entries;
     this.#entries = null;

@@ -1,10 +1,12 @@
-/** A folder that a program holds, as its working directory or by a descriptor. As on Linux, it follows renames. */
+/**
+ * A reference to a directory, held as the working directory or through a descriptor. As on Linux, it follows renames.
+ */
 import type { DirectoryNode, NameTree } from "../../../sim/disk/names.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import type { Host } from "../../../sim/host.ts";
 import { hostHas } from "../host-behaviour.ts";
 
-/** To be called in an event of the host. */
+/** Returns a reference to the directory at `path`. Call it within an event of the host. */
 export function folderOf(host: Host, path: string, node: DirectoryNode | null = null): Folder {
   return new Folder(hostHas("followsLinux") ? systemCallsOf(host.disk).fileSystem.names : null, path, node);
 }
@@ -14,18 +16,21 @@ export class Folder {
   #node: DirectoryNode | null;
   #path: string;
 
-  /** Without `names`, it stays at its path. */
+  /** If the disk's name tree `names` is null, the reference keeps its initial path and does not follow renames. */
   constructor(names: NameTree | null, path: string, node: DirectoryNode | null = null) {
     this.#names = names;
     this.#path = path;
     this.#node = node ?? this.#at(path);
   }
 
-  /** Where it is now. Nothing can be found or created under the path of one that was removed. */
+  /**
+   * The directory's current path. For a removed directory it ends in " (deleted)", so nothing can be found or created
+   * there.
+   */
   get path(): string {
     if (this.#names === null) return this.#path;
     const found = this.#at(this.#path);
-    // An installed folder comes onto the disk only when the program changes it.
+    // An installed directory gets a node on the simulated disk only once the program changes it, so look again.
     this.#node ??= found;
     if (found === this.#node) return this.#path;
     const moved = search(this.#names.root, this.#node!, "");

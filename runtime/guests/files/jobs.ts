@@ -1,11 +1,11 @@
 /**
- * What Node 26 does with whole files and trees in one trip to its thread pool, out of the single calls of the binding:
- * so a crash can fall between them, as it can between the system calls.
+ * Implements the jobs with which Node 26 handles a whole file or tree in one trip to its thread pool. Each is built
+ * from individual binding calls, so that a crash can happen between them, as between real system calls.
  */
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
-/** Where `stat` has the size. */
+/** Index of the file size in the array that `stat` returns. */
 const SIZE = 8;
 const DIRECTORY_TYPE = 2;
 
@@ -21,7 +21,7 @@ export function fileJobs(binding: Internal, kUsePromises: unknown, { soon }: Boo
       this["run"] = () => report(work(...args), (...results) => this["ondone"](...results));
     };
   return {
-    // Given the open file instead of its contents, the library reads on by itself.
+    // Return the open descriptor instead of the contents. Node's library then reads the file itself.
     ReadFileJob: job(async (path: string, flags: number) => {
       const fd = await call("open", path, flags, 0o666);
       return [undefined, fd, (await call("fstat", fd, false))[SIZE]];
@@ -46,7 +46,9 @@ export function fileJobs(binding: Internal, kUsePromises: unknown, { soon }: Boo
   };
 }
 
-/** Relative paths; with types the names, their types, how many each folder has, and the folders. */
+/**
+ * Lists a tree recursively. Returns relative paths, or with `hasTypes`: [names, types, entries per folder, folders].
+ */
 function listTree(binding: Internal, root: string, encoding: string, hasTypes: boolean): unknown {
   const [paths, names, types, counts, folders]: [string[], string[], number[], number[], string[]] = [
     [],

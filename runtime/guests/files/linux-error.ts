@@ -5,7 +5,10 @@ const NAME_BYTES_MAX = 255;
 /** PATH_MAX without the terminating NUL. */
 const PATH_BYTES_MAX = 4095;
 
-/** The disk records it as EINVAL; the guest sees `linuxCode`. */
+/**
+ * A disk error with a Linux code that the simulated disk lacks. The disk records EINVAL, and the guest sees
+ * `linuxCode`.
+ */
 export class LinuxError extends DiskError {
   readonly linuxCode: "ENAMETOOLONG" | "ENOTSUP" | "EBUSY";
 
@@ -23,7 +26,9 @@ export function checkPathLength(path: string): void {
     throw new LinuxError("ENAMETOOLONG", "the path or one of its names is too long");
 }
 
-/** A path that ends in "." or ".." names a folder, but not an entry that could be removed or renamed. */
+/**
+ * Throws Linux's error for a rename or rmdir of a path that ends in "." or "..", which is not a real directory entry.
+ */
 export function checkLastName(operation: string, path: string): void {
   if (operation !== "rmdir" && operation !== "rename") return;
   const dots = /(?:^|\/)(\.\.?)\/*$/.exec(path)?.[1];

@@ -1,7 +1,10 @@
-/** Paths as the simulated disk wants them: absolute and canonical. */
+/**
+ * Converts a guest's paths to the absolute, canonical form that the simulated disk requires, and between text and
+ * bytes.
+ */
 import { isUtf8 } from "node:buffer";
 
-/** `name` may be relative to `cwd`, and may come as bytes. */
+/** Resolves `name`, a string or UTF-8 bytes, against `cwd`, and removes ".", ".." and repeated slashes. */
 export function canonical(name: string | Uint8Array, cwd: string): string {
   const text = typeof name === "string" ? name : Buffer.from(name).toString("utf8");
   const parts: string[] = [];
@@ -16,7 +19,10 @@ export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/")) || "/";
 }
 
-/** Names are bytes on Linux. In one that is not UTF-8, each byte above 127 becomes a lone surrogate (PEP 383). */
+/**
+ * File names are bytes on Linux. In a name that is not UTF-8, byte b above 127 becomes the surrogate ESCAPE + b (PEP
+ * 383).
+ */
 const ESCAPE = 0xdc00;
 const ESCAPED = /[\udc80-\udcff]/u;
 
@@ -31,6 +37,6 @@ export function textOfPath(bytes: Uint8Array): string {
 
 export function bytesOfPath(path: string): Buffer {
   if (!ESCAPED.test(path)) return Buffer.from(path);
-  // Latin-1 keeps the low byte of each unit.
+  // Encoding as Latin-1 keeps the low byte of each code unit, which turns an escaped surrogate back into its byte.
   return Buffer.concat(path.split(/(?=\/)/).map((name) => Buffer.from(name, ESCAPED.test(name) ? "latin1" : "utf8")));
 }

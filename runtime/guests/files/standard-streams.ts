@@ -1,10 +1,14 @@
-/** Writes to descriptor 1 or 2, as loggers make them past process.stdout: they are output, and no work for the disk. */
+/**
+ * Treats writes to descriptors 1 and 2 as output, not as disk operations. Loggers use them to bypass process.stdout.
+ */
 import type { Boot } from "../boot.ts";
 import type { FileOperation } from "./operations.ts";
 
 const NAMES: { readonly [descriptor: number]: "stdout" | "stderr" } = { 1: "stdout", 2: "stderr" };
 
-/** The bytes that were written; null when the call is for the disk. */
+/**
+ * If the call writes to stdout or stderr, prints the data and returns its byte count. Returns null for any other call.
+ */
 export function writeToStream(
   { print }: Boot,
   { name, paths }: FileOperation,

@@ -1,4 +1,4 @@
-/** The numbers of `stat` and `statfs`, in the order in which Node's library reads them (src/node_file.h). */
+/** Encodes the results of `stat` and `statfs` as the arrays that Node's library reads (src/node_file.h). */
 import type { DiskSpace, FileStatus } from "../../../sim/disk/system-calls.ts";
 import { hashText } from "../../../sim/hash.ts";
 import { constants } from "../platform/constants.ts";
@@ -6,12 +6,12 @@ import { constants } from "../platform/constants.ts";
 const BLOCK_BYTES = 512;
 const DIRECTORY_BYTES = 4096;
 const EXT4_MAGIC = 0xef53;
-/** The default of mke2fs. */
+/** Bytes of disk space per inode, as mke2fs allocates by default. */
 const BYTES_PER_INODE = 16_384;
 
 type Model = { readonly followsLinux: boolean };
 
-/** Modes and owners are not simulated: everything belongs to the program. */
+/** Encodes a file's status as Node's `stat` array. Modes and owners are not simulated, so they are constant. */
 export function statusNumbers(
   path: string,
   status: FileStatus,
@@ -51,7 +51,10 @@ export function statusNumbers(
   return isBig ? BigInt64Array.from(numbers, BigInt) : Float64Array.from(numbers);
 }
 
-/** Inodes never run out before the pages do. `count` is 8 where Node has the field `frsize`, otherwise 7. */
+/**
+ * Encodes disk space as Node's `statfs` array. Inodes never run out before pages do. `count` is the number of fields: 8
+ * if this version of Node has `frsize`, otherwise 7.
+ */
 export function spaceNumbers(
   space: DiskSpace,
   count: number,

@@ -1,11 +1,11 @@
-/** Writes on a descriptor with O_SYNC or O_DSYNC. */
+/** Implements writes to a descriptor that was opened with O_SYNC or O_DSYNC. */
 import type { SystemCall } from "../../../sim/disk/system-calls.ts";
 import type { Descriptors } from "./descriptors.ts";
 
 /**
- * The calls that make up a write. The sync that completes a synchronous one is a disk operation of its own, so it has
- * the latency and the faults of a sync, and a power loss can tear the write before it returns. As on Linux
- * (`generic_write_sync`), it covers only the range of that write.
+ * Returns the disk calls for a write: the write itself, plus a sync if the descriptor is synchronous. The sync is a
+ * separate operation with its own latency and faults, so a power loss can tear the write before it returns. As on Linux
+ * (`generic_write_sync`), the sync covers only the written range.
  */
 export function withSync<T>(
   descriptors: Descriptors,

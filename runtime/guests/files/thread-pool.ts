@@ -1,6 +1,6 @@
 /**
- * The threads on which Node runs asynchronous file calls. They take calls in order, but each thread needs its own time
- * to wake up, so calls that are under way together reach the disk, and complete, in any order.
+ * Simulates the thread pool on which Node runs asynchronous file calls. Threads take calls in order, but each wakes up
+ * after a random delay, so concurrent calls reach the disk and complete in any order.
  */
 import { behavioursOn } from "../../../sim/behaviours.ts";
 import { type SystemCall, systemCallsOf } from "../../../sim/disk/system-calls.ts";
@@ -8,13 +8,13 @@ import type { Boot } from "../boot.ts";
 import { FILE_ORDER, reordersByDefault } from "../../guest-bridge/file-order.ts";
 import { current } from "../../guards/kit.ts";
 
-/** Runs one call, and settles as it does. */
+/** Runs one file call on the pool, and returns a promise of its result. */
 export type ThreadPool = <T>(call: () => Promise<T>) => Promise<T>;
 
-/** The default of libuv. */
+/** libuv's default number of threads in the pool. */
 const THREADS = 4;
 const WAKE_US_MAX = 100;
-/** Now and then a thread waits for a processor, for longer than a sync takes. */
+/** Probability and maximum delay of a late wake-up. A thread sometimes waits for a CPU for longer than a sync takes. */
 const LATE = { perMillion: 50_000, usMax: 5_000 };
 
 export function threadPoolOf(boot: Boot): ThreadPool {
@@ -41,7 +41,10 @@ export function threadPoolOf(boot: Boot): ThreadPool {
     });
 }
 
-/** Returns the call, which stays in `startedFileCalls` until its work is done or it has failed. */
+/**
+ * Registers a file call so that it still takes effect if the program exits first. Returns the call to submit, which
+ * unregisters itself when it runs. Call `forget` if it fails before that.
+ */
 export function untilExit<T>(
   { host, startedFileCalls }: Boot,
   call: SystemCall<T>,
@@ -56,19 +59,23 @@ export function untilExit<T>(
   return { ...call, work, forget };
 }
 
-/** Node waits for its pool when it exits, so the started calls take effect, without their callbacks. A kill does not. */
+/**
+ * Performs the pending file calls at exit, without their callbacks, because Node waits for its pool. A kill skips this.
+ */
 export function finishFileCalls({ host, startedFileCalls }: Boot): void {
   if (!behavioursOn(host).followsThreadPool) return;
   for (const finish of startedFileCalls)
     try {
       finish();
     } catch {
-      // The error would have gone to the callback.
+      // Ignore the error. It would have gone to the call's callback, which no longer runs.
     }
   startedFileCalls.clear();
 }
 
-/** Keeps the order of the calls, and reports that as untested if two of them overlap. */
+/**
+ * Returns a pool that keeps calls in order. If two calls overlap, it reports that their reordering was left untested.
+ */
 function notingOverlaps(): ThreadPool {
   let open = 0;
   const end = (): number => open--;

@@ -1,6 +1,6 @@
 /**
- * What newer versions of Node do natively with whole trees of files (rmSync, cpSync), out of the blocking calls of the
- * binding: so each step is an operation of the simulated disk.
+ * Implements rmSync and cpSync, which newer versions of Node run natively on whole trees. They are built from the
+ * binding's blocking calls, so that each step is an operation of the simulated disk.
  */
 import type { Internal } from "../internals.ts";
 
@@ -37,7 +37,7 @@ export function treeCalls(binding: Internal): Internal {
     }
   };
   return {
-    // Validated by the library: a folder comes here only with `recursive`.
+    // Node's library has already validated the call, so a directory reaches this function only with `recursive`.
     rmSync: (path: string) => remove(path),
     cpSyncCheckPaths: (from: string, to: string, _follows: boolean, isRecursive: boolean) => {
       binding["lstat"](from, false);

@@ -1,7 +1,12 @@
-/** `fs.watch` and `fs.watchFile` never report a change: programs watch their own sources, which no run changes. */
+/**
+ * `fs.watch` and `fs.watchFile` never report a change in a guest. Programs watch their own sources, which no run
+ * changes.
+ */
 import type { Boot } from "../boot.ts";
 
-/** The class of both handles. Like Node's, an open one keeps the program running. */
+/**
+ * Returns the handle class for `fs.watch` and `fs.watchFile`. It never fires, but keeps the program running while open.
+ */
 export function inertWatcher({ waiting }: Boot): object {
   return class {
     initialized = false;

@@ -1,6 +1,6 @@
 /**
- * Runs the toolchain's wasm_exec.js in a scope of its own, so that Go sees only the clocks, randomness and globals of a
- * simulated host. Each boot evaluates it again: `syscall/js` can change its global object.
+ * Runs the toolchain's wasm_exec.js in a private scope, so that Go sees only the clocks, randomness and globals of a
+ * simulated host. Each boot evaluates the file again, because `syscall/js` can modify its global object.
  */
 import { compileFunction } from "node:vm";
 import { FineClock } from "../../guards/fine-clock.ts";
@@ -9,38 +9,44 @@ import { crashError } from "./crash.ts";
 
 export type Glue = (...scope: unknown[]) => void;
 
-/** What a Go runtime needs of its surroundings. */
+/**
+ * The environment that a simulated host provides to Go's runtime: arguments, clocks, randomness, timers and system
+ * calls.
+ */
 export type Surroundings = {
   readonly argv: readonly string[];
   readonly env: { readonly [name: string]: string };
-  /** Null for a module that defines its own. */
+  /** The memory for the WebAssembly module to import. Null if the module defines its own memory. */
   readonly memory: WasmMemory | null;
-  /** For `js.Global()`. */
+  /** Objects that the program can reach through `js.Global()`. */
   readonly globals: { readonly fs: object; readonly [name: string]: object };
   /** Called whenever Go reads the monotonic clock. */
   onReading(): void;
   monotonicUs(): number;
   wallUs(): number;
-  /** The scenario declares a bound on the offset of wall clocks. */
+  /** True if the scenario declares a bound on the offset between wall clocks. */
   readonly isSynchronized: boolean;
   uint32(): number;
   setTimeout(callback: () => void, delayMs: number): () => void;
   onExit(code: number): void;
-  /** The import of a module that makes the system calls of Linux. */
+  /**
+   * Handles a Linux system call, whose number and arguments are on Go's stack. The WebAssembly module imports this
+   * function.
+   */
   systemCall(stackPointer: number): void;
 };
 
-/** Each call runs Go until all goroutines wait. */
+/** An instantiated Go program. Each of its methods runs Go until all goroutines are blocked. */
 export type GoRuntime = {
   readonly memory: WasmMemory;
   start(): void;
   resume(): void;
-  /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
+  /** Signals to Go that no event can wake it any more, so that it prints its goroutines and exits. */
   reportDeadlock(): void;
 };
 
 type Imports = { [name: string]: (stackPointer: number) => void };
-/** The parts of the class `Go` that are the same from Go 1.19 on. */
+/** The members of the class `Go` in wasm_exec.js that have not changed since Go 1.19. */
 type Go = {
   argv: readonly string[];
   env: Surroundings["env"];
@@ -52,11 +58,11 @@ type Go = {
   _resume(): void;
 };
 
-/** The names that the glue file uses without `globalThis`. */
+/** The global names that wasm_exec.js uses directly. Each is shadowed by a parameter. */
 const SCOPE = "globalThis fs crypto performance Date console TextDecoder setTimeout clearTimeout WebAssembly".split(
   " ",
 );
-/** Go refuses a monotonic clock that reads zero. */
+/** Offset added to the monotonic clock, because Go's runtime aborts if that clock reads zero. */
 const UPTIME_NS = 1_000_000_000;
 const WORD = 0x1_0000_0000;
 const RECENT_NAMES = 1021;
@@ -87,7 +93,8 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   });
   const imports = { ...go.importObject, gojs: { ...go.importObject.gojs, memory: around.memory } };
   const { exports } = new engine.Instance(compiled, imports);
-  // `run` is async, and would turn an error of Go's first slice into a rejection. So it only prepares the arguments.
+  // `go.run` is async, and would turn an error at startup into a rejection. So it only prepares the call that `start`
+  // makes.
   let start = (): void => {
     throw new RangeError("The arguments and the environment of a Go program must fit into 8 kB.");
   };
@@ -100,7 +107,8 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
     start,
     resume: () => go._resume(),
     reportDeadlock: () => {
-      // Without the package syscall/js, which nearly every other one imports, Go cannot take an event.
+      // A program that does not link syscall/js (nearly all do) cannot receive the deadlock event, so throw the error
+      // here.
       if (!engine.Module.imports(compiled).some(({ name }) => name.startsWith("syscall/js.")))
         throw crashError("fatal error: all goroutines are asleep - deadlock!");
       go._pendingEvent = { id: 0 };
@@ -109,7 +117,10 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
   };
 }
 
-/** The glue's own clocks compute with floats, and its wall clock has only milliseconds. */
+/**
+ * Returns replacements for the clocks of wasm_exec.js, which compute with floats and give wall time only in
+ * milliseconds.
+ */
 function clockImports(go: Go, around: Surroundings): Imports {
   const store = (address: number, value: number): void => {
     go.mem.setUint32(address, value % WORD, true);
@@ -117,7 +128,8 @@ function clockImports(go: Go, around: Surroundings): Imports {
   };
   const phaseNs = around.uint32() % 500;
   const fine = new FineClock();
-  // The scheduler reads the monotonic clock all the time, so each of those readings adds only a nanosecond.
+  // Counts reads of the monotonic clock. Each adds only one nanosecond, because Go's scheduler reads that clock
+  // constantly.
   let readings = 0;
   let lastUs = -1;
   let leadNs = 0;
@@ -128,7 +140,8 @@ function clockImports(go: Go, around: Surroundings): Imports {
     },
     "runtime.walltime": (stack) => {
       const atUs = around.monotonicUs();
-      // A lead that stays would break the bound on the offset.
+      // Each read runs slightly ahead of the host's clock. With bounded clock offsets, that lead must shrink as time
+      // passes.
       if (around.isSynchronized) leadNs = Math.max(phaseNs, leadNs + 1 - (atUs - lastUs) * 1000);
       else leadNs = phaseNs + (fine.read(atUs) - atUs) * 1000;
       lastUs = atUs;
@@ -145,7 +158,7 @@ function fill(bytes: Uint8Array, { uint32 }: Surroundings): Uint8Array {
   return bytes;
 }
 
-/** Go asks it for the local time zone. */
+/** Replaces Date for Go, which uses it to find the local time zone. It always reports UTC. */
 class UtcDate {
   static now(): number {
     return 0;
@@ -156,9 +169,14 @@ class UtcDate {
   }
 }
 
-/** Go passes the name of a property with every access. To decode it, and to look up a new string, costs more than the access. */
+/**
+ * A TextDecoder with a cache. Go passes a property's name on every access, and decoding it costs more than the access.
+ */
 class NameDecoder {
-  /** By the low bits of the address, which is constant for a literal. */
+  /**
+   * Recently decoded strings, indexed by their address in Go's memory modulo the cache size. A literal's address is
+   * constant.
+   */
   readonly #recent: string[] = new Array<string>(RECENT_NAMES).fill("");
 
   decode(view: DataView): string {

@@ -1,4 +1,4 @@
-/** Go programs as programs of simulated hosts (docs/simulation/go.md). */
+/** Defines `go`, which runs a Go program on a simulated host (docs/simulation/go.md). */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../../../sim/host.ts";
@@ -9,7 +9,7 @@ import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";
 import { type GoParticipant, type GoStarter, withStarter } from "./starter.ts";
 
-/** The host that a program is about to start on. The lists are empty outside of a workload. */
+/** Describes the host on which a Go program is about to start. `peers` and `servers` are empty outside a workload. */
 export type GoHost = { readonly name: string; readonly peers: readonly string[]; readonly servers: readonly string[] };
 
 /** Options of `go`. */
@@ -37,7 +37,9 @@ export type GoHostOptions = Omit<GoOptions, "argv" | "env"> & {
   readonly env?: NonNullable<GoOptions["env"]> | ((host: GoHost) => NonNullable<GoOptions["env"]>);
 };
 
-/** A `Program`. As the server of a workload it gets its neighbors, and passes them on in PEERS and SERVERS. */
+/**
+ * The `Program` that `go` returns. As a workload's server it receives other hosts' names, and sets PEERS and SERVERS.
+ */
 export type GoProgram = (
   host: Host,
   neighbors?: { readonly peers: readonly string[]; readonly servers: readonly string[] },
@@ -47,7 +49,10 @@ const areTexts = (list: unknown, pattern = /(?:)/): boolean =>
   Array.isArray(list) && list.every((each) => typeof each === "string" && pattern.test(each));
 const FLAG = ["true or false", (value: unknown) => typeof value === "boolean"] as const;
 
-/** What each must be. Not a zod schema, so that `seedbed/guests` does not load that package. */
+/**
+ * For each option, a description of its valid values and a validator. Zod is avoided so that `seedbed/guests` need not
+ * load it.
+ */
 const OPTIONS: { readonly [Name in keyof GoOptions]-?: readonly [string, (value: unknown) => boolean] } = {
   argv: ["a list of strings", areTexts],
   env: ["an object of strings", (env) => Object(env) === env && !Array.isArray(env) && areTexts(Object.values(env!))],

@@ -1,4 +1,7 @@
-/** /dev/seedbed-host, the other half of go/workload/host.go. A program opens it once for each assertion or offer. */
+/**
+ * Implements /dev/seedbed-host, the device through which go/workload/host.go reports assertions and observations, and
+ * registers actions and state.
+ */
 import { offerHandle, registeredOffers } from "../../../sim/handles.ts";
 import type { Host, PlainData } from "../../../sim/host.ts";
 import type { Sink } from "./streams.ts";
@@ -10,7 +13,10 @@ type Message = { readonly f?: string; readonly name: string; readonly value: Pla
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/g;
 
-/** Returns what opens it. Offers go to `own`, the functions of a participant, or else become the handle of the boot. */
+/**
+ * Returns a function that opens the device. Actions and state that the program registers are stored in `own`, a
+ * participant's functions. Without `own` they become the boot's handle, which scripts can call.
+ */
 export function hostDevice(host: Host, own?: Offers): (send: (text: string) => void) => Sink {
   const offers = (): Offers => {
     own ??= offerHandle(host, {});
@@ -39,6 +45,8 @@ export function hostDevice(host: Host, own?: Offers): (send: (text: string) => v
   };
 }
 
-/** Two different integers of 64 bits can round to the same number, so large ones become strings. */
+/**
+ * Quotes a JSON integer that is too large for a number, because distinct 64-bit integers could round to the same value.
+ */
 const exact = (token: string): string =>
   /^-?\d+$/.test(token) && !Number.isSafeInteger(+token) ? `"${token}"` : token;

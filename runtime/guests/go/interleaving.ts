@@ -1,37 +1,44 @@
 /**
- * How often the goroutines of one boot are interrupted. Go's runtime asks for these rates, and draws the single choices
- * itself (go/_overlay/runtime.go). Low and high rates find different bugs, so each boot has its own.
+ * Decides how often the goroutines of one boot are interrupted. Go's runtime reads these rates, and makes the
+ * individual random choices itself (go/_overlay/runtime.go). Low and high rates find different bugs, so each boot draws
+ * its own.
  *
- * A yield lets the other runnable goroutines go first. But computing takes no time, so a server usually ends one request
- * before the next one arrives. Only a stall, in which time passes, makes them overlap.
+ * A yield lets other runnable goroutines run first. But computation takes no virtual time, so a server usually finishes
+ * one request before the next arrives. Only a stall, during which time passes, makes requests overlap.
  */
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { STALL } from "../../engine/undecided.ts";
 
-/** One in how many locks and unlocks yields. Zero is never. */
+/** Values of N from which a boot picks one: one in N lock and unlock calls yields. Zero means never. */
 const YIELD_ONE_IN = [0, 0, 2, 4, 16, 64];
-/** One in how many repeated locks stalls, in a boot that yields, unless that takes too much time. */
+/**
+ * Values of N for a boot that yields: one in N repeated locks stalls its goroutine, while the time budget for stalls
+ * lasts.
+ */
 const STALL_ONE_IN = [1, 1, 2, 8];
-/** The same for new goroutines. */
+/** Values of N for a boot that yields: one in N new goroutines may stall before it starts. */
 const LATE_ONE_IN = [1, 2, 8];
-/** One in how many function calls yields, in a build with the option preempt. */
+/** Values of N for a build with the option `preempt`: one in N function calls yields. */
 const PREEMPT_ONE_IN = [4, 30, 300, 3000];
-/** From the next event to a few time slices of a busy machine. */
+/** Possible durations of a goroutine's stall, from just past the next event to a few time slices on a busy machine. */
 const STALL_US = [10, 2000, 20_000, 50_000];
-/** Stalls take about this share of the time, so that they cannot overload a server. */
+/** Stalls may take about one part in this many of the elapsed time, so that they cannot overload a server. */
 const STALLED_ONE_IN = 10;
-/** In stalls of the greatest length. */
+/** Maximum stall time that a budget can accumulate, as a multiple of the longest stall. */
 const CREDIT_MAX = 4;
 const ONE_IN_MAX = 1 << 20;
 
-/** The functions of the standard library and of ours. Their locks are not under test, so they get no stalls. */
+/** Matches functions of Go's standard library and of Seedbed. Their locks are not under test, so they never stall. */
 const STANDARD =
   /^(?:compress|context|crypto|database|encoding|expvar|html|internal|io|log|math|mime|net|os|reflect|runtime|seedbed|sync|syscall|text|time|unique|vendor)[./]/;
 
-/** It starts a goroutine for its caller. */
+/** A standard function that starts a goroutine on behalf of its caller, so that goroutine may still be stalled. */
 const GROUP_START = "sync.(*WaitGroup).Go";
-/** A function's name does not say where the path of its module ends, so this follows the usual forms of such paths. */
+/**
+ * Extracts the module path from a Go function's name. The name does not mark its end, so this relies on common path
+ * forms.
+ */
 const MODULE = /^(?:(?:git(?:hub|lab)\.com|(?:bitbucket|codeberg|golang)\.org)\/[^/]+\/|[\w-]+\.[\w.-]+\/)?[^./]*/;
 
 const YIELDS = 0;
@@ -39,7 +46,7 @@ const STALLS = 1;
 const PREEMPTIONS = 2;
 const LATE_STARTS = 4;
 
-/** One in how many chances stalls, and for how long goroutines may still stall. */
+/** A time budget for stalls. One in `oneIn` opportunities stalls, and `creditUs` is the stall time that is left. */
 type Budget = { readonly oneInMin: number; oneIn: number; creditUs: number };
 
 export class Interleaving {
@@ -50,16 +57,22 @@ export class Interleaving {
   readonly #stallOneIn: number;
   readonly #lateOneIn: number;
   readonly #stallUsMax: number;
-  /** Each module has one for its locks and one for its starts, so that a busy transport cannot use up all stalls. */
+  /**
+   * Stall budgets: per Go module, one for locks and one for goroutine starts, so that a busy module cannot use up all
+   * stalls.
+   */
   readonly #budgets: Map<string, Budget> = new Map();
-  /** The only budget, if stalls are not spread. Go then applies its rate. */
+  /**
+   * The single shared stall budget, whose rate Go's runtime applies itself. Null if each module has its own budgets.
+   */
   readonly #common: Budget | null;
   #creditedAtUs = 0;
 
   constructor(host: Host, spreadsStalls: boolean, stallUsMax: number = Math.max(...STALL_US)) {
     const { pick } = host.random;
     this.#host = host;
-    // Go offers stalls only in a boot that yields.
+    // Go's runtime reports stall points only in a boot that yields, so pick a nonzero rate if `#reach` needs those
+    // points.
     this.#yieldOneIn = pick(this.#reach ? YIELD_ONE_IN.filter(Boolean) : YIELD_ONE_IN);
     this.#preemptOneIn = pick(PREEMPT_ONE_IN);
     this.#stallOneIn = this.#yieldOneIn === 0 ? 0 : pick(STALL_ONE_IN);
@@ -68,7 +81,10 @@ export class Interleaving {
     this.#common = spreadsStalls ? null : this.#budgetOf("", this.#stallOneIn);
   }
 
-  /** One of the rates, or else a seed for the choices of the present event. */
+  /**
+   * Returns the rate that `which` selects. For any other value, returns a seed for Go's random choices in the current
+   * event.
+   */
   rate(which: number): number {
     if (which === YIELDS) return this.#yieldOneIn;
     if (which === PREEMPTIONS) return this.#preemptOneIn;
@@ -78,7 +94,10 @@ export class Interleaving {
     return this.#common?.oneIn ?? this.#stallOneIn;
   }
 
-  /** How long a goroutine stalls at a lock in the function `caller`, or after `caller` has created it. It may be zero. */
+  /**
+   * Returns how long a goroutine stalls at a lock in the function `caller`, or after `caller` created it. Zero means no
+   * stall.
+   */
   stallUs(caller: string, isStart: boolean): number {
     if (STANDARD.test(caller) && !(isStart && caller === GROUP_START)) return 0;
     const { random } = this.#host;
@@ -97,7 +116,10 @@ export class Interleaving {
     return this.#budgets.get(key)!;
   }
 
-  /** The budgets in use share the time equally. A busier one gets a lower rate, so that it lasts for all of its locks. */
+  /**
+   * Refills the stall budgets in use with equal shares of the elapsed time. Halves the stall rate of an exhausted
+   * budget, so that it lasts for all locks, and doubles the rate of a full one.
+   */
   #adaptStalls(): void {
     const nowUs = this.#host.clock.monotonicUs();
     const fullUs = CREDIT_MAX * this.#stallUsMax;

@@ -1,11 +1,14 @@
 /**
- * The memories of Go programs, which pass from boot to boot. V8 collects all garbage whenever a large memory is made or
- * grows, which would take a quarter of a run with restarts. A boot always finds only zeros, so no run can observe this.
+ * Reuses the WebAssembly memories of Go programs across boots. V8 runs a full garbage collection whenever a large
+ * memory is created or grows, which would take a quarter of a run with restarts. A reused memory is zeroed, so runs
+ * cannot observe the reuse.
  */
 import { eventHooks, finishEarlierBoots } from "../../engine/event-hooks.ts";
 import { engine, type WasmMemory } from "../wasm.ts";
 
-/** A module whose memory is the import `gojs.memory`, and how many pages that starts with. */
+/**
+ * A WebAssembly module rewritten to import its memory as `gojs.memory`, and the initial size of that memory in pages.
+ */
 export type Importing = { readonly bytes: Buffer; readonly pages: number };
 
 type Spare = { readonly memory: WasmMemory; readonly module: object };
@@ -14,20 +17,24 @@ const PAGE_BYTES = 65_536;
 const HEADER_BYTES = 8;
 const IMPORT_SECTION = 2;
 const MEMORY_SECTION = 5;
-/** The two names, and the kind of a memory. */
+/** The encoded import entry: the names "gojs" and "memory", and the byte that marks it as a memory. */
 const IMPORT = Buffer.from("\x04gojs\x06memory\x02", "latin1");
-/** The heap of a program is roughly in proportion to its code. A page costs nothing until Go touches it. */
+/**
+ * The initial heap is estimated from the module's size, with this minimum. A page costs nothing until Go touches it.
+ */
 const HEAP_BYTES_MIN = 16 << 20;
 const HEAP_PER_MODULE_BYTE = 3;
 const KEPT_BYTES_MAX = 320 << 20;
-/** When a module needs a new memory, the spares of other modules are cut to this number. */
+/** Maximum number of unused memories of other modules that are kept when a module has to allocate a new one. */
 const SPARES_OF_OTHERS_MAX = 3;
 const ZEROS = Buffer.alloc(PAGE_BYTES);
 
-/** Of ended boots, the latest last. */
+/** Unused memories from boots that have ended, the most recent last. */
 let spares: Spare[] = [];
 
-/** Moves the definition of the memory into the imports. Null unless the module has both sections, as one of Go does. */
+/**
+ * Rewrites a module to import its memory instead of defining it. Returns null if it lacks an import or memory section.
+ */
 export function importingMemory(bytes: Buffer): Importing | null {
   const sections = new Map<number, { readonly start: number; readonly body: number; readonly end: number }>();
   for (let start = HEADER_BYTES; start < bytes.length && !sections.has(MEMORY_SECTION); ) {
@@ -39,7 +46,7 @@ export function importingMemory(bytes: Buffer): Importing | null {
   const memory = sections.get(MEMORY_SECTION);
   if (imports === undefined || memory === undefined) return null;
   const [count, entries] = readNumber(bytes, imports.body);
-  // After the number of memories: a flag, and the least number of pages.
+  // The memory's limits, a flag and the minimum page count, follow the number of memories in the section.
   const limits = bytes.subarray(readNumber(bytes, memory.body)[1], memory.end);
   const body = Buffer.concat([numberBytes(count + 1), bytes.subarray(entries, imports.end), IMPORT, limits]);
   const before = [bytes.subarray(0, imports.start + 1), numberBytes(body.length), body];
@@ -50,7 +57,10 @@ export function importingMemory(bytes: Buffer): Importing | null {
   };
 }
 
-/** For the boot whose event runs now, until that boot or its run ends. */
+/**
+ * Returns a zeroed memory for the current boot, reused if possible. It returns to the pool when the boot or the run
+ * ends.
+ */
 export function takeMemory(module: object, pages: number): WasmMemory {
   finishEarlierBoots();
   const at = spares.findIndex((spare) => spare.module === module);
@@ -63,14 +73,14 @@ export function takeMemory(module: object, pages: number): WasmMemory {
   return memory;
 }
 
-/** A page that was never written stays untouched, and so takes no real memory. */
+/** Zeroes a memory. Pages that are already zero are not written, so that they still occupy no physical memory. */
 function erase({ buffer }: WasmMemory): void {
   const bytes = Buffer.from(buffer);
   for (let at = 0; at < bytes.length; at += PAGE_BYTES)
     if (ZEROS.compare(bytes, at, at + PAGE_BYTES) !== 0) bytes.fill(0, at, at + PAGE_BYTES);
 }
 
-/** An unsigned LEB128, and the offset after it. */
+/** Reads an unsigned LEB128 number, and returns it with the offset that follows it. */
 function readNumber(bytes: Buffer, start: number): [value: number, next: number] {
   let value = 0;
   let at = start;

@@ -1,4 +1,4 @@
-/** A Go program that is ready to boot: built or read, checked, and compiled once for the process. */
+/** A Go program that is ready to boot. It is built or read, validated and compiled once per process. */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -16,31 +16,37 @@ import { forgettable } from "../../user-code/reload.ts";
 import { noteRead } from "../../loader/read-files.mjs";
 
 export type GoModule = {
-  /** The name under which results record `hash`. It has the package's import path, which is the same on every machine. */
+  /**
+   * The name under which results record the program's `hash`. It contains the import path, which is the same on every
+   * machine.
+   */
   readonly name: string;
-  /** `os.Args[0]`. */
+  /** The program's name, which it sees as `os.Args[0]`. */
   readonly command: string;
   readonly hash: string;
   readonly compiled: object;
-  /** The size of the memory that `compiled` imports, if it does. */
+  /** Initial size, in pages, of the memory that the compiled module imports. Null if it defines its own memory. */
   readonly memoryPages: number | null;
   readonly glue: Glue;
-  /** It makes Linux's system calls. Otherwise it is a plain build for GOOS=js. */
+  /** True if the program makes Linux system calls. False for a plain build for GOOS=js. */
   readonly isLinux: boolean;
-  /** It uses the package seedbed/workload. */
+  /** True if the program links a Serve function of seedbed/workload, and so can be a workload's participant. */
   readonly canServe: boolean;
 };
 
 const WASM_MAGIC = "\0asm";
-/** The module that Go's runtime imports from; before Go 1.21 it was "go". */
+/** The names of the WebAssembly module from which Go's runtime imports: "gojs", or "go" before Go 1.21. */
 const RUNTIME_IMPORTS = ["gojs", "go"];
-/** What precedes the build information that `go version -m` prints. */
+/** The marker in a Go binary that precedes its import path, at the start of the build information (`go version -m`). */
 const BUILD_INFO = Buffer.concat([Buffer.from("3077af0c9274080241e1c107e6d618e6", "hex"), Buffer.from("path\t")]);
 const REBUILD = "Give the folder of its Go package, or build it with GOOS=js GOARCH=wasm go build.";
 
 const modules = forgettable(new Map<string, GoModule>());
 
-/** `file` is the absolute path of a package's folder, a .go file or a module. Throws UsageError with the next step. */
+/**
+ * Loads a Go program, cached per process. `file` is the absolute path of a package directory, a .go file or a
+ * WebAssembly module. Throws UsageError with advice on failure.
+ */
 export function loadGo(file: string, tags: readonly string[] = [], options: Omit<BuildOptions, "tags"> = {}): GoModule {
   const key = JSON.stringify([file, tags, options]);
   const module = modules.get(key) ?? runAs(null, () => load(file, { ...options, tags }));
@@ -56,7 +62,7 @@ function load(file: string, options: BuildOptions): GoModule {
   const isSource = status.isDirectory() || file.endsWith(".go");
   if (!isSource && (tags.length > 0 || preempt))
     throw new UsageError(`${file} is already built, so ${preempt ? "preempt" : "tags"} would have no effect.`);
-  // A file that cannot run needs no toolchain to be refused.
+  // Validate a prebuilt module first, so that an unusable file is reported even if no Go toolchain is installed.
   const given = isSource ? null : compile(file, status.isFile() ? fs.readFileSync(file) : Buffer.alloc(0));
   const toolchain = toolchainFor(status.isDirectory() ? file : path.dirname(file));
   const { bytes, compiled, memoryPages } = given ?? compile(file, build(toolchain, file, options));
@@ -101,22 +107,27 @@ function compile(file: string, bytes: Buffer): { readonly bytes: Buffer } & Pick
   return { bytes, compiled, memoryPages: importing?.pages ?? null };
 }
 
-/** The glue file may change with each minor version. */
+/**
+ * Throws UsageError unless the toolchain has the minor version that built the module, as wasm_exec.js differs between
+ * them.
+ */
 function requireVersion(file: string, compiled: object, { version }: Toolchain): void {
-  const builder = builderOf(compiled)!; // compile has refused a module without one
+  const builder = builderOf(compiled)!; // `compile` has rejected any module that names no Go version
   if (builder === /go1\.\d+/.exec(version)?.[0]) return;
   throw new UsageError(
     `${file} was built by ${builder}, and needs the wasm_exec.js of that version, but the toolchain is ${version}.\nGive the folder of its Go package, or set ${GO_VARIABLE} to the bin directory of ${builder}.`,
   );
 }
 
-/** Such as "go1.26". */
+/** Returns the Go version that built a module, such as "go1.26", or undefined if Go did not build it. */
 function builderOf(compiled: object): string | undefined {
   const [section] = engine.Module.customSections(compiled, "producers");
   return section && /go1\.\d+/.exec(Buffer.from(section).toString("latin1"))?.[0];
 }
 
-/** Null for a program that was built from a list of files. */
+/**
+ * Returns the import path of a module's main package. Null if it is not recorded, as for a build from a list of files.
+ */
 function importPathOf(bytes: Buffer): string | null {
   const at = bytes.indexOf(BUILD_INFO);
   const found = at < 0 ? null : bytes.toString("utf8", at + BUILD_INFO.length, bytes.indexOf("\n", at));

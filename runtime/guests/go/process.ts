@@ -21,38 +21,58 @@ guestUse.isLoaded = true;
 export type GoProcessOptions = {
   readonly argv?: readonly string[];
   readonly env?: { readonly [name: string]: string };
-  /** By default, standard input is at its end. */
+  /** If true, standard input stays open for writes. By default the program reads end of file. */
   readonly isStdinOpen?: boolean;
   readonly isScript?: boolean;
-  /** The longest stall of a goroutine (interleaving.ts). */
+  /** Maximum duration of a stall injected into a goroutine (see interleaving.ts). */
   readonly stallUsMax?: number;
-  /** They get chunks, not lines, and are never called from inside Go. By default the output goes to the host's prints. */
+  /**
+   * Output handlers. They receive chunks, not lines, and only while Go is not running. By default the host prints the
+   * output.
+   */
   readonly onStdout?: Sink;
   readonly onStderr?: Sink;
-  /** Gets each write to /dev/seedbed, in the same way. Without it, there is no such device. */
+  /** Receives each write to /dev/seedbed, only while Go is not running. If it is absent, that device does not exist. */
   readonly onDevice?: Sink;
   readonly offers?: Offers | undefined;
-  /** Called before the host exits, if `main` has returned or called `os.Exit` unasked, with its last write to stderr. */
+  /**
+   * Called before the host exits, if the program ended without a crash or a stop request. `lastWords` is its last
+   * stderr write.
+   */
   readonly onExit?: (code: number, lastWords: string) => void;
 };
 
-/** Standard input, and /dev/seedbed. A call runs Go at once, so it must come from an event of its host. */
+/**
+ * Writes to a Go program's stdin and to its /dev/seedbed. A call may run Go immediately, so make it in an event of the
+ * host.
+ */
 export type GoProcess = { write(data: string | Uint8Array): void; end(): void; toDevice(text: string): void };
 
-/** The property of a run with a loop that cannot be paused: that of a plain build, or one without any counted step. */
+/**
+ * The property reported for an endless loop that cannot be paused: in a plain GOOS=js build, or if the loop counts no
+ * steps.
+ */
 const ENDLESS_LOOP = "endless-loop";
-/** Go reads the clock whenever it switches goroutines, so this limit also ends loops of channel operations. */
+/**
+ * Maximum clock reads before Go must block. Go reads the clock at each goroutine switch, so this also ends channel
+ * loops.
+ */
 const READINGS_MAX = 2_000_000;
-/** A plain build counts no steps, and reads the clock about this often for one. */
+/**
+ * Approximate clock reads per loop step. It converts the step limit for a plain GOOS=js build, which counts no steps.
+ */
 const READINGS_PER_STEP = 2;
-/** For what the runtime prints in one slice, such as the stacks of thousands of goroutines. */
+/** Maximum writes kept from Go's runtime each time Go runs. A crash may print the stacks of thousands of goroutines. */
 const RUNTIME_WRITES_MAX = 50_000;
 const CRASH_CODE = 2;
 const EMPTY_DISK = "The disk is simulated and starts empty: create folders with os.MkdirAll, and embed files.";
 const EXITED = new Error("The Go program has exited.");
 const SPINNING = new Error("The Go program does not wait.");
 
-/** Runs the program until all goroutines wait. A panic, a fatal error or a deadlock is an uncaught error of the host. */
+/**
+ * Starts a Go program, and runs it until all goroutines block. A panic, fatal error or deadlock is the host's uncaught
+ * error.
+ */
 export function startGo(host: Host, module: GoModule, options: GoProcessOptions = {}): GoProcess {
   const printOut = printer("stdout");
   const printError = printer("stderr");
@@ -67,7 +87,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   let exitCode: number | null = null;
   let isStopping = false;
   let missing: { readonly path: string; readonly atUs: number } | null = null;
-  // These three belong to the present slice.
+  // The next three variables are reset for each slice: one run of Go until all of its goroutines block.
   let output: (readonly [Sink, Uint8Array])[] = [];
   let crash: string | null = null;
   let readings = 0;
@@ -90,7 +110,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
       enter();
     } catch (error) {
       if (error === SPINNING) host.observe(UNDECIDED, () => unpausable(host, module, readingsMax));
-      // The glue may resume a program that has exited.
+      // Ignore errors after an exit, because wasm_exec.js may still try to resume the program.
       else if (exitCode === null) uncaught(error);
       if (exitCode === null) return false;
     }
@@ -99,7 +119,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     for (const [sink, bytes] of written) sink(bytes);
     if (exitCode === null) return true;
     for (const flush of [printOut, printError]) flush(new Uint8Array());
-    // After a restart, a missing file may be the bug itself.
+    // Hint at the empty disk only on the first boot. After a restart, a missing file may be the bug itself.
     if (exitCode !== 0 && host.boot.incarnation === 1 && missing?.atUs === host.clock.monotonicUs())
       deny?.("refused", `${missing.path} was not found. ${EMPTY_DISK}`);
     if (exitCode === CRASH_CODE && crash !== null) uncaught(crashError(Buffer.from(crash, "latin1").toString()));
@@ -133,7 +153,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     onReading,
     systemCall: (stackPointer) => {
       onReading();
-      kernel!.call(stackPointer); // only a module for Linux has this import
+      kernel!.call(stackPointer); // only a Linux build has this import, and such a build has a kernel
     },
     monotonicUs: host.clock.monotonicUs,
     wallUs: host.clock.wallUs,

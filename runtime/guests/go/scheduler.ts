@@ -4,14 +4,17 @@
  */
 import type { Host } from "../../../sim/host.ts";
 
-/** After this many completions in one event, virtual time passes: a loop that only prints must not stop the clock. */
+/**
+ * Maximum completions delivered to Go in one event. Then time advances, so that a loop that only prints cannot stop the
+ * clock.
+ */
 export const COMPLETIONS_MAX = 1000;
 export const COMPLETIONS_US = 10_000;
 
 export type SchedulerHooks = {
-  /** Runs one slice of Go. Returns false if the program has ended. */
+  /** Calls `enter`, which runs Go until all goroutines block. Returns false if the program has ended. */
   slice(enter: () => void): boolean;
-  /** Go waits, and nothing can wake it. */
+  /** Called when all goroutines are blocked and nothing is pending that could wake one. */
   onStuck(): void;
 };
 
@@ -19,7 +22,7 @@ export class Scheduler {
   readonly #host: Host;
   readonly #hooks: SchedulerHooks;
   readonly #ready: (() => void)[] = [];
-  /** Timers, disk calls, and reads or writes that are blocked. */
+  /** The number of pending timers, disk calls and blocked reads or writes that can still wake Go. */
   #waiting = 0;
   #isRunning = false;
   #isResting = false;
@@ -30,14 +33,17 @@ export class Scheduler {
     this.#hooks = hooks;
   }
 
-  /** Calls `enter` as soon as Go is not running. */
+  /** Queues `enter`, a function that resumes Go, to be called when Go is not running. */
   post(enter: () => void): void {
     if (this.#hasEnded) return;
     this.#ready.push(enter);
     if (!this.#isRunning && !this.#isResting) this.#drain();
   }
 
-  /** Notes that Go waits for something. Call the result once: with the completion, or without one to give up. */
+  /**
+   * Registers a pending operation. Call the returned function once: with a function that resumes Go, or with none to
+   * cancel.
+   */
   expect(): (enter?: () => void) => void {
     this.#waiting++;
     return (enter) => {
@@ -46,12 +52,12 @@ export class Scheduler {
     };
   }
 
-  /** Returns a function that cancels the timer. */
+  /** Queues `enter` to resume Go after `delayUs`. Returns a function that cancels the timer. */
   after(delayUs: number, enter: () => void): () => void {
     let complete: ReturnType<Scheduler["expect"]> | null = this.expect();
     let isCancelled = false;
     const timer = this.#host.timers.after(delayUs, () => {
-      const due = complete!; // a cancelled timer does not fire
+      const due = complete!; // not null, because a cancelled timer does not fire
       complete = null;
       due(() => isCancelled || enter());
     });

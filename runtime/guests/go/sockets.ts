@@ -1,7 +1,7 @@
 /**
- * Non-blocking sockets over the host's connections, for the system calls and for the package seedbed/simnet. A call returns
- * its result or the name of an errno. After "EAGAIN", the socket calls its `wake` once, when another try may succeed.
- * Users may vendor the Go half, so this interface only grows.
+ * Non-blocking sockets over the host's connections, used by the Linux system calls and by the Go package
+ * seedbed/simnet. A call returns its result or the name of an errno. After "EAGAIN", the socket calls its `wake` once,
+ * when a retry may succeed. Users may vendor seedbed/simnet, so this interface must stay backward compatible.
  */
 import type { Address, Connection, ConnectionHandlers, Host, KeepAliveOptions } from "../../../sim/host.ts";
 import type { Listener, Net, NetError } from "../../../sim/host.ts";
@@ -12,18 +12,20 @@ import { AnyPort } from "../bindings/any-port.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { takeInto } from "./streams.ts";
 
-/** As on Linux (tcp_syn_retries). */
+/** Connect timeout: the time after which Linux stops resending a SYN by default (tcp_syn_retries). */
 const CONNECT_US = 127_000_000;
-/** net.core.somaxconn. */
+/** Maximum length of a listener's accept queue: Linux's default for net.core.somaxconn. */
 export const BACKLOG_MAX = 4096;
-/** What Go sets on every connection. */
+/** The keep-alive settings that Go's package net applies to every connection by default. */
 const KEEP_ALIVE = { idleUs: 15_000_000, intervalUs: 15_000_000, probesMax: 9 };
-/** From here on the connection's own receive buffer fills, and then the peer blocks. */
+/**
+ * With this many unread bytes the socket stops reading, so the connection's receive buffer fills and the peer blocks.
+ */
 const UNREAD_BYTES_MAX = 4096;
 const IP_ADDRESS = /^[\d.]+$|:/;
 
 export function makeSockets(host: Host, scheduler: Scheduler): object {
-  const { hasHost, deny } = current()!; // a program starts in an event of its host
+  const { hasHost, deny } = current()!; // a program always starts in an event of its host, so current() is set
   const isOwn = (name: string): boolean => ["", "localhost", host.name].includes(name) || isOwnAddress(name, host.name);
   const anyPort = new AnyPort(host);
   return {
@@ -43,11 +45,15 @@ export function makeSockets(host: Host, scheduler: Scheduler): object {
   };
 }
 
-/** Counts a socket that waits, and calls its `wake`. */
+/**
+ * The part of the scheduler that a Socket needs, to register that it is blocked and to have its `wake` called later.
+ */
 export type Waits = Pick<Scheduler, "expect">;
 
 export class Socket {
-  /** Go sets it. */
+  /**
+   * Called when a blocked call should be retried. The socket's user assigns it: seedbed/simnet or the Linux TCP socket.
+   */
   wake: () => void = () => {};
   local: Endpoint = { ip: "", port: 0 };
   remote: Endpoint = { ip: "", port: 0 };
@@ -75,23 +81,30 @@ export class Socket {
     return this.#connection;
   }
 
-  /** Why the connection has ended or failed. */
+  /** The errno name with which the connection ended or failed, or null if it has not. */
   get error(): string | null {
     return this.#error;
   }
 
-  /** Whether `read` or `accept` would not return "EAGAIN". After false, the socket calls `wake` as it does then. */
+  /**
+   * True if `read` or `accept` would not return "EAGAIN". After a result of false, `wake` is called on the next change.
+   */
   canRead(): boolean {
     const isReady = this.#unreadBytes > 0 || this.#accepted.length > 0 || this.#hasPeerEnded || this.#error !== null;
     return isReady || !this.#again();
   }
 
-  /** The same for `write` and `connected`. */
+  /**
+   * True if `write` or `connected` would not return "EAGAIN". After a result of false, `wake` is called on the next
+   * change.
+   */
   canWrite(): boolean {
     return this.#hasEnded || this.#error !== null || (this.#connection !== null && !this.#isFull) || !this.#again();
   }
 
-  /** Beyond `backlog`, a SYN is ignored. Without it, a connection beyond BACKLOG_MAX is reset. */
+  /**
+   * Starts listening. With `backlog`, a full queue ignores SYNs. Without it, connections beyond BACKLOG_MAX are reset.
+   */
   listen(host: Host, ip: string, port: number, { listen = host.net.listen, backlog }: Listening = {}): Socket | string {
     const accept = (connection: Connection): ConnectionHandlers => {
       const socket = new Socket(this.#scheduler, this.#keepAlive);
@@ -100,12 +113,13 @@ export class Socket {
       if (isForeign || (backlog === undefined && this.#accepted.length >= BACKLOG_MAX)) connection.reset();
       else {
         this.#accepted.push(socket);
-        // Not now: the connection has no handlers yet.
+        // Wake the listener in a later event, because the connection's handlers are not installed until this function
+        // returns.
         host.timers.after(0, () => this.#notify());
       }
       return handlers;
     };
-    // The queue of Linux holds one connection more than the backlog.
+    // Linux's accept queue holds one connection more than the backlog.
     const options: SocketListenOptions =
       backlog === undefined
         ? { backlogMax: BACKLOG_MAX }
@@ -138,7 +152,9 @@ export class Socket {
     return this.#connection !== null || (this.#error ?? this.#again());
   }
 
-  /** As on Linux, data that has arrived is read before an error. */
+  /**
+   * Returns up to `length` bytes, or "EOF" or an errno name. As on Linux, buffered data is returned before an error.
+   */
   read(length: number, isPeeking = false): Uint8Array | string {
     if (this.#unreadBytes === 0) return this.#hasPeerEnded ? "EOF" : (this.#error ?? this.#again());
     const bytes = new Uint8Array(Math.min(length, this.#unreadBytes));
@@ -148,7 +164,7 @@ export class Socket {
     return bytes;
   }
 
-  /** Takes all of the bytes, or none. */
+  /** Writes all of the bytes and returns true, or writes none and returns the name of an errno. */
   write(bytes: Uint8Array): true | string {
     if (this.#hasEnded || (this.#error !== null && this.#hasPeerEnded)) return "EPIPE";
     if (this.#error !== null) return this.#error;
@@ -161,7 +177,7 @@ export class Socket {
     if (this.#error !== null) return "ENOTCONN";
     this.#hasEnded = true;
     this.#connection!.end();
-    // A write that is blocked now fails.
+    // Wake any blocked write, so that it fails with EPIPE.
     this.#notify();
     return true;
   }

@@ -1,23 +1,29 @@
 /**
- * Goroutines that never wait. On Linux they take a processor, and the rest of the program goes on. Here they would stop
- * virtual time, so once a program has made the limit of steps without waiting, the goroutine that runs is paused again
- * and again. Go counts the steps itself, and calls `tick` after every few hundred (go/_overlay/runtime.go).
+ * Detects and throttles goroutines that never block. On Linux such a goroutine occupies one CPU while the rest of the
+ * program continues, but here it would stop virtual time. So once a program exceeds the step limit without blocking,
+ * the running goroutine is paused repeatedly. Go counts the steps, and calls `tick` every few hundred
+ * (go/_overlay/runtime.go).
  */
 import type { Host } from "../../../sim/host.ts";
 import type { LoopWatch } from "../../../sim/loops.ts";
 import { goroutineCalls } from "./crash.ts";
 
-/** The mean number of steps between two ticks. It varies, or the ticks would always hit the same step of a loop. */
+/**
+ * Mean number of steps between Go's calls of `tick`. The interval varies, or ticks would always hit the same step of a
+ * loop.
+ */
 const TICK_STEPS = 256;
 const TICK_SPREAD = 61;
-/** A loop makes about this many steps between two pauses. */
+/** Approximate number of steps that a spinning goroutine may run between two pauses. */
 const TURN_STEPS = 2 * TICK_STEPS;
-/** A loop that has waited briefly for something else is recognized after this many steps. */
+/**
+ * A goroutine known to spin that has blocked briefly is paused again after this many steps, instead of the full limit.
+ */
 const RESUMED_STEPS = 20_000;
 const RESUMED_WITHIN_US = 200_000;
-/** Besides the system call. */
+/** Steps counted for printing output, in addition to those of the system call. */
 const PRINT_STEPS = 20;
-/** What `tick` returns besides a number of steps. The goroutine then calls `pause`, with its stack or without. */
+/** Special results of `tick`, which make the goroutine call `pause`, without or with its stack trace. */
 const PAUSE = 0;
 const PAUSE_WITH_STACK = -1;
 
@@ -26,10 +32,13 @@ type Spinner = { readonly goesOn: () => number; seenUs: number; steps: number };
 export class Spinning {
   readonly #host: Host;
   readonly #watch: LoopWatch;
-  /** By the function that the goroutine began with, since a loop may start a new goroutine for each turn. */
+  /**
+   * The spinning goroutines, keyed by the address of their entry function, since a loop may start a new goroutine each
+   * time.
+   */
   readonly #spinners: Map<number, Spinner> = new Map();
   #atUs = -1;
-  /** Of the goroutines that are no spinners, since the program last waited. */
+  /** Steps taken since the program last blocked, excluding those of goroutines already known to spin. */
   #steps = 0;
   #sinceUs = 0;
   #ticks = 0;
@@ -39,7 +48,10 @@ export class Spinning {
     this.#watch = watch;
   }
 
-  /** The goroutine that began with the function at `entry` is running. Returns the steps until the next tick, or a pause. */
+  /**
+   * Counts steps for the running goroutine, whose entry function is at `entry`. Returns the steps until the next tick,
+   * or PAUSE or PAUSE_WITH_STACK.
+   */
   tick(entry: number): number {
     const nowUs = this.#now();
     const spinner = this.#spinners.get(entry);
@@ -53,16 +65,19 @@ export class Spinning {
     return TICK_STEPS - (TICK_SPREAD >> 1) + ((this.#ticks++ * 7) % TICK_SPREAD);
   }
 
-  /** `stack` is empty for a known spinner. */
+  /**
+   * Pauses a spinning goroutine, and calls `resume` later. `stack` is empty if the goroutine has been reported before.
+   */
   pause(entry: number, stack: string, resume: () => void): void {
     if (stack !== "") {
       const ageUs = this.#now() - this.#sinceUs;
       const goesOn = this.#watch.report({ ...goroutineCalls(stack), isBlocking: false, ageUs });
       this.#spinners.set(entry, { goesOn, seenUs: this.#now(), steps: RESUMED_STEPS });
-      // Other goroutines may be part of the loop, but those that only have some work left must be able to finish it.
+      // Allow some more steps. Other goroutines may be part of the loop, but any with a little work left must be able
+      // to finish.
       this.#steps = this.#watch.stepsMax - RESUMED_STEPS;
     }
-    const spinner = this.#spinners.get(entry)!; // `tick` has asked for the stack of a new one
+    const spinner = this.#spinners.get(entry)!; // `tick` requests a stack for each new spinner
     this.#host.timers.after(spinner.goesOn(), () => {
       spinner.seenUs = this.#now();
       spinner.steps = RESUMED_STEPS - TURN_STEPS;
@@ -75,7 +90,9 @@ export class Spinning {
     this.#steps += PRINT_STEPS;
   }
 
-  /** For a wait that the program did not ask for, such as a stall. Call the result at its end: the count goes on. */
+  /**
+   * Saves the step count during a wait that Seedbed imposes, such as a stall. Call the returned function to restore it.
+   */
   suspend(): () => void {
     this.#now();
     const steps = this.#steps;
@@ -88,7 +105,9 @@ export class Spinning {
     };
   }
 
-  /** If time has passed, every goroutine has waited. */
+  /**
+   * Returns the current time. If time has advanced, every goroutine must have blocked, so the step counts are reset.
+   */
   #now(): number {
     const nowUs = this.#host.clock.monotonicUs();
     if (nowUs === this.#atUs) return nowUs;

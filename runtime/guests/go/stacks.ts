@@ -1,4 +1,7 @@
-/** For a run that is explained: the stack of each goroutine that sends or changes a file, and of all that wait at the end. */
+/**
+ * Collects Go stacks for `explain`: of each goroutine that sends data or changes a file, and of all that are blocked at
+ * the end.
+ */
 import { eventHooks } from "../../engine/event-hooks.ts";
 import { type LibraryCall, OWN, type Waiting, waitingGoroutines } from "../../guest-bridge/library-calls.ts";
 import { GOROUTINE, userFrames } from "./crash.ts";
@@ -7,12 +10,12 @@ const CALLS_MAX = 3;
 const DUMPED = new Error("The Go program has shown its goroutines.");
 
 export class Stacks {
-  /** Null unless this run follows libraries. */
+  /** Receives each host's blocked goroutines at the end of the run. Null unless this run records library calls. */
   readonly #waiting = waitingGoroutines();
   #latest = "";
   #isDumping = false;
 
-  /** Create it in the first event of a boot. `dump` makes Go call `hear` with the stacks of all goroutines. */
+  /** Must be called in the first event of a boot. `dump` makes Go pass the stacks of all goroutines to `receive`. */
   constructor(host: string, dump: () => void) {
     const waiting = this.#waiting;
     if (waiting === null) return;
@@ -23,20 +26,26 @@ export class Stacks {
       try {
         dump();
       } catch (error) {
-        // A program that has exited cannot be resumed.
+        // Any other error means that the program has already exited, so there are no stacks to record.
         if (error === DUMPED) waiting.set(host, waitingIn(this.#latest));
       }
     };
   }
 
-  /** The system call. Returns whether the host wants stacks. */
+  /**
+   * Handles the system call with which Go passes a stack trace. Returns 1 if this run wants stack traces, and 0
+   * otherwise.
+   */
   hear(text: string): number {
     this.#latest = text;
     if (this.#isDumping) throw DUMPED;
     return Number(this.#waiting !== null);
   }
 
-  /** After any other system call. */
+  /**
+   * Discards the last stack trace. Called after every other system call, since a trace describes only the call that
+   * follows it.
+   */
   forget(): void {
     if (!this.#isDumping) this.#latest = "";
   }
@@ -44,7 +53,7 @@ export class Stacks {
 
 function callsIn(stack: string): LibraryCall[] {
   return userFrames(stack).map(({ name, place }) => {
-    // The path of a dependency has its version.
+    // A dependency's file path contains "@v" and its version. Paths without that belong to the program's own code.
     const [, library = OWN, file = place] = /^(.*)@v[^/]*(\/.*)$/.exec(place) ?? [];
     const short = library === OWN ? place : `${/[^/]+(?=(?:\/v\d+)?$)/.exec(library)![0]}${file}`;
     return { library, name, key: place, text: () => `${name.replace(/^[^(]*\/(?:v\d+\.)?/, "")} (${short})` };
@@ -56,7 +65,7 @@ function waitingIn(dump: string): Waiting[] {
   const groups = new Map<string, Waiting>();
   for (const [i, stack] of dump.split(GOROUTINE).slice(1).entries()) {
     const calls = callsIn(stack).map((call) => call.text());
-    // The main goroutine of a participant only waits for calls.
+    // Skip goroutines without user code, and a participant's main goroutine, which only waits for the workload's calls.
     if (calls.length === 0 || stack.includes("workload.(*server).serve(")) continue;
     const key = `${states[i]} ${calls}`;
     const state = states[i]!;

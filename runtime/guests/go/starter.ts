@@ -1,20 +1,29 @@
-/** What a workload needs of a participant in Go. It is apart from go.ts, so that other workloads do not load that. */
+/**
+ * The interface through which a workload starts a Go participant. It is separate so that other workloads need not load
+ * go.ts.
+ */
 import type { Host } from "../../../sim/host.ts";
 import type { GoProgram } from "./go.ts";
 import type { Offers } from "./host-device.ts";
 import type { Sink } from "./streams.ts";
 
-/** Registered, because a scenario may have its programs from another copy of this module. */
+/**
+ * The key of a program's GoStarter. It is a global symbol, because the program may come from another copy of this
+ * module.
+ */
 const STARTER = Symbol.for("seedbed.goStarter");
 
-/** The result of `go`. The second signature makes it fit the `participant` of every workload, which never calls it. */
+/** The result of `go`. The second call signature exists only so that it type-checks as any workload's `participant`. */
 export type GoParticipant = GoProgram & ((host: Host, neighbors: Parameters<GoProgram>[1]) => never);
 
 export type GoStarter = {
   readonly command: string;
-  /** It uses the package seedbed/workload. */
+  /** True if the program links a Serve function of seedbed/workload, and so can be a workload's participant. */
   readonly canServe: boolean;
-  /** Starts it with the device /dev/seedbed, and returns the function that writes to that. */
+  /**
+   * Starts the program. `onDevice` receives its writes to /dev/seedbed, and the returned function sends it text on that
+   * device.
+   */
   start(host: Host, neighbors: Parameters<GoProgram>[1], onDevice?: Sink, offers?: Offers): (text: string) => void;
 };
 

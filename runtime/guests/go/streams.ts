@@ -1,4 +1,4 @@
-/** The standard streams of a Go program. They are pipes without a limit, and take no virtual time. */
+/** The standard streams of a Go program. They are pipes with unlimited capacity, and take no virtual time. */
 import { current } from "../../guards/kit.ts";
 import { PRINTED_MAX } from "../boot.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -11,7 +11,7 @@ export class Stdin {
   readonly #scheduler: Scheduler;
   readonly #chunks: Uint8Array[] = [];
   #isOpen: boolean;
-  /** Go has at most one read under way for each file. */
+  /** Retries the blocked read, if there is one. Go has at most one pending read per file. */
   #retry: (() => void) | null = null;
 
   constructor(scheduler: Scheduler, isOpen: boolean) {
@@ -43,7 +43,7 @@ export class Stdin {
   }
 }
 
-/** Moves bytes from the front of a queue. Returns their number. */
+/** Moves bytes from the front of the queue `chunks` into the buffer, and returns how many it moved. */
 export function takeInto(into: Uint8Array, chunks: Uint8Array[]): number {
   let count = 0;
   while (count < into.length && chunks.length > 0) {
@@ -58,11 +58,11 @@ export function takeInto(into: Uint8Array, chunks: Uint8Array[]): number {
 }
 
 /**
- * Passes whole lines to the prints of the host whose event runs now, up to the limit that guests have. An empty chunk
- * passes on an unfinished line.
+ * Returns a sink that prints whole lines as the current host's output, up to PRINTED_MAX bytes. An empty chunk flushes
+ * an unfinished line.
  */
 export function printer(stream: "stdout" | "stderr"): Sink {
-  const { print } = current()!; // a program starts in an event of its host
+  const { print } = current()!; // a program always starts in an event of its host, so current() is set
   let held: Uint8Array[] = [];
   let printed = 0;
   return (bytes) => {

@@ -1,4 +1,4 @@
-/** The user's Go toolchain: where it is, its settings, and its glue file for WebAssembly. */
+/** The user's Go toolchain: its `go` command, its settings, and its wasm_exec.js. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../command/errors.ts";
@@ -9,10 +9,10 @@ import { demandUnix } from "../../files/platform.ts";
 
 export type Toolchain = {
   readonly command: string;
-  /** Such as "go1.26.3". */
+  /** The Go version, such as "go1.26.3". */
   readonly version: string;
   readonly minor: number;
-  /** The text of its wasm_exec.js, which belongs to that version's runtime. */
+  /** The source of the toolchain's wasm_exec.js, which must match the version of Go's runtime. */
   readonly glue: string;
   /** The user's GOFLAGS. */
   readonly flags: string;
@@ -31,17 +31,23 @@ const GO: Search = {
   },
   usual: [["/usr/local", "go"], ["/usr/lib", "go-"], ...homebrew("go")],
 };
-/** It moved in Go 1.24. */
+/** Possible locations of wasm_exec.js under GOROOT. It moved to lib/ in Go 1.24. */
 const GLUE_FILES = ["lib/wasm/wasm_exec.js", "misc/wasm/wasm_exec.js"];
-/** The settings that change what a build produces, besides those that are read here. */
+/** Further `go env` settings that affect a build's output, and so belong in the cache key. */
 const SETTINGS = ["GOEXPERIMENT", "GOWASM", "GOFIPS140"];
 
-/** Null if there is none. Throws UsageError if the variable names a directory without one. */
+/**
+ * Finds the installed Go, or returns null. Throws UsageError if SEEDBED_GO_BIN names a directory without a suitable
+ * `go`.
+ */
 export function installedGo(): Installed | null {
   return findInstalled(GO);
 }
 
-/** The toolchain that `go` uses in a folder, whose go.mod may select another version. Throws UsageError. */
+/**
+ * Returns the toolchain that `go` uses in a directory, whose go.mod may select another version. Throws UsageError if
+ * none works.
+ */
 export function toolchainFor(folder: string): Toolchain {
   demandUnix("A Go program");
   const installed = installedGo();

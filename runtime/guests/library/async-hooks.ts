@@ -1,6 +1,7 @@
 /**
- * node:async_hooks for one boot. Node keeps enabled hooks and storages in lists of the process: they would outlive a
- * kill, hold all memory of the boot, and hear of what other hosts do.
+ * node:async_hooks for one boot. Node keeps enabled hooks and storages in process-wide lists, where they would survive
+ * a kill, retain the boot's memory, and observe other hosts. So they are confined to their boot, and disabled when it
+ * ends.
  */
 import real from "node:async_hooks";
 import { eventHooks } from "../../engine/event-hooks.ts";
@@ -9,7 +10,7 @@ import type { Internal } from "../internals.ts";
 
 const CALLBACKS = ["init", "before", "after", "destroy", "promiseResolve"];
 
-/** Called in the first event of the boot. */
+/** Returns the boot's node:async_hooks. Must be called in the first event of the boot. */
 export function makeAsyncHooks(): Internal {
   const owner = current();
   const { afterBoot } = eventHooks();

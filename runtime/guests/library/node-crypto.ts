@@ -1,4 +1,7 @@
-/** The members of a guest's `node:crypto` that would draw from OpenSSL's generator. Those left out stay refused. */
+/**
+ * Seeded replacements for the members of `node:crypto` that use OpenSSL's random generator. Other such members stay
+ * refused.
+ */
 import crypto, { type KeyObject } from "node:crypto";
 import { isKeyObject } from "node:util/types";
 import { behavioursOn } from "../../../sim/behaviours.ts";
@@ -10,7 +13,10 @@ import type { Internal } from "../internals.ts";
 import { curveOf, drawKeys, drawScalar } from "./key-pairs.ts";
 import { signerOf } from "./signatures.ts";
 
-/** It takes any arguments, so that Node reports the wrong ones. Its functions are guarded. */
+/**
+ * node:crypto without types, so that any arguments can be passed on for Node to validate. The determinism guards still
+ * apply.
+ */
 const node: Internal = crypto;
 const { Sign: NodeSign, ECDH: NodeEcdh } = node;
 
@@ -64,12 +70,12 @@ export function seededCryptoMembers(hasConstructors: boolean): Internal {
       Object.values(generateKeyPairSync(type, options)),
     ),
   };
-  // `util.promisify` reads the names of the results from the real function.
+  // Copy the real functions' properties, because `util.promisify` reads the names of the results from them.
   for (const [name, each] of Object.entries(functions)) copyProperties(each, node[name]);
   return hasConstructors ? { ...functions, Sign: callable(Sign), ECDH: callable(ECDH) } : functions;
 }
 
-/** Node's constructors also work without `new`. */
+/** Wraps a class so that it can also be called without `new`, like Node's crypto constructors. */
 function callable(type: new (name: string) => object): object {
   return new Proxy(type, { apply: (_type, _self, args) => Reflect.construct(type, args) });
 }
@@ -99,7 +105,7 @@ function generateKeyPairSync(type: string, options?: Internal): Internal {
 }
 
 function sign(...[hash, data, key]: unknown[]): unknown {
-  // OpenSSL's default for both kinds of key.
+  // SHA-256 is OpenSSL's default hash for both EC and RSA keys.
   const name = (hash ?? "sha256") as string;
   return signAfter(
     () => node["sign"](hash, data, key),
@@ -109,7 +115,10 @@ function sign(...[hash, data, key]: unknown[]): unknown {
   );
 }
 
-/** Node signs first in any case, so that it reports wrong arguments in its own way. */
+/**
+ * Signs with seeded randomness if the algorithm needs any. Node's signer always runs first, to report invalid
+ * arguments.
+ */
 function signAfter(signInNode: () => unknown, hash: string, data: () => Uint8Array, given: unknown): unknown {
   const key = privateKeyOf(given);
   const signer = key && signerOf(key, isKeyObject(given) ? {} : Object(given));
@@ -118,7 +127,7 @@ function signAfter(signInNode: () => unknown, hash: string, data: () => Uint8Arr
   return signer(hash, data());
 }
 
-/** A copy, since the program may reuse its buffer. */
+/** Returns the data as a new Buffer. It is a copy, because the program may reuse its own buffer. */
 export function bytesOf(data: string | ArrayBuffer | ArrayBufferView, encoding?: string): Buffer {
   if (typeof data === "string")
     return Buffer.from(data, Buffer.isEncoding(encoding ?? "") ? (encoding as "hex") : "utf8");

@@ -1,6 +1,6 @@
 /**
- * Modules whose work has no simulated form. Packages load them at their top and may never call them, so the module is
- * there and what would do the work throws.
+ * Lists the built-in modules and members that cannot be simulated. Packages often import them without calling them, so
+ * they can be loaded, and throw only when called.
  */
 import { refusing } from "../errors.ts";
 import type { Internal } from "../internals.ts";
@@ -9,7 +9,10 @@ const ONE_PROCESS = "a simulated host has one process: give the other program a 
 const TOOLING = "it works on the process that simulates all hosts: turn this feature of the program off.";
 const NATIVE = "its native code reaches the real machine: use a package in JavaScript or WebAssembly on node:fs.";
 
-/** The members "*" are all that it has. */
+/**
+ * Unsupported members of built-in modules, with advice for the user. Names are separated by spaces, and "*" means all
+ * members.
+ */
 const REFUSED: readonly (readonly [ids: string, members: string, instead: string])[] = [
   ["worker_threads", "Worker", "a simulated host has one thread: turn the workers of the package off."],
   ["child_process", "spawn spawnSync exec execSync execFile execFileSync fork", ONE_PROCESS],
@@ -31,41 +34,48 @@ const REFUSED: readonly (readonly [ids: string, members: string, instead: string
   ],
 ];
 
-/** Merely loading one of these changes the process or prints a warning, so guests never get the real one. */
+/**
+ * Modules that guests get only as stubs, because merely loading the real one changes the process or prints a warning.
+ */
 const UNLOADED: readonly (readonly [ids: string, instead: string])[] = [
   ["domain", "it changes the EventEmitter that all hosts share: use AsyncLocalStorage."],
   ["repl test test/reporters sea", TOOLING],
   ["wasi ffi", NATIVE],
 ];
 
-/** The members of a module that throw. */
+/** Returns throwing replacements for the unsupported members of a built-in module. */
 export function refusedMembers(id: string, real: Internal): Internal {
   const refused: Internal = {};
   for (const [, members, instead] of REFUSED.filter(([ids]) => ids.split(" ").includes(id)))
     for (const name of members === "*" ? Object.keys(real) : members.split(" ")) {
-      // Not read: a getter may load what is refused.
+      // Use the descriptor instead of reading the property, because a getter might load the unsupported feature.
       const found = Object.getOwnPropertyDescriptor(real, name);
       if (found !== undefined) refused[name] = refusing(`node:${id} ${name}`, instead, found.value);
     }
-  // Packages ask whether a debugger is attached.
+  // Let `inspector.url` work, because packages call it to check whether a debugger is attached.
   if (id.startsWith("inspector")) refused["url"] = () => undefined;
   return refused;
 }
 
-/** A module of which any member throws when it is called; null for those that may be loaded. */
+/**
+ * Returns a stub whose members all throw when called, if the module must not be loaded. Returns null for other modules.
+ */
 export function refusedModule(id: string): Internal | null {
   const [, instead] = UNLOADED.find(([ids]) => ids.split(" ").includes(id)) ?? [];
   if (instead === undefined) return null;
-  // What loaders, `await` and users of domains probe for is absent.
+  // Leave undefined the properties that module loaders, `await` and users of node:domain merely test for.
   const isMember = (name: string | symbol): name is string =>
     typeof name === "string" && !/^(?:__esModule|default|then|active)$/.test(name);
-  // As a prototype, which the namespace of an `import` inherits.
+  // Make the proxy the stub's prototype, so that the namespace object of an `import` inherits its members too.
   return Object.create(
     new Proxy({}, { get: (_, name) => (isMember(name) ? refusing(`node:${id} ${name}`, instead) : undefined) }),
   );
 }
 
-/** The compression streams of node:stream/web in older repros. */
+/**
+ * Returns throwing stubs for the compression streams of node:stream/web, for older repros that were recorded without
+ * them.
+ */
 export function refusedStreams(real: Internal): Internal {
   const instead = "it works in a thread: use the streams of node:zlib.";
   const names = ["CompressionStream", "DecompressionStream"];

@@ -1,6 +1,6 @@
 /**
- * `crypto.subtle` of a guest: Node's own, over bindings/crypto-jobs.ts. Keys and signatures are drawn from the seed.
- * Whatever else would draw from OpenSSL's generator, which has no seed, is refused.
+ * A guest's `crypto.subtle`: Node's implementation over bindings/crypto-jobs.ts, with keys and signatures derived from
+ * the seed. Any other operation that needs OpenSSL's unseedable random generator is refused.
  */
 import { constants, KeyObject, type webcrypto } from "node:crypto";
 import { isAnyArrayBuffer } from "node:util/types";
@@ -21,7 +21,7 @@ type Algorithm = {
   readonly hash?: unknown;
 };
 
-/** The algorithms with key pairs, and their types in node:crypto. */
+/** Maps the names of Web Crypto algorithms that use key pairs to the key types of node:crypto. */
 const KEY_TYPES: readonly (readonly [names: RegExp, type: string])[] = [
   [/^RSA/, "rsa"],
   [/^ECD(?:SA|H)$/, "ec"],
@@ -32,7 +32,7 @@ const PURE_SIGNATURE = "its signatures are random: sign with HMAC, Ed25519 or RS
 const RANDOM_PADDING = "its padding is random: use AES.";
 const ENCAPSULATION: readonly string[] = ["encapsulateBits", "encapsulateKey", "decapsulateBits", "decapsulateKey"];
 
-/** The default length of an HMAC key is the block size of its hash. */
+/** The block size of each hash in bits, which is the default length of an HMAC key. */
 const BLOCK_BITS: { readonly [hash: string]: number } = {
   "SHA-1": 512,
   "SHA-256": 512,
@@ -40,7 +40,7 @@ const BLOCK_BITS: { readonly [hash: string]: number } = {
   "SHA-512": 1024,
 };
 
-/** The global `crypto`. `load` gives the boot's own copy of a module of Node. */
+/** Returns a boot's global `crypto`. `load` returns that boot's own copy of a built-in module. */
 export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boolean): Internal {
   let subtle: Internal | undefined;
   const method = (value: unknown): PropertyDescriptor => ({
@@ -56,7 +56,7 @@ export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boole
     if (hasKeyPairs) seedKeyPairs(own, sign);
     return own;
   };
-  // The guarded methods accept no other receiver than the real object.
+  // Delegate to the real `crypto` object, because its guarded methods reject any other receiver.
   return Object.create(Object.getPrototypeOf(crypto), {
     getRandomValues: method((array: Uint8Array) => crypto.getRandomValues(array)),
     randomUUID: method(() => crypto.randomUUID()),
@@ -68,7 +68,7 @@ export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boole
   });
 }
 
-/** The members in which a guest's `node:crypto` differs from the real one. */
+/** Returns the Web Crypto members of a guest's `node:crypto`, which refer to the boot's own `crypto` object. */
 export function webCryptoMembers(webcrypto: Internal): Internal {
   return {
     webcrypto,
@@ -83,7 +83,10 @@ function nameOf(algorithm: unknown): string {
   return String((algorithm as Algorithm | null)?.name ?? algorithm).toUpperCase();
 }
 
-/** Changes the prototype, which belongs to the boot. */
+/**
+ * Makes the boot's SubtleCrypto prototype generate secret keys from the seed, and reject all other randomized
+ * operations.
+ */
 function withoutChance(subtle: Internal): void {
   const prototype: Internal = Object.getPrototypeOf(subtle);
   const refuse = (method: string, at: number, isRandom: (algorithm: Algorithm) => boolean, instead: string): void => {
@@ -104,7 +107,10 @@ function withoutChance(subtle: Internal): void {
   for (const method of ENCAPSULATION) refuse(method, 0, () => true, "its secret is random: use deriveKey.");
 }
 
-/** Replaces the refusals of key pairs and signatures. `importKey` and `realSign` still validate the arguments. */
+/**
+ * Enables key pairs and randomized signatures, both derived from the seed. `importKey` and `realSign` validate the
+ * arguments.
+ */
 function seedKeyPairs(subtle: Internal, realSign: AnyFunction): void {
   const prototype: Internal = Object.getPrototypeOf(subtle);
   const { generateKey, importKey, sign } = prototype;
@@ -124,7 +130,7 @@ function seedKeyPairs(subtle: Internal, realSign: AnyFunction): void {
     await realSign.call(subtle, algorithm, key, bytes);
     const { saltLength = 0, hash } = algorithm;
     const options = { dsaEncoding: "ieee-p1363", padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
-    const signer = signerOf(keyObjectOf(key), options)!; // Web Crypto has only curves that can be seeded
+    const signer = signerOf(keyObjectOf(key), options)!; // never null, because every curve of Web Crypto is supported
     return new Uint8Array(signer(nameOf((key.algorithm as Algorithm).hash ?? hash), bytes)).buffer;
   };
   prototype["sign"] = (...args: Parameters<typeof signSeeded>): Promise<unknown> =>
@@ -147,7 +153,10 @@ function drawKeyPair(type: string, { namedCurve, modulusLength, publicExponent: 
   }
 }
 
-/** In new versions of Node, `KeyObject.from` warns of a key that is not extractable. */
+/**
+ * Converts a CryptoKey to a KeyObject. It avoids `KeyObject.from` where that warns about non-extractable keys, in newer
+ * Nodes.
+ */
 function keyObjectOf(key: webcrypto.CryptoKey): KeyObject {
   const { getCryptoKeyHandle, PrivateKeyObject } = internals().requireBuiltin("internal/crypto/keys");
   return getCryptoKeyHandle === undefined ? KeyObject.from(key) : new PrivateKeyObject(getCryptoKeyHandle(key));

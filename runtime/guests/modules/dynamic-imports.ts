@@ -1,10 +1,14 @@
 /**
- * `import()` in a script would reach the real loader of the process, so it becomes a call of the module's own function.
- * Compiled CommonJS hides the same call in the text of `eval` or `Function`. Lines and columns stay as they are.
+ * Rewrites `import()` in a guest's code to call the guest's loader, because it would otherwise reach Node's real
+ * loader. It also rewrites calls inside the strings of `eval` and `Function`, where compiled CommonJS hides them. Line
+ * and column numbers do not change.
  */
 import { createRequire } from "node:module";
 
-/** As long as `import` and `Function`. */
+/**
+ * Replacement names for `import` and `Function`. They have the same lengths as the originals, to preserve column
+ * numbers.
+ */
 export const IMPORT_NAME = "$mport";
 export const FUNCTION_NAME = "$unction";
 
@@ -23,7 +27,7 @@ export function withOwnImports(code: string): string {
     if (/^\??\.$/.test(tokens[i - 1]?.value ?? "")) continue;
     const end = closingOf(tokens, i + 1);
     if (token.value === "import") {
-      // A method may have this name.
+      // Do not rename the definition of a method called `import`, which is followed by a body.
       if (tokens[end + 1]?.value !== "{") token.value = IMPORT_NAME;
       continue;
     }
@@ -36,7 +40,7 @@ export function withOwnImports(code: string): string {
   return all.map(({ value }) => value).join("");
 }
 
-/** Only saves the lexer's time: most occurrences are types in JSDoc. */
+/** A quick test for a match inside a comment. It only avoids running the lexer, as most matches are types in JSDoc. */
 function isInComment(code: string, index: number): boolean {
   const before = code.slice(code.lastIndexOf("\n", index) + 1, index);
   return /^\s*(?:\* |\/\/|\/\*)/.test(before) && !before.includes("*/");
@@ -51,7 +55,7 @@ function closingOf(tokens: readonly Token[], opening: number): number {
   return tokens.length;
 }
 
-/** `Function` for a text in which `import()` has been renamed. */
+/** Returns a replacement for the `Function` constructor, whose code can call the renamed `import()` to reach `load`. */
 export function functionWith(load: (specifier: string) => Promise<unknown>): (...parts: string[]) => unknown {
   // biome-ignore lint/complexity/useArrowFunction: it is also called with `new`
   return function (...parts) {

@@ -4,37 +4,52 @@ import type { Internal } from "../internals.ts";
 export type Setter = (namespace: Internal) => void;
 type Declared = { readonly setters: readonly (Setter | null)[]; readonly execute: () => Promise<void> | undefined };
 
-/** What a module passes to `System.register`. */
+/** The arguments that a transformed module passes to `System.register`. */
 export type Registration = readonly [
   specifiers: readonly string[],
   declare: (publish: (name: string | Internal, value?: unknown) => unknown, context: object) => Declared,
 ];
 
-/** What an ES module needs of the loader. */
+/** The loader's functions that an ES module uses to resolve and link its imports. */
 export type EsHooks = {
-  /** An ES module, not yet evaluated, or the namespace of any other, which is evaluated by this call. */
+  /**
+   * Resolves an import. Returns an ES module without evaluating it, or evaluates any other module and returns its
+   * namespace.
+   */
   dependency(specifier: string): EsModule | Internal;
-  /** Null unless the dependency is an ES module. Evaluates nothing. */
+  /** Returns the imported module if it is an ES module, and null otherwise. Evaluates nothing. */
   peek(specifier: string): EsModule | null;
   meta(): object;
   onEvaluated(): void;
-  /** Keeps the imports from a CommonJS module current. */
+  /**
+   * Calls `setter` again whenever the imported CommonJS module reassigns an export, so that the imported bindings stay
+   * live.
+   */
   follow(specifier: string, namespace: Internal, setter: Setter): void;
-  /** For compiled code that also uses `exports` or `module.exports`: its `module`. */
+  /** The CommonJS `module` object, if the source is compiled code that also uses `exports` or `module.exports`. */
   readonly commonJs: { readonly exports: Internal } | undefined;
 };
 
-/** Shared, since a property of each namespace would cost every boot. */
+/** The prototype of all module namespaces. It holds their toStringTag, which would be slow to define on each one. */
 const NAMESPACE: object = Object.create(null, { [Symbol.toStringTag]: { value: "Module" } });
 
-/** It is also the `_context` of its code, which uses `meta`, `import` and `declares`. */
+/**
+ * One ES module of a boot. Its transformed code gets this object as `_context`, and uses `meta`, `import` and
+ * `declares`.
+ */
 export class EsModule {
-  /** The object in which the module has declared its exports: V8 keeps a literal in its fast form. */
+  /**
+   * The module's exports. It is the object literal that the module's code declared, because V8 keeps literals in fast
+   * mode.
+   */
   readonly namespace: Internal;
   readonly #specifiers: readonly string[];
   readonly #hooks: EsHooks;
   readonly #declared: Declared;
-  /** Importers copy the bindings into variables, and do so again when one changes. */
+  /**
+   * The setters of the importing modules. Each copies this module's exports into variables, and is called again after a
+   * change.
+   */
   readonly #importers: Setter[] = [];
   #ownNames: Set<string> | undefined;
   #meta: object | undefined;
@@ -43,7 +58,9 @@ export class EsModule {
   #pending: Promise<void> | undefined;
   #failure: { readonly error: unknown } | null = null;
 
-  /** `isCompiled`: it stands for the CommonJS that a compiler would make of it. */
+  /**
+   * `isCompiled` is true if the module must behave like the CommonJS that a compiler such as `tsc` would emit for it.
+   */
   constructor([specifiers, declare]: Registration, hooks: EsHooks, isCompiled: boolean) {
     this.#specifiers = specifiers;
     this.#hooks = hooks;
@@ -57,7 +74,7 @@ export class EsModule {
     this.namespace = isCompiled ? markAsCompiled(namespace) : Object.setPrototypeOf(namespace, NAMESPACE);
   }
 
-  /** What the module has assigned to `module.exports`. Importers get that instead of the namespace. */
+  /** The object that the module assigned to `module.exports`, if any. Importers get it instead of the namespace. */
   get replacement(): Internal | undefined {
     const exports = this.#hooks.commonJs?.exports;
     return exports === this.namespace ? undefined : exports;
@@ -72,15 +89,18 @@ export class EsModule {
     return importWith(this.#hooks, specifier);
   }
 
-  /** Whether the module exports this name itself. It is first asked before any `export *` has added one. */
+  /**
+   * True if the module exports this name directly, and not through `export *`. The first call precedes every `export
+   * *`.
+   */
   declares(name: string): boolean {
     this.#ownNames ??= new Set(Object.keys(this.namespace));
     return this.#ownNames.has(name);
   }
 
   /**
-   * Evaluates its dependencies and then itself, once. Returns a promise while a top-level `await` is unsettled. `path`
-   * holds the modules whose imports led here.
+   * Evaluates the module's dependencies and then the module, once. Returns a promise if a top-level `await` is pending.
+   * `path` holds the chain of importing modules, to detect cycles.
    */
   evaluate(path: EsModule[] = []): Promise<void> | undefined {
     if (this.#failure !== null) throw this.#failure.error;
@@ -108,7 +128,10 @@ export class EsModule {
     }
   }
 
-  /** Linking only after the dependency has run spares a call of the setter for each of its exports. */
+  /**
+   * Evaluates a dependency and then links it. Linking first would call the setter once for each of the dependency's
+   * exports.
+   */
   #evaluateDependency(index: number, path: EsModule[]): Promise<void> | undefined {
     const dependency = this.#hooks.dependency(this.#specifiers[index]!);
     const pending = dependency instanceof EsModule ? dependency.evaluate(path) : undefined;
@@ -116,7 +139,10 @@ export class EsModule {
     return pending;
   }
 
-  /** In a cycle, other modules can call the functions of this one before it has run, and those need their imports. */
+  /**
+   * Links the imports of a module in a cycle before it runs, because other modules may already call its hoisted
+   * functions.
+   */
   #linkEarly(): void {
     if (this.#isInCycle) return;
     this.#isInCycle = true;
@@ -136,7 +162,7 @@ export class EsModule {
 
   #execute(): Promise<void> | undefined {
     const running = this.#declared.execute();
-    // An assignment to `exports` has notified no importer.
+    // Update the importers, because plain assignments to `exports` do not notify them.
     if (this.#hooks.commonJs !== undefined) for (const setter of this.#importers) setter(this.namespace);
     if (running !== undefined) return running.then(() => this.#hooks.onEvaluated());
     this.#hooks.onEvaluated();
@@ -144,7 +170,8 @@ export class EsModule {
   }
 
   #publish(namespace: Internal, name: string | Internal, value: unknown): void {
-    // Modules that export each other's names would notify each other forever.
+    // Notify importers only of real changes. Otherwise modules that re-export each other would notify each other
+    // forever.
     const isNews =
       this.#importers.length > 0 && differs(namespace, typeof name === "string" ? { [name]: value } : name);
     if (typeof name === "string") namespace[name] = value;
@@ -162,7 +189,7 @@ function differs(namespace: Internal, exported: Internal): boolean {
   return Object.keys(exported).some((key) => !Object.is(namespace[key], exported[key]) || !(key in namespace));
 }
 
-/** `import()`: evaluates the module in a later microtask, and takes no virtual time. */
+/** Implements `import()`. It evaluates the module in a later microtask, and takes no virtual time. */
 export async function importWith(hooks: Pick<EsHooks, "dependency">, specifier: unknown): Promise<Internal> {
   await undefined;
   const found = hooks.dependency(String(specifier));
@@ -176,7 +203,7 @@ export function markAsCompiled(namespace: Internal): Internal {
   return "__esModule" in namespace ? namespace : Object.defineProperty(namespace, "__esModule", { value: true });
 }
 
-/** What `import` gives for the exports of a CommonJS module. Its members stay current, as they do in compiled code. */
+/** Returns the namespace object for importing a CommonJS module. Its members are live getters, as in compiled code. */
 export function namespaceOf(exports: unknown): Internal {
   const isObject = exports === Object(exports);
   const namespace: Internal = Object.create(isObject ? (exports as object) : null);
@@ -188,7 +215,10 @@ export function namespaceOf(exports: unknown): Internal {
   return Object.defineProperty(namespace, "default", { enumerable: true, value: exports });
 }
 
-/** The same as a compiler gives it: with `exports.default`, or callable, as in `import * as express from "express"`. */
+/**
+ * Returns a CommonJS module's namespace as compiled code sees it: the exports themselves if they have `__esModule`, and
+ * callable if they are a function, as in `import * as express from "express"`.
+ */
 export function compiledNamespaceOf(exports: Internal): Internal {
   if (exports?.["__esModule"]) return exports;
   if (typeof exports !== "function") return namespaceOf(exports);

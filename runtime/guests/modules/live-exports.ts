@@ -1,24 +1,31 @@
 /**
- * The output of `tsc` reads an imported name at each use, but our modules copy it into a variable. This lets them hear
- * of a CommonJS module that assigns an export later, as it does in a cycle or for `export let`.
+ * Keeps imports from CommonJS modules live. The output of `tsc` reads an imported name on each use, but Seedbed's
+ * transformed modules copy it into a variable. So they are notified when an export is assigned later, in a cycle or by
+ * `export let`.
  */
 import type { Internal } from "../internals.ts";
 
-/** What to call after an assignment, by the setter of the watched property. */
+/** The listeners to call when a watched export is assigned, keyed by the setter of that property. */
 const listenersOf = new WeakMap<object, (() => void)[]>();
 
-/** `copy` reads the importer's names from `namespace`. It is called again when one of them is assigned in `exports`. */
+/**
+ * Calls `copy`, which reads an importer's names from `namespace`, now and whenever one of those names is assigned in
+ * `exports`.
+ */
 export function followExports(exports: Internal, namespace: Internal, copy: (namespace: Internal) => void): void {
   const get = (_: object, name: string): unknown => {
     watch(exports, name)?.push(() => copy(namespace));
     return namespace[name];
   };
   copy(new Proxy(namespace, { get }));
-  // `import * as` must not keep the proxy.
+  // Copy again with the real namespace, so that `import * as` does not keep the proxy.
   copy(namespace);
 }
 
-/** Functions stay plain properties, because tracers and stubs expect that when they wrap one. */
+/**
+ * Turns an export into an accessor and returns its list of listeners. Functions stay plain properties, as tracers and
+ * stubs expect.
+ */
 function watch(exports: Internal, name: string): (() => void)[] | undefined {
   const found = Object.getOwnPropertyDescriptor(exports, name);
   if (found?.set !== undefined) return listenersOf.get(found.set);

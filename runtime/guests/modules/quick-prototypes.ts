@@ -1,20 +1,24 @@
 /**
- * V8 copies all descriptors of a class's prototype for each method that is added to it. A client that adds a method for
- * each of 800 commands takes 40 ms of every boot for that, and under one if the prototype is a dictionary by then.
+ * Speeds up code that adds many methods to a class. V8 copies all of a prototype's descriptors for each added method,
+ * so a client with 800 commands spends 40 ms per boot on that. It takes under 1 ms if the prototype is in dictionary
+ * mode first.
  */
 import { createRequire } from "node:module";
 
-/** With its parentheses, as long as `.prototype`, so that columns stay as they are. */
+/**
+ * The helper that replaces `X.prototype`. With its parentheses it is as long as `.prototype`, which preserves column
+ * numbers.
+ */
 export const PROTOTYPE_NAME = "$rototyp";
 
-/** A statement that adds a method under a computed name. */
+/** Matches `X.prototype` in a statement of the form `X.prototype[name] = ...`. */
 const ADDITION = /(?<=^[ \t]*)([A-Z]\w*)\.prototype(?=\[[a-z][^\]\n]*\] = )/gm;
 const SCRATCH = [Symbol(), Symbol()];
 
 export function withQuickPrototypes(code: string): string {
   if (!code.includes(".prototype[") || code.search(ADDITION) < 0 || !/\bclass [A-Z]/.test(code)) return code;
   const lex = createRequire(import.meta.url)("js-tokens") as typeof import("js-tokens");
-  // The same text in a string or a comment stays.
+  // Record where identifiers start, so that matching text inside a string or comment is left unchanged.
   const names = new Set<number>();
   let at = 0;
   for (const { type, value } of lex(code)) {
@@ -28,7 +32,10 @@ export function withQuickPrototypes(code: string): string {
 
 const prepared = new WeakSet<object>();
 
-/** Returns `owner.prototype`. To delete any property but the last turns an object into a dictionary. */
+/**
+ * Returns `owner.prototype`, switched to V8's dictionary mode. Deleting any property but the last one causes that
+ * switch.
+ */
 export function prototypeToFill(owner: { readonly prototype: object }): object {
   const { prototype } = owner;
   if (Object(prototype) !== prototype || prepared.has(prototype)) return prototype;

@@ -1,6 +1,6 @@
 /**
- * Which real file a specifier names. Node's own two resolvers decide; TypeScript's rules are added to them: `paths` and
- * `baseUrl` of tsconfig.json, imports without an extension, and ".js" for a ".ts" file.
+ * Resolves a module specifier to a real file. It uses Node's CommonJS and ES module resolvers, and adds TypeScript's
+ * rules: `paths` and `baseUrl` of tsconfig.json, imports without an extension, and ".js" for a ".ts" file.
  */
 import * as fs from "node:fs";
 import Module from "node:module";
@@ -18,7 +18,9 @@ import { aliasesOf, isTypeScript } from "./tsconfig.ts";
 
 export type ImportKind = "import" | "require";
 
-/** `isPackage`: it was found by a package's name. `code` is that of Node's error. */
+/**
+ * A resolved file, with `isPackage` true if it was found by package name, or else the code of Node's resolution error.
+ */
 export type Resolution = { readonly file: string; readonly isPackage: boolean } | { readonly code: string };
 
 export const NOT_FOUND: { readonly [kind in ImportKind]: string } = {
@@ -30,7 +32,7 @@ const EXTENSIONS = [".ts", ".tsx", ".js", ".jsx", ".json"];
 const NodeModule = Module as unknown as Internal;
 
 export class Resolver {
-  /** Where the optional packages of Seedbed's own programs are looked up first. */
+  /** The directories searched first for the optional packages that Seedbed's own guest programs import. */
   readonly #bases: readonly string[];
   readonly #known: Map<string, Resolution> = new Map();
 
@@ -38,7 +40,10 @@ export class Resolver {
     this.#bases = bases;
   }
 
-  /** `importer` is a real path, and so is an absolute `specifier`. Throws PackageError for a missing optional package. */
+  /**
+   * Resolves a specifier. `importer` and an absolute `specifier` are real paths. Throws PackageError for a missing
+   * optional package.
+   */
   resolve(specifier: string, importer: string, kind: ImportKind): Resolution {
     const key = `${kind}\0${path.dirname(importer)}\0${isTypeScript(importer)}\0${specifier}`;
     const found = this.#known.get(key) ?? runAs(null, () => this.#search(specifier, importer, kind));
@@ -76,13 +81,14 @@ function byPath(specifier: string, importer: string, kind: ImportKind): Resoluti
   return file === null ? { code: NOT_FOUND[kind] } : { file, isPackage: false };
 }
 
-/** The first of these paths that TypeScript would resolve to a file. */
+/** Returns the file for the first of these paths that resolves under TypeScript's rules, or null. */
 function firstSource(targets: readonly string[]): string | null {
   for (const target of targets) {
     const compiled = [target.replace(/\.([cm]?)js(x?)$/, ".$1ts$2"), target.replace(/\.js$/, ".tsx")];
     const named = target.endsWith("/") ? [] : [target, ...compiled, ...EXTENSIONS.map((end) => target + end)];
     const file = named.find(isFile) ?? EXTENSIONS.map((end) => path.join(target, `index${end}`)).find(isFile);
-    // Unlike the native function, this one keeps a name in the wrong case, which a guest must not find.
+    // Unlike `realpathSync.native`, `realpathSync` preserves wrong letter case, so that such an import can be rejected
+    // later.
     const found: string | false =
       file === undefined ? NodeModule["_findPath"](target, [], false) : fs.realpathSync(file);
     if (found) return found;
@@ -90,11 +96,14 @@ function firstSource(targets: readonly string[]): string | null {
   return null;
 }
 
-/** An import falls back to the rules of `require`, as compilers let it. In TypeScript the reverse holds too. */
+/**
+ * Resolves a package name. An `import` falls back to the rules of `require`, as with compilers. In TypeScript, so does
+ * the reverse.
+ */
 function byName(specifier: string, importer: string, kind: ImportKind): Resolution {
   const order = kind === "import" ? [imported, required] : isTypeScript(importer) ? [required, imported] : [required];
   let code: string | undefined;
-  // A deprecation warning is printed once in a process, so it would depend on earlier runs.
+  // Suppress deprecation warnings. Node prints each once per process, so the output would depend on earlier runs.
   const { emitWarning } = process;
   process.emitWarning = () => {};
   try {
@@ -113,7 +122,7 @@ function byName(specifier: string, importer: string, kind: ImportKind): Resoluti
   return { code: code ?? NOT_FOUND[kind] };
 }
 
-/** Without the global folders and the NODE_PATH of this machine. */
+/** Resolves a package name as `require` does, but ignores this machine's global folders and NODE_PATH. */
 function required(specifier: string, importer: string): string | false {
   const folder = path.dirname(importer);
   const paths: string[] = NodeModule["_nodeModulePaths"](folder);

@@ -1,10 +1,14 @@
-/** The free variables of a guest's code are the properties of its own global object: `global.db = …`, then `db`. */
+/**
+ * Wraps a guest's code so that its free variables resolve on the boot's own global object: after `global.db = x`, `db`
+ * is x.
+ */
 import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Internal } from "../internals.ts";
 import { PROTOTYPE_NAME, prototypeToFill } from "./quick-prototypes.ts";
 
 /**
- * Read once for a boot: a lookup through `with` is slow, and these are used in inner loops and hardly ever replaced.
+ * Globals that are read once per boot and bound as parameters. Lookups through `with` are slow, and these names are
+ * used in inner loops and almost never reassigned.
  */
 const BOUND =
   `undefined NaN Infinity globalThis global process Object Function Array String Number Boolean Symbol BigInt
@@ -13,10 +17,13 @@ const BOUND =
 type Code = (this: unknown, ...values: unknown[]) => unknown;
 type Scopes = { readonly globals: object; readonly undeclared: object };
 
-/** What a text between the two parts of `inScope` evaluates to. */
+/**
+ * A module's code, wrapped by `inScope` and compiled. Calling it with a boot's scopes and bound globals gives the
+ * module function.
+ */
 export type ScopedCode = (this: Scopes) => (...bound: unknown[]) => Code;
 
-/** The texts before and after a module's code. */
+/** Returns the source text to put before and after a module's code, so that it runs in a boot's global scope. */
 export function inScope(parameters: readonly string[]): readonly [head: string, tail: string] {
   return [
     `(function () { with (this.undeclared) with (this.globals) return (${BOUND},${PROTOTYPE_NAME}) => function (${parameters}) {`,
@@ -25,8 +32,8 @@ export function inScope(parameters: readonly string[]): readonly [head: string, 
 }
 
 /**
- * Returns what binds code to the globals of one boot. Called in the boot's first event. The code does not find the
- * `hidden` names, unless the program has assigned them.
+ * Returns a function that binds compiled code to one boot's globals. Names in `hidden` are invisible to that code,
+ * unless the program has assigned them. Must be called in the boot's first event.
  */
 export function makeScope(globals: Internal): (code: ScopedCode, hidden: readonly string[]) => Code {
   const undeclared = watchUndeclared(globals);
@@ -42,12 +49,13 @@ export function makeScope(globals: Internal): (code: ScopedCode, hidden: readonl
 }
 
 /**
- * An assignment to an undeclared name lands on the real global object. No scope can catch it and still let a read of
- * such a name throw. So this one only notes the names, and after the event they move to the guest.
+ * Returns a scope that records the undeclared names that code uses. Assigning to such a name sets it on the real global
+ * object, and no scope can intercept that while reads still throw. So after each event, those properties are moved to
+ * the guest's global object.
  */
 function watchUndeclared(globals: Internal): object {
   const names = new Set<string | symbol>();
-  // First, so that the deep checks do not take them for shared state.
+  // Run before the other hooks, so that deep checks do not mistake these globals for changes to shared state.
   eventHooks().afterEvent.unshift(() => {
     for (const name of names) {
       names.delete(name);

@@ -1,6 +1,6 @@
 /**
- * The stacks of a guest's errors: with the lines of its sources, and without Seedbed's own frames. Programs send stacks
- * in responses, so a real path in one would make the digest depend on the checkout.
+ * Formats the stacks of a guest's errors with source-mapped lines, and without Seedbed's own frames. Programs send
+ * stacks in responses, so a real path in a stack would make the digest depend on the location of the checkout.
  */
 import { SourceMap } from "node:module";
 import * as path from "node:path";
@@ -11,27 +11,32 @@ import type { Internals } from "../internals.ts";
 import type { Project } from "../project/project.ts";
 import type { Source } from "./source.ts";
 
-/** The modules of one boot, by their paths in the guest. */
+/** The project and the loaded modules of one boot. The modules are keyed by guest path. */
 export type Frames = { readonly project: Project; readonly sources: Map<string, Source> };
 
 type Parsed = { readonly map: SourceMap; readonly folder: string } | null;
 type Format = (global: object, error: object, sites: NodeJS.CallSite[]) => unknown;
 
 /**
- * Real paths, and Node's dispatch of ticks and timers. Tracing wraps those callbacks, so these frames and the name that V8
- * infers for an immediate would differ between two runs of one seed.
+ * Matches the files whose frames are hidden: real paths, and Node's dispatch of ticks and timers. Tracing wraps those
+ * callbacks, so these frames, and the name that V8 infers for an immediate, would differ between two runs of one seed.
  */
 const HIDDEN = /^(?:(?:\w:)?[\\/]|file:|node:internal\/(?:timers|process\/task_queues)$)/;
 const INFERRED = /(?<=at Immediate\.)_onImmediate(?= )| \[as _onImmediate\]/g;
 
 const ofBoots = new WeakMap<object, Frames>();
-/** For a stack that is first read outside of its boot's events. */
+/**
+ * The module most recently loaded at each guest path. Used for stacks that are first read outside their boot's events.
+ */
 const latest = new Map<string, readonly [Project, Source]>();
 const maps = new WeakMap<Source, Parsed>();
 const packageMaps = new WeakMap<Source, Parsed>();
 let isInstalled = false;
 
-/** Returns the function that announces each module. Called in the boot's first event. */
+/**
+ * Enables stack formatting for the current boot, in its first event. Returns a function that registers each loaded
+ * module.
+ */
 export function followStacks(internals: Internals, project: Project): (name: string, source: Source) => void {
   if (!isInstalled) install(internals);
   const sources = new Map<string, Source>();
@@ -42,7 +47,9 @@ export function followStacks(internals: Internals, project: Project): (name: str
   };
 }
 
-/** "file:line" for a frame of a package, in its sources if it has a map. */
+/**
+ * Returns "file:line" for a stack frame in a package, mapped to the original source if the package has a source map.
+ */
 export function placeInPackage(name: string, line: number, column: number): string {
   const source = latest.get(name)?.[1];
   if (source !== undefined && !packageMaps.has(source)) packageMaps.set(source, parsed(source.packageMap()));
@@ -55,7 +62,7 @@ export function placeInPackage(name: string, line: number, column: number): stri
   return `${path.posix.join(name, path.relative(source!.file, file).replaceAll(path.sep, "/"))}:${entry.originalLine + 1}`;
 }
 
-/** People need no columns. */
+/** Removes the column numbers from the stack frames in a text, because readers do not need them. */
 export function withoutColumns(text: string): string {
   return text.includes("    at ") ? text.replace(/^(\s+at (?:.* \(?)?\/.*:\d+):\d+(\)?(?: \{)?)$/gm, "$1$2") : text;
 }
@@ -69,7 +76,8 @@ function install({ internalBinding, requireBuiltin }: Internals): void {
     if (boot === undefined && !sites.some(isGuest)) return format(global, error, sites);
 
     const isShown = (site: NodeJS.CallSite): boolean => isGuest(site) || !HIDDEN.test(site.getFileName() ?? "");
-    // Seedbed restores a context around its own callbacks, but only once some run of this process has used one.
+    // Hide the `runInAsyncScope` frames around Seedbed's callbacks. They exist only once some run has used an async
+    // context.
     const isOwnScope = (site: NodeJS.CallSite, i: number): boolean =>
       site.getFunctionName() === "runInAsyncScope" && i > 0 && !isShown(sites[i - 1]!);
     const kept = sites.filter((site, i) => isShown(site) && !isOwnScope(site, i));
@@ -97,7 +105,7 @@ function withSourcePlace(stack: string, site: NodeJS.CallSite, boot: Frames | un
     ? fileURLToPath(originalSource)
     : path.resolve(found!.folder, originalSource);
   const shown = (file === source.file ? name : project.guestPath(file)) ?? name;
-  // Frames are replaced from the top down, and a NUL keeps a replaced one from matching again.
+  // Frames are replaced from the top down. The NUL, which is removed later, keeps a replaced frame from matching again.
   return stack.replace(`${name}:${line}:${column}`, () => `${shown}:\0${originalLine + 1}:${originalColumn + 1}`);
 }
 

@@ -14,28 +14,33 @@ import { type CompilerOptions, compilerOptionsOf, isTypeScript } from "./tsconfi
 
 export type Format = "commonjs" | "module";
 
-/** `map` gives the text of the source map. */
+/** Compiled code, and a function that returns the text of its source map. */
 export type Transformed = { readonly code: string; readonly map: () => string };
 
-/** Part of every key: raise it when the same options give other code. */
+/** Part of every cache key. Increase it whenever the same source and options start to produce different code. */
 const CACHE_VERSION = 2;
 const NEWLINE = 10;
 
 /**
- * The metadata of an enumeration is the type of its values. swc sees one file at a time, so for an imported one it
- * passes the object itself, which TypeORM refuses as the type of a column.
+ * Matches swc's decorator metadata for an imported type. For an enum it should be Number or String, but swc sees one
+ * file at a time and passes the enum object itself, which TypeORM rejects as a column type.
  */
 const IMPORTED_TYPE = /(_ts_metadata\("design:type", )(typeof [\w$.]+ === "undefined".*? \? Object : [\w$.]+)\)/g;
 const AS_CONSTRUCTOR =
   '((t) => typeof t !== "object" || t === null ? t : Object.values(t).some((v) => typeof v === "number") ? Number : String)';
 
-/** swc lets `export *` override the names that a module exports itself. */
+/**
+ * Matches swc's loop for `export *`. It must be corrected, because it overwrites names that the module exports itself.
+ */
 const STAR_LOOP = /(for\(var (\w+) in \S+\)if \(\2 !== "default" && \2 !== "__esModule")\)/g;
 const CONTEXT = /^\]?(?:System\.register\(\[\])?, function\(\w+, (\w+)\)/m;
 
 const require = createRequire(import.meta.url);
 
-/** `inputMap` is the source map of `text`, if it is compiled code itself. Throws a SyntaxError that has a `line`. */
+/**
+ * Compiles a file, with caching. `inputMap` is the source map of `text`, if any. Throws a SyntaxError with a `line`
+ * property.
+ */
 export function transform(file: string, text: string, format: Format | "mixed", inputMap: string | null): Transformed {
   const options = { ...optionsOf(file, format === "mixed" ? "module" : format), inputSourceMap: inputMap ?? false };
   const { version } = require("@swc/core/package.json") as { version: string };
@@ -48,7 +53,10 @@ export function transform(file: string, text: string, format: Format | "mixed", 
   return { code, map: () => map };
 }
 
-/** For an ES module with import assignments. In one pass, swc would give them a namespace instead of the exports. */
+/**
+ * Compiles an ES module with `import x = require()` in two passes. In one, swc would bind x to a namespace, not the
+ * exports.
+ */
 function compileMixed(text: string, options: object): { code: string; map: string } {
   const { code, map } = compile(text, { ...options, module: undefined });
   return compile(code, {
@@ -65,7 +73,7 @@ function compile(text: string, options: object): { code: string; map: string } {
     const corrected = code
       .replace(IMPORTED_TYPE, `$1${AS_CONSTRUCTOR}($2))`)
       .replace(STAR_LOOP, `$1 && !${CONTEXT.exec(code)?.[1]}.declares($2))`);
-    return { code: corrected, map: map! }; // a map was requested
+    return { code: corrected, map: map! }; // `map` is set, because the options request a source map
   } catch (error) {
     // biome-ignore lint/suspicious/noControlCharactersInRegex: swc colours its report on a terminal
     const report = String((error as Error).message ?? error).replace(/\x1b\[[\d;]*m/g, "");
@@ -109,14 +117,17 @@ function optionsOf(file: string, format: Format): object {
   };
 }
 
-/** One for each source file. */
+/** Returns the path of the cache file for a source file. Each source file has one. */
 function cacheFileOf(file: string): string {
   const from = packagesHolder(file) ?? path.dirname(file);
   const folder = overlaidText(file) === undefined ? cacheFolderOf(from) : overlayFolder()!;
   return path.join(folder, "modules", sha256(file).slice(0, 32));
 }
 
-/** The file has the key, the map, the code, and the key again to show that it is complete. */
+/**
+ * Reads a cache entry, or returns null if it is missing or stale. It holds the key, map and code, and the key again as
+ * an end mark.
+ */
 function readCache(file: string, key: string): Transformed | null {
   if (!fs.existsSync(file)) return null;
   const bytes = fs.readFileSync(file);
@@ -136,7 +147,7 @@ function writeCache(file: string, text: string): void {
     fs.writeFileSync(part, text);
     fs.renameSync(part, file);
   } catch {
-    // In a read-only project, each process compiles for itself.
+    // Ignore the error. In a read-only project, each process compiles the file itself.
   }
 }
 

@@ -1,4 +1,4 @@
-/** What tsconfig.json, or else jsconfig.json, means for a file. */
+/** The compiler options that apply to a file, from tsconfig.json or else jsconfig.json. */
 import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { TsConfigJsonResolved, TsConfigResult } from "get-tsconfig";
@@ -20,12 +20,15 @@ export function isTypeScript(file: string): boolean {
   return /\.[cm]?tsx?$/.test(file);
 }
 
-/** Throws UsageError if the configuration is invalid. */
+/** Returns the compiler options for a file. Throws UsageError if a TypeScript file's configuration is invalid. */
 export function compilerOptionsOf(file: string): CompilerOptions {
   return configOf(file).options;
 }
 
-/** The paths that a specifier may mean: by a pattern of `paths`, or below `baseUrl`. */
+/**
+ * Returns the candidate paths for a specifier: those from the `paths` patterns of tsconfig.json, and the one below
+ * `baseUrl`.
+ */
 export function aliasesOf(specifier: string, importer: string): { mapped: string[]; belowBase: string[] } {
   const { base, match } = configOf(importer);
   const belowBase = base === null ? [] : [path.join(base, specifier)];
@@ -52,7 +55,7 @@ function read(file: string): Config {
     const base = options.baseUrl === undefined ? null : path.resolve(path.dirname(found.path), options.baseUrl);
     return { options, base, match: createPathsMatcher(found) };
   } catch (error) {
-    // Node does not read the file, so plain JavaScript runs without it.
+    // Ignore an invalid tsconfig.json for plain JavaScript, which Node would run without reading it.
     if (!isTypeScript(file)) return NONE;
     throw new UsageError(`The tsconfig.json of ${file} cannot be used: ${(error as Error).message}`);
   }

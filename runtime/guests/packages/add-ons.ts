@@ -1,4 +1,6 @@
-/** Native add-ons cannot run in a simulation. A program that needs one learns which package it is, and what to do. */
+/**
+ * Refuses native add-ons, which cannot run in a simulation. The error names the package and suggests an alternative.
+ */
 import * as path from "node:path";
 import { current } from "../../guards/kit.ts";
 import { GuestError } from "../errors.ts";
@@ -17,9 +19,10 @@ const ADVICE: readonly (readonly [packages: RegExp, instead: string])[] = [
   [/^(?:pg-native|libpq)$/, "use the JavaScript client of pg."],
 ];
 
-/** The error for the add-on of a package, or of the project itself. */
+/** Creates the error for loading the native add-on `file`, which belongs to a package or to the project itself. */
 export function addOnError(file: string, importer: string = file): Error {
-  // The file itself is often in a package for one platform, which users never installed by name.
+  // Prefer the importer's package. The add-on is often in a platform-specific package whose name the user has never
+  // seen.
   const name = packageOf(importer) ?? packageOf(file);
   const instead = ADVICE.find(([packages]) => packages.test(name ?? file))?.[1];
   const option = name === null ? "replace" : `replace: { "${name}": false }`;
@@ -33,9 +36,9 @@ export function addOnError(file: string, importer: string = file): Error {
   );
 }
 
-/** The refusals of one boot. */
+/** Tracks the native add-ons that were refused during one boot. */
 export class AddOns {
-  /** By the module that asked for the add-on. */
+  /** The error of each refused add-on, keyed by the path of the module that tried to load it. */
   readonly #refusals: Map<string, Error> = new Map();
 
   readonly #textOf: (filename: string) => string;
@@ -44,7 +47,10 @@ export class AddOns {
     this.#textOf = textOf;
   }
 
-  /** The error to throw. Its code is that of a missing module, so that a package with a fallback uses it. */
+  /**
+   * Records a refused add-on and returns the error to throw. Its code is MODULE_NOT_FOUND, so that packages use their
+   * fallbacks.
+   */
   refuse(file: string, importer: string = file): Error {
     const error = Object.assign(addOnError(file, importer), { code: "MODULE_NOT_FOUND" });
     this.#refusals.set(importer, error);
@@ -52,11 +58,12 @@ export class AddOns {
   }
 
   /**
-   * The exports of a module that has failed with `error`. Programs import packages that they seldom use, so one that lacks
-   * its add-on loads, and throws when it is called. Any other error is thrown now, and so is one that an importer may catch.
+   * Handles a module that threw `error` while loading. If a package failed only for lack of its add-on, returns stub
+   * exports that throw when called, since programs import packages that they rarely use. Rethrows any other error, and
+   * one that an importer may catch.
    */
   exportsAfter(error: unknown, module: GuestModule): object {
-    // Loaders of add-ons catch the refusal and advise a reinstall.
+    // Prefer the recorded refusal, because add-on loaders catch it and throw misleading advice to reinstall.
     const cause = this.#refusals.get(module.filename) ?? error;
     const isRefusal = [...this.#refusals.values()].includes(cause as Error);
     const isEntry = module.parent && packageOf(module.parent.filename) !== packageOf(module.filename);
@@ -65,7 +72,7 @@ export class AddOns {
     return throwing(() => Object.assign(addOnError(module.filename), { code: "MODULE_NOT_FOUND" }));
   }
 
-  /** Whether the package that imports this one declares that it works without it. */
+  /** True if the importing package lists this module's package in its `optionalDependencies`. */
   #isOptional({ filename, parent }: GuestModule): boolean {
     const root = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(parent!.filename)?.[0];
     try {
@@ -78,7 +85,10 @@ export class AddOns {
     }
   }
 
-  /** Whether each package on the way to this module was imported by a statement at the top level of a file. */
+  /**
+   * True if every package in the import chain was imported by a top-level statement, so that no importer can catch a
+   * load error.
+   */
   #isUnguarded({ filename, parent }: GuestModule): boolean {
     const name = packageOf(filename);
     if (name === null || !parent) return true;
@@ -89,7 +99,7 @@ export class AddOns {
   }
 }
 
-/** A function that throws, and whose members are such functions. */
+/** Returns a stub function that throws when called. Any property that is not in `members` is another such stub. */
 export function throwing(errorOf: () => Error, members: object = {}): object {
   // biome-ignore lint/complexity/useArrowFunction: it is also called with `new`, and extended
   const refuse = Object.assign(function (): never {

@@ -1,6 +1,7 @@
 /**
- * The add-ons of bcrypt and argon2, computed by bcryptjs and hash-wasm: the same hashes, whether or not the add-on was
- * built. The packages' own JavaScript still checks the arguments and draws the salts, which therefore come from the seed.
+ * Replaces the native add-ons of bcrypt and argon2 with bcryptjs and hash-wasm, which compute the same hashes, whether
+ * or not the add-on was built. The packages' own JavaScript still validates arguments and generates salts, which
+ * therefore come from the seed.
  */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
@@ -11,7 +12,10 @@ import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import { makeWebAssembly } from "../wasm.ts";
 
-/** About what the usual costs take. Other requests run meanwhile, as they do while the thread pool computes. */
+/**
+ * Virtual duration of an asynchronous hash, typical of common cost settings. Other requests run meanwhile, as in real
+ * Node.
+ */
 const HASH_US = 50_000;
 const RESULTS_MAX = 10_000;
 const SALT = /^\$2[aby]?\$(\d\d)\$[./A-Za-z\d]{22}/;
@@ -19,7 +23,7 @@ const ARGON2_TYPES = ["argon2d", "argon2i", "argon2id"];
 const ARGON2_VERSION = 0x13;
 
 const require = createRequire(import.meta.url);
-/** A login repeats the computation of the sign-up, and so does every replay. */
+/** Cache of computed password hashes. A login repeats the computation of the sign-up, and so does every replay. */
 const results = new Map<string, string>();
 
 function remember(key: string, result: string): string {
@@ -75,7 +79,10 @@ export function bcryptBinding({ soon }: Boot): Internal {
   };
 }
 
-/** From version 0.40 on, the package passes one object and gets a promise. */
+/**
+ * Returns the replacement for argon2's add-on. From version 0.40 on, the package passes one object and expects a
+ * promise.
+ */
 export function argon2Binding({ soon }: Boot): Internal {
   const hash = (job: Internal): Promise<Buffer> => {
     const result = argon2(job);
@@ -93,7 +100,10 @@ export function argon2Binding({ soon }: Boot): Internal {
 
 let argon2Functions: Internal | null = null;
 
-/** Settles within the present event, since WebAssembly compiles at once for guests. */
+/**
+ * Computes an Argon2 hash. The promise settles within the current event, because guests compile WebAssembly
+ * synchronously.
+ */
 async function argon2({ password, salt, secret, data, hashLength, m, t, p, version, type }: Internal): Promise<Buffer> {
   if (version !== ARGON2_VERSION || data?.length > 0 || password.length === 0)
     throw new GuestError("argon2 with associated data, version 16 or an empty password", "use its default options.");
@@ -104,7 +114,8 @@ async function argon2({ password, salt, secret, data, hashLength, m, t, p, versi
     new Function("exports", "module", "WebAssembly", text)(exports, { exports }, makeWebAssembly());
     return exports;
   });
-  // Each hash leaves its memory behind, 64 MiB by default, and on Node 24 that does not start a collection.
+  // Each hash leaves its WebAssembly memory (64 MiB by default) as garbage, which does not trigger a collection on Node
+  // 24.
   collectIfLarge();
   const options = { password, salt, secret, hashLength, memorySize: m, iterations: t, parallelism: p };
   return Buffer.from(results.get(key) ?? remember(key, await argon2Functions[ARGON2_TYPES[type]!](options)), "hex");

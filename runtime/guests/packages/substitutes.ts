@@ -1,4 +1,4 @@
-/** What a guest gets in place of the few packages whose work needs native code, a thread or a loader hook. */
+/** Substitutes for the few packages that need native code, a thread or a loader hook, and so cannot run in a guest. */
 import { EventEmitter } from "node:events";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
@@ -17,14 +17,20 @@ type Parts = {
   readonly addOns: AddOns;
   readonly builtin: (id: string) => Internal;
   readonly databases: () => Databases;
-  /** Loads a package itself, as the file `importer` would. */
+  /** Loads the real package instead of its substitute, as if the file `importer` required it. */
   readonly original: (specifier: string, importer: string) => Internal;
 };
 type Make = (parts: Parts, importer: string) => unknown;
 
-/** What node-pre-gyp gives as the path of an add-on. */
+/**
+ * The placeholder path that the substitute for node-pre-gyp returns for an add-on. Requiring it loads the emulated
+ * add-on.
+ */
 const ADD_ON = "seedbed:add-on";
-/** Guests load TypeScript and its paths, and map their stacks, without these. */
+/**
+ * Matches loader hooks that become empty modules. Guests already support TypeScript, path aliases and source-mapped
+ * stacks.
+ */
 const LOADER_HOOKS =
   /^(?:ts-node\/register.*|tsx(?:\/cjs|\/esm)?|tsconfig-paths\/register|@swc-node\/register|esbuild-register|source-map-support\/register)(?:\.js)?$/;
 
@@ -34,13 +40,15 @@ const addOnOf: Make = ({ boot, process, builtin, addOns, databases }, importer) 
   if (name === "argon2") return argon2Binding(boot);
   if (name === "better-sqlite3") return betterSqliteAddOn(databases);
   if (name === "sqlite3") return sqlite3AddOn(databases());
-  // Before version 5, leveldown has no such file, and another interface.
+  // Support only leveldown 5 and later. Earlier versions have no binding.js, and use a different native interface.
   if ((name === "leveldown" || name === "classic-level") && importer.endsWith("/binding.js"))
     return levelAddOn(boot, builtin("fs"), () => process.cwd(), name === "leveldown");
   throw addOns.refuse(importer);
 };
 
-/** These search for an add-on, or build one, and would hide the refusal among their own errors. */
+/**
+ * Substitute for packages that locate or build an add-on. The real ones would hide the refusal among their own errors.
+ */
 const finder: Make = (parts, importer) => Object.assign(() => addOnOf(parts, importer), { path: () => ADD_ON });
 const preGyp: Make = () => ({ find: () => ADD_ON });
 
@@ -52,13 +60,13 @@ const BY_SPECIFIER: ReadonlyMap<string, Make> = new Map([
   ["node-pre-gyp", preGyp],
   ["@mapbox/node-pre-gyp", preGyp],
   ["sharp", inertSharp],
-  // Node 20 does not know it as a built-in module.
+  // Listed here because Node 20 does not recognize node:sqlite as a built-in module.
   ["node:sqlite", ({ builtin }) => builtin("sqlite")],
-  // The command line of knex before 0.95 starts Node to list its flags.
+  // The CLI of knex before 0.95 uses v8flags, which would start a Node process to list V8's flags.
   ["v8flags", noFlags],
 ]);
 
-/** Returns the function that gives the substitute for a specifier, if it has one. */
+/** Returns a function that looks up the substitute for a specifier, and returns undefined if there is none. */
 export function makeSubstitutes(
   parts: Parts,
 ): (specifier: string, importer: string) => { exports: unknown } | undefined {
@@ -71,7 +79,7 @@ export function makeSubstitutes(
       /\/typeorm\/util\/DirectoryExportedClassesLoader\.js$/.test(importer)
     )
       return { exports: globOfSources(parts.original(specifier, importer), parts.process.argv[1]!) };
-    // From version 13 on, it looks for its add-on itself.
+    // From version 13 on, better-sqlite3 locates its add-on in its own module ./binding.
     if (specifier === "./binding" && packageOf(importer) === "better-sqlite3") {
       const addOn = addOnOf(parts, importer);
       return { exports: { getBinding: () => addOn } };
@@ -84,7 +92,9 @@ function noFlags({ process }: Parts): object {
   return (done: (error: null, flags: string[]) => void) => process.nextTick(done, null, []);
 }
 
-/** Programs configure it when they start, and use it only for uploads. */
+/**
+ * A stub for the image package sharp. Programs configure it at startup, which works, but any image processing throws.
+ */
 function inertSharp(): object {
   return throwing(() => addOnError("/node_modules/sharp/"), {
     cache: () => ({}),
@@ -93,7 +103,10 @@ function inertSharp(): object {
   });
 }
 
-/** pino runs its transports in a thread. Here their lines go to standard output, and the transports are not loaded. */
+/**
+ * Substitute for thread-stream, which runs pino's transports in a thread. It writes log lines to stdout, and loads no
+ * transport.
+ */
 function logStream({ process }: Parts): object {
   return class extends EventEmitter {
     readonly ready = true;

@@ -1,12 +1,15 @@
 /**
- * TypeORM finds entities and migrations by patterns, which often name the output of a build. A program that runs from
- * its TypeScript sources, or a project that has not been built, gets the sources instead.
+ * TypeORM finds entities and migrations by glob patterns, which often point into build output. If the program runs from
+ * its TypeScript sources, or the project is not built, those patterns are redirected to the sources.
  */
 import type { Internal } from "../internals.ts";
 
 const BUILD = /^((?:.*\/)?)(?:dist|build|out|lib)\/(?:src\/)?(.*)$/;
 
-/** `glob` is that package or tinyglobby. `main` is the program's entry file. */
+/**
+ * Wraps the exports of the package glob or tinyglobby to also search TypeScript sources. `main` is the program's entry
+ * file.
+ */
 export function globOfSources(glob: Internal, main: string): Internal {
   const name = "sync" in glob ? "sync" : "globSync";
   const find = (pattern: string, ...more: unknown[]): string[] => {

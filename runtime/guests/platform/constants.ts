@@ -1,4 +1,4 @@
-/** The numbers of Linux on x86-64, which guests see on any machine. The tables are in Node's order. */
+/** The constants of Linux on x86-64, which guests see on every platform. The tables list them in Node's order. */
 import * as fs from "node:fs";
 import * as os from "node:os";
 import { current } from "../../guards/kit.ts";
@@ -13,7 +13,7 @@ const ERRNO = table(`E2BIG=7 EACCES=13 EADDRINUSE=98 EADDRNOTAVAIL=99 EAFNOSUPPO
   ENOTEMPTY=39 ENOTSOCK=88 ENOTSUP=95 ENOTTY=25 ENXIO=6 EOPNOTSUPP=95 EOVERFLOW=75 EPERM=1 EPIPE=32 EPROTO=71
   EPROTONOSUPPORT=93 EPROTOTYPE=91 ERANGE=34 EROFS=30 ESPIPE=29 ESRCH=3 ESTALE=116 ETIME=62 ETIMEDOUT=110 ETXTBSY=26
   EWOULDBLOCK=11 EXDEV=18`);
-/** Only libuv has names for these. */
+/** Error numbers that libuv defines, but that are missing from Node's `os.constants.errno`. */
 const UV_ERRNO = table("ENONET=64 ESHUTDOWN=108 EHOSTDOWN=112 EREMOTEIO=121 ESOCKTNOSUPPORT=94 EUNATCH=49 EFTYPE=4028");
 const SIGNALS = table(`SIGHUP=1 SIGINT=2 SIGQUIT=3 SIGILL=4 SIGTRAP=5 SIGABRT=6 SIGIOT=6 SIGBUS=7 SIGFPE=8 SIGKILL=9
   SIGUSR1=10 SIGSEGV=11 SIGUSR2=12 SIGPIPE=13 SIGALRM=14 SIGTERM=15 SIGCHLD=17 SIGSTKFLT=16 SIGCONT=18 SIGSTOP=19
@@ -33,7 +33,7 @@ function bare(entries: readonly [string, unknown][]): Internal {
   return Object.setPrototypeOf(Object.fromEntries(entries), null);
 }
 
-/** Only macOS has O_SYMLINK. */
+/** `fs.constants` with Linux's values. It omits O_SYMLINK, which only macOS has. */
 export const constants = bare(
   Object.entries(fs.constants).flatMap((entry) =>
     entry[0] in FILES || entry[0] === "O_SYMLINK" ? Object.entries(FILES) : [entry],
@@ -44,14 +44,17 @@ export const osConstants = bare(
   Object.entries({ ...os.constants, dlopen: DLOPEN, errno: ERRNO, signals: Object.freeze(SIGNALS) }),
 ) as typeof os.constants;
 
-// As in Node, they are read-only, so that no guest changes them for the others.
+// Make the constants read-only, as in Node, so that no guest can change them for other guests.
 for (const each of [constants, ERRNO, DLOPEN])
   for (const name in each) Object.defineProperty(each, name, { writable: false, configurable: false });
 
 type Bindings = { readonly constants: Internal; readonly uv: Internal };
 let bindings: Bindings | undefined;
 
-/** The bindings from which Node's library takes these numbers. */
+/**
+ * Returns the bindings `constants` and `uv` with Linux's values. Node's library reads its constants and error numbers
+ * there.
+ */
 export function linuxBindings({ internalBinding }: Internals): Bindings {
   bindings ??= {
     constants: { ...internalBinding("constants"), fs: constants, os: osConstants },
@@ -65,7 +68,7 @@ function linuxErrors(uv: Internal): Internal {
   const linux = new Map(
     [...real].map(([number, error]) => [-(ERRNO[error[0]] ?? UV_ERRNO[error[0]] ?? -number), error]),
   );
-  // Guests share the module that makes errors with the tool, and it looks their names up here.
+  // Node's error module, shared by guests and Seedbed, looks up error names in `errmap`. Give guests the Linux table.
   Object.defineProperty(uv, "errmap", { configurable: true, enumerable: false, get: () => (current() ? linux : real) });
   const describe = (part: number) => (number: number) => linux.get(number)?.[part] ?? `Unknown system error ${number}`;
   return {

@@ -1,7 +1,7 @@
-/** File URLs as Linux has them, on any machine. */
+/** Converts between paths and file URLs with Linux's rules, on every platform. */
 import { fileURLToPath, pathToFileURL } from "node:url";
 
-/** `file` is absolute. */
+/** Converts an absolute guest path to a file URL. */
 export function guestUrl(file: string): URL {
   const url = pathToFileURL(file, { windows: false });
   // On Windows, Node doubles the slash of the root.

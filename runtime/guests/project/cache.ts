@@ -1,4 +1,4 @@
-/** Where Seedbed keeps what it can make again: compiled modules, and the images of servers. */
+/** Locates the cache directory for data that Seedbed can regenerate: compiled modules and the images of servers. */
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -7,7 +7,9 @@ import { ancestorsOf } from "../../files/paths.ts";
 
 const known = new Map<string, string>();
 
-/** Next to the packages that a directory uses, if it has some. */
+/**
+ * Returns the cache directory for a project directory: in the nearest node_modules, or else in the temporary directory.
+ */
 export function cacheFolderOf(directory: string): string {
   if (!known.has(directory)) {
     const packages = ancestorsOf(directory).map((folder) => path.join(folder, "node_modules"));
@@ -17,7 +19,10 @@ export function cacheFolderOf(directory: string): string {
   return known.get(directory)!;
 }
 
-/** For what a run cannot do without: packages may be installed read-only. */
+/**
+ * Returns a writable cache directory, for data that a run requires. It falls back to a temporary one if node_modules is
+ * read-only.
+ */
 export function writableCacheOf(directory: string): string {
   const folder = cacheFolderOf(directory);
   try {

@@ -1,4 +1,7 @@
-/** The hash by which a result names the code that a guest has run, so that a replay can report changed files. */
+/**
+ * Computes the hash that identifies the code a guest has run. Results record it, so that a replay can report changed
+ * files.
+ */
 import { createHash } from "node:crypto";
 import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -8,10 +11,10 @@ import { guestUse, OWN_CODE } from "../../guest-bridge/guest-use.ts";
 import { withVerbatimHash, withLineFeeds } from "../../sources/line-endings.ts";
 import { manifestOf } from "./project.ts";
 
-/** The first ignores CRLF in code, and the second does not. */
+/** A file's two hashes. `hash` treats CRLF in code as LF, and `verbatim` covers the exact bytes. */
 export type FileHash = readonly [hash: bigint, verbatim: bigint];
 
-/** Adds the hash of a file that the guest has loaded or read. */
+/** Adds the hash of a file that the guest has loaded or read to the program's fingerprint. */
 export type Fingerprint = (hash: FileHash) => void;
 
 const BITS = 256;
@@ -19,15 +22,21 @@ const PACKAGE_BITS = 48;
 
 guestUse.isLoaded = true;
 
-/** By program name, for the present run: a later boot may end before it has loaded what an earlier one did. */
+/**
+ * Each program's fingerprint in this run. It accumulates over boots, as a later boot may load less than an earlier one.
+ */
 const sums = new Map<string, { readonly parts: Set<bigint>; sum: bigint; verbatim: bigint }>();
 
-/** A closure of `startFingerprint` would keep each boot in memory until the run ends. */
+/**
+ * A top-level function, because a closure inside `startFingerprint` would keep each boot in memory until the run ends.
+ */
 function forgetSums(): void {
   sums.clear();
 }
 
-/** A string is code. Bytes are data, whose line endings the guest sees. */
+/**
+ * Hashes a file. A string is code, whose line endings are normalized. Bytes are data, which the guest sees unchanged.
+ */
 export function hashOf(contents: string | Uint8Array): FileHash {
   const verbatim = sha256(contents);
   return [
@@ -40,7 +49,10 @@ function sha256(contents: string | Uint8Array): bigint {
   return BigInt(`0x${createHash("sha256").update(contents).digest("hex")}`);
 }
 
-/** Called in the first event of a boot. The hash is a sum, so it depends on neither the order nor the paths of files. */
+/**
+ * Returns the function that adds a file to a program's fingerprint. The fingerprint is a sum, so it is independent of
+ * the files' order and paths. Call this in the first event of a boot.
+ */
 export function startFingerprint(host: Host, name: string): Fingerprint {
   guestUse.boots++;
   eventHooks().afterRun.push(forgetSums);

@@ -1,6 +1,7 @@
 /**
- * What is known of a guest's program before it runs. The imports that its own files name as text are followed once, to
- * find the directory that becomes /app and to report a program that Node could not start. Modules load at run time.
+ * The result of inspecting a guest's program before it runs. The literal imports of its own files are followed once, to
+ * find the directory that becomes /app and to report a program that Node could not start. Modules are loaded only at
+ * run time.
  */
 import * as fs from "node:fs";
 import { isBuiltin } from "node:module";
@@ -18,23 +19,26 @@ import { forgettable } from "../../user-code/reload.ts";
 export type GuestProgram = {
   /** The real path of the entry file. */
   readonly entry: string;
-  /** Its path in the guest: "/app/server.ts". */
+  /** The entry file's path as the guest sees it, such as "/app/server.ts". */
   readonly name: string;
   readonly project: Project;
   readonly resolver: Resolver;
-  /** The real paths of its own files, as far as their imports show without running them. */
+  /** The real paths of the program's own files, as far as following its imports statically can find them. */
   readonly files: readonly string[];
-  /** The real paths by which they import a module. Any other absolute path is one of the guest. */
+  /**
+   * The absolute specifiers in the program's imports, which are real paths. Any other absolute path is treated as a
+   * guest path.
+   */
   readonly absolute: ReadonlySet<string>;
-  /** The guest's paths of the directories that hold those files, apart from packages. */
+  /** The guest paths of the directories that contain the program's own files, excluding packages. */
   readonly folders: readonly string[];
 };
 
 const known = forgettable(new Map<string, GuestProgram>());
 
 /**
- * The same until the files are forgotten. `root` is the directory to show as /app. Throws UsageError for a syntax
- * error or an unresolved `import` declaration that would stop Node before the program starts.
+ * Inspects the program with this entry file, and caches the result. `root` is the directory to show as /app. Throws
+ * UsageError for a syntax error or an unresolved `import` declaration that would stop Node before the program starts.
  */
 export function programOf(entry: string, root?: string, replace: Replacements = {}): GuestProgram {
   const first = firstBasesOf(entry);
@@ -62,11 +66,11 @@ function inspect(
   const own = files.filter((file) => !isInPackages(file)).map((file) => path.dirname(file));
   const root = wanted === undefined ? commonFolder([start, ...own, ...holders]) : commonFolder([wanted, ...own]);
   const project = new Project(root, found ?? commonFolder([start, ...own]), files);
-  const folders = [...new Set(own)].map((folder) => project.guestPath(folder)!).sort(); // the root holds them
+  const folders = [...new Set(own)].map((folder) => project.guestPath(folder)!).sort(); // `root` contains them all
   return { entry, name: project.admit(entry), project, resolver, files, absolute, folders };
 }
 
-/** The root of the workspace, or else the directory of the nearest package.json. */
+/** Returns the workspace root above a directory, or else the directory of the nearest package.json, or else null. */
 export function topOf(folder: string): string | null {
   const nearest = manifestFolder(folder);
   const isWorkspace = (each: string): boolean =>
@@ -74,14 +78,20 @@ export function topOf(folder: string): string | null {
   return nearest === null ? null : (ancestorsOf(nearest).find(isWorkspace) ?? nearest);
 }
 
-/** The program's own files, and the directories above it whose node_modules it uses. */
+/**
+ * Follows imports from the entry file. Returns the program's own files, and the ancestor directories whose node_modules
+ * it uses.
+ */
 function follow(
   entry: string,
   top: string | null,
   resolver: Resolver,
   replace: Replacements,
 ): Pick<GuestProgram, "files" | "absolute"> & { readonly holders: readonly string[] } {
-  /** Whether only `import` declarations lead to each file, so that Node reads it before it runs any code. */
+  /**
+   * The files found so far. The value is true if Node loads the file before running any code, through `import`
+   * declarations only.
+   */
   const files = new Map([[entry, true]]);
   const holders = new Set<string>();
   const absolute = new Set<string>();
@@ -94,7 +104,7 @@ function follow(
   for (const [file, isNeeded] of files) {
     const source = read(file, isNeeded, entry);
     for (const specifier of source?.specifiers() ?? []) {
-      // Guests have node:sqlite also where Node does not.
+      // Skip built-in modules. Guests have node:sqlite even on versions of Node that lack it.
       if (isBuiltin(specifier) || specifier === "node:sqlite") continue;
       if (!isPath(specifier) && Object.hasOwn(replace, specifier)) continue;
       const isDeclared = isNeeded && source!.declaredImports().includes(specifier);
@@ -112,7 +122,8 @@ function follow(
       if (holder !== null && isWithin(entry, holder)) holders.add(holder);
       else if (found.isPackage) holders.add(linkHolder(file, specifier) ?? path.dirname(entry));
       if (!((holder === null && isOwn) || isOwnProgram(found.file)) || files.get(found.file) === true) continue;
-      // Again, at the end, if it has turned out to be needed.
+      // If the file turns out to be statically imported, move it to the end of the map, so that it is visited again as
+      // required.
       if (isDeclared) files.delete(found.file);
       if (!files.has(found.file)) files.set(found.file, isDeclared);
     }

@@ -7,16 +7,19 @@ import * as path from "node:path";
 import { isInPackages } from "../../files/paths.ts";
 import { isMiscased } from "../../files/platform.ts";
 
-/** Where the guest sees the directory that holds its program. */
+/** The path at which a guest sees the root directory of its program. */
 export const GUEST_ROOT = "/app";
 
-/** Holds the packages whose real location is outside of that directory, as after `npm link`. */
+/** The guest directory for packages whose real location is outside the program's root, as after `npm link`. */
 const LINKED = "/linked";
 
-/** Secrets, version control, and what Seedbed or other tools write between runs. */
+/**
+ * Matches file names hidden from guests: secrets, version control, and data that Seedbed or other tools write between
+ * runs.
+ */
 const HIDDEN_NAME = /^(?:\.git|\.hg|\.svn|\.seedbed|\.npmrc|\.yarnrc\.yml|\.envrc|\.env[.-].*|.*\.env)$/;
 const EXAMPLE_NAME = /^\.env\.(?:example|sample|template)$/;
-/** The image of PGlite's first database is the one cached file that a guest reads. */
+/** Matches node_modules/.cache, which is hidden from guests except for the image of PGlite's initial database. */
 const CACHE = /(?:^|\/)node_modules\/\.cache(?!\/seedbed\/initdb-)(?:\/|$)/;
 
 type Mount = { readonly guest: string; readonly real: string; readonly isPackage: boolean };
@@ -24,11 +27,11 @@ type Mount = { readonly guest: string; readonly real: string; readonly isPackage
 export class Project {
   /** The real directory that the guest sees as /app. */
   readonly root: string;
-  /** Everything below it is visible, unless its name is hidden. */
+  /** The real directory whose whole contents are visible to the guest, except for hidden names. */
   readonly #top: string;
-  /** The program's own files, which may lie outside of `top`. */
+  /** The real paths of the program's own files. They are visible even if they lie outside `#top`. */
   readonly #files: readonly string[];
-  /** The first that matches applies. */
+  /** Mappings between guest directories and real directories. The first match applies. */
   readonly #mounts: Mount[] = [];
 
   constructor(root: string, top: string, files: readonly string[]) {
@@ -38,18 +41,18 @@ export class Project {
     const packages = realOrNull(path.join(root, "node_modules"));
     if (packages !== null) this.#mounts.push({ guest: `${GUEST_ROOT}/node_modules`, real: packages, isPackage: true });
     this.#mounts.push({ guest: GUEST_ROOT, real: root, isPackage: false });
-    // So that `../views` works in a program that is all in src/.
+    // Mount the root's parent at "/", so that a path such as `../views` works in a program that lies entirely in src/.
     if (root !== top && isWithin(root, top))
       this.#mounts.push({ guest: "/", real: path.dirname(root), isPackage: false });
   }
 
-  /** The guest's path of a file or directory of the project. Null if it has none. */
+  /** Returns the guest path for a real path, or null if no mount contains it. */
   guestPath(real: string): string | null {
     const mount = this.#mounts.find((each) => isWithin(real, each.real));
     return mount === undefined ? null : path.posix.join(mount.guest, posixOf(path.relative(mount.real, real)));
   }
 
-  /** The guest's path of a file in an installed package. The package is visible from now on, wherever it really is. */
+  /** Returns the guest path of a file. If the file is not visible yet, first mounts its package under /linked. */
   admit(real: string): string {
     if (this.#isVisible(real)) return this.guestPath(real)!;
     const holder = packagesHolder(real);
@@ -61,15 +64,18 @@ export class Project {
     return this.guestPath(real)!;
   }
 
-  /** Where a guest's path would be, whether or not anything is there. Null outside of the project's mounts. */
+  /** Returns the real path for a guest path, whether or not a file exists there. Null if no mount contains the path. */
   locate(guest: string): string | null {
-    // For a guest, a backslash is part of a name.
+    // On Windows, reject a path with a backslash, because for a guest that is part of a name and not a separator.
     if (path.sep !== "/" && guest.includes(path.sep)) return null;
     const mount = this.#mounts.find((each) => isWithin(guest, each.guest, "/"));
     return mount === undefined ? null : path.join(mount.real, guest.slice(mount.guest.length));
   }
 
-  /** The real path of what the guest may see at this path, or null. A link is visible only if its target is. */
+  /**
+   * Returns the real path of the visible file at a guest path, or null. A symbolic link is visible only if its target
+   * is.
+   */
   realPath(guest: string): string | null {
     const located = this.locate(guest);
     const real = located === null || isHidden(guest) || isMiscased(located, this.root) ? null : realOrNull(located);
@@ -78,13 +84,13 @@ export class Project {
     return isLinkedPackage || this.shows(real) ? real : null;
   }
 
-  /** Whether the guest may see a real path: a visible one, or a directory on the way to one. */
+  /** True if the guest may see this real path: it is visible itself, or is an ancestor directory of visible files. */
   shows(real: string): boolean {
     if (this.#isVisible(real)) return true;
     return isWithin(real, this.root) && [this.#top, ...this.#files].some((each) => isWithin(path.dirname(each), real));
   }
 
-  /** The names in a directory that exists only to hold linked packages. */
+  /** Lists a virtual directory at or below /linked, which exists only to contain the mounts of linked packages. */
   mountNames(guest: string): readonly string[] {
     const below = this.#mounts.filter((each) => guest.startsWith(LINKED) && each.guest.startsWith(`${guest}/`));
     return [...new Set(below.map((each) => each.guest.slice(guest.length + 1).split("/")[0]!))];
@@ -99,24 +105,27 @@ export class Project {
   }
 }
 
-/** Whether a path in the guest's form has a part that guests never see. */
+/** True if a path with forward slashes has a component that is hidden from guests, such as .git or .env. */
 export function isHidden(guest: string): boolean {
   return CACHE.test(guest) || guest.split("/").some((name) => HIDDEN_NAME.test(name) && !EXAMPLE_NAME.test(name));
 }
 
-/** The same for a real path, of which only the part within its package counts. */
+/**
+ * True if a real path is hidden from guests. Only the part from node_modules on is tested, or else only the file's
+ * name.
+ */
 export function isHiddenFile(real: string): boolean {
   const holder = packagesHolder(real);
   return isHidden(holder === null ? path.basename(real) : posixOf(path.relative(holder, real)));
 }
 
-/** The directory that holds the outermost node_modules of a path; null if it has none. */
+/** Returns the directory that contains the outermost node_modules in a path, or null if the path has none. */
 export function packagesHolder(file: string): string | null {
   const at = file.search(/[\\/]node_modules(?:[\\/]|$)/);
   return at === -1 ? null : file.slice(0, at) || path.sep;
 }
 
-/** The name of the innermost package that holds a file; null for the project's own files. */
+/** Returns the name of the innermost package that contains a file, or null for the project's own files. */
 export function packageOf(file: string): string | null {
   return /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1] ?? null;
 }
@@ -135,7 +144,10 @@ export type Manifest = {
 const manifestFolders = new Map<string, string | null>();
 const manifests = new Map<string, Manifest>();
 
-/** The nearest directory with a package.json. As in Node, the search ends at a node_modules. */
+/**
+ * Returns the nearest directory at or above `folder` with a package.json, or null. As in Node, the search stops at
+ * node_modules.
+ */
 export function manifestFolder(folder: string): string | null {
   let found = manifestFolders.get(folder);
   if (found === undefined) {
@@ -147,7 +159,7 @@ export function manifestFolder(folder: string): string | null {
   return found;
 }
 
-/** Empty if the directory has no package.json that can be parsed. */
+/** Returns a directory's parsed package.json, or an empty object if it is missing or invalid. */
 export function manifestOf(folder: string | null): Manifest {
   if (folder === null) return {};
   let found = manifests.get(folder);

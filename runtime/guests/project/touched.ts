@@ -1,4 +1,7 @@
-/** The real paths that the guests of this process have read, listed or missed. A cached result depends on them. */
+/**
+ * The real paths that this process's guests have read, listed or found missing. A cached result is valid while they are
+ * unchanged.
+ */
 import { noteRead } from "../../loader/read-files.mjs";
 
 export const touchedPaths: Set<string> = new Set();

@@ -1,4 +1,7 @@
-/** The add-on of better-sqlite3. The package's own JavaScript checks the options, and has transactions and pragmas. */
+/**
+ * Emulates the native add-on of better-sqlite3. The package's own JavaScript validates options and implements
+ * transactions and pragmas.
+ */
 import type { Internal } from "../internals.ts";
 import { BetterStatement, fromSqlite, type Shared, toSqlite } from "./better-statement.ts";
 import { atOnce, Connection, OPEN, type Owner, type Value } from "./connection.ts";
@@ -53,7 +56,10 @@ function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, 
     },
   };
   const { enter } = shared;
-  /** `bigInts` is 2 for the default of the database. */
+  /**
+   * Returns the value converters for a user-defined function. `bigInts` is 0 for numbers, 1 for bigints, 2 for the
+   * database's default.
+   */
   const adapt = (name: string, bigInts: number) => {
     const hasBigInts = bigInts === 2 ? shared.hasBigInts : bigInts === 1;
     const invalid = (): Error => new TypeError(`User-defined function ${name}() returned an invalid value`);
@@ -63,7 +69,8 @@ function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, 
     };
   };
   const refusing = (method: string) => (): never => connection.owner.refuse(`${method}() of better-sqlite3`);
-  // Not a spread: the build turns that into a copy, which would freeze the getters.
+  // Extend this object with Object.assign below. The build compiles a spread to a copy, which would evaluate the
+  // getters only once.
   const database = {
     get open() {
       return connection.isOpen;

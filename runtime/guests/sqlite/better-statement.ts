@@ -1,14 +1,17 @@
-/** The statements of better-sqlite3, and its conversions of values. */
+/** Emulates the Statement class of better-sqlite3, and its conversions of values. */
 import { atOnce, type Connection, type Value } from "./connection.ts";
 import type { Statement } from "./statement.ts";
 import { isInt64 } from "./values.ts";
 
 type Mode = "flat" | "pluck" | "expand" | "raw";
 
-/** What the statements of a database share. */
+/** The state that all statements of one better-sqlite3 database share. */
 export type Shared = {
   readonly connection: Connection;
-  /** Runs a call of the program, and converts its errors. `mutates`: open iterators forbid it. */
+  /**
+   * Runs a database call, and converts its errors. If `mutates` is true, it throws while an iterator is open, except in
+   * unsafe mode.
+   */
   enter<T>(mutates: boolean, act: () => T): T;
   iterators: number;
   hasBigInts: boolean;

@@ -1,18 +1,21 @@
-/** A connection to a SQLite database, as the three Node interfaces share it. */
+/** A connection to a SQLite database. The emulations of node:sqlite, sqlite3 and better-sqlite3 are all built on it. */
 import { SqliteFailure } from "./failure.ts";
 import { Statement } from "./statement.ts";
 import type { Vfs } from "./vfs.ts";
 import type { Wasm } from "./wasm.ts";
 
-/** Integers are bigints, and floats are numbers. */
+/** A SQLite value. Integers are bigints, and floats are numbers. */
 export type Value = null | bigint | number | string | Uint8Array;
 
-/** What a connection needs of the program that has opened it. */
+/** The services that a SQLite connection needs from the guest that opened it. */
 export type Owner = {
   readonly vfs: Vfs;
   readonly connections: Set<Connection>;
   onOpen(connection: Connection): void;
-  /** Called when a statement starts. The result is called with its outcome. Null if no one listens. */
+  /**
+   * Reports that a statement starts. Returns a function to call with its outcome, or null if nothing observes
+   * statements.
+   */
   announce(connection: Connection, text: () => string): ((outcome: string) => void) | null;
   /** Throws for a feature that is not simulated. */
   refuse(what: string): never;
@@ -22,35 +25,41 @@ export type OpenOptions = {
   readonly flags: number;
   readonly timeoutMs: number;
   readonly hasForeignKeys: boolean;
-  /** Whether "text" in double quotes may be a string. */
+  /** If true, SQLite accepts double-quoted text as a string literal. */
   readonly hasQuotedStrings: boolean;
-  /** better-sqlite3 is built with SQLITE_DEFAULT_WAL_SYNCHRONOUS=1 and SQLITE_ENABLE_UPDATE_DELETE_LIMIT. */
+  /**
+   * If true, mimics better-sqlite3's build options SQLITE_DEFAULT_WAL_SYNCHRONOUS=1 and
+   * SQLITE_ENABLE_UPDATE_DELETE_LIMIT.
+   */
   readonly isBetterSqlite?: boolean;
 };
 
 export const OPEN = { readOnly: 1, readWrite: 2, create: 4, uri: 0x40 } as const;
 
 const CONFIG = { foreignKeys: 1002, quotedStringsInData: 1013, quotedStringsInSchema: 1014 };
-/** Programs leave their statements to the garbage collector. Older ones are finalized, and prepared again if needed. */
+/**
+ * Maximum compiled statements per connection, since programs rely on garbage collection to free them. Beyond it, old
+ * ones are finalized, and prepared again when needed.
+ */
 const PREPARED_MAX = 500;
 const ABSENT = /^no such (?:module: (fts[34]|geopoly)|function: (soundex|load_extension))$/i;
 
 export class Connection {
   readonly owner: Owner;
   readonly wasm: Wasm;
-  /** Empty for a database in memory. */
+  /** The path of the database file. Empty for an in-memory database. */
   readonly path: string;
-  /** Those that SQLite has compiled, oldest first. */
+  /** The statements that are currently compiled in SQLite, oldest first. */
   readonly prepared: Set<Statement> = new Set();
-  /** What a function of the program has thrown in the present statement. */
+  /** The error that a user-defined function threw during the current statement, or null. */
   thrown: { readonly error: unknown } | null = null;
-  /** Gets each statement with its values. */
+  /** If set, called with the text of each executed statement, with its parameter values filled in. */
   onStatement: ((text: string) => void) | null = null;
   #handle: number;
   readonly #isBetterSqlite: boolean;
   #hasChosenSyncs = false;
 
-  /** Throws SqliteFailure. */
+  /** Opens the database. Throws SqliteFailure if that fails. */
   constructor(owner: Owner, name: string, options: OpenOptions) {
     const { wasm } = owner.vfs;
     const { c, scratch } = wasm;
@@ -74,13 +83,13 @@ export class Connection {
     configure(CONFIG.foreignKeys, options.hasForeignKeys);
     configure(CONFIG.quotedStringsInData, options.hasQuotedStrings);
     configure(CONFIG.quotedStringsInSchema, options.hasQuotedStrings);
-    // The default of native builds.
+    // Use 4096-byte pages, the default of native SQLite builds.
     this.quietly("PRAGMA page_size = 4096");
     owner.connections.add(this);
     owner.onOpen(this);
   }
 
-  /** Throws what has ended the program, if that happened within SQLite. */
+  /** The `sqlite3*` pointer. If the program was terminated in the middle of a SQLite call, this rethrows that error. */
   get handle(): number {
     if (this.wasm.broken !== null) throw this.wasm.broken.error;
     return this.#handle;
@@ -106,7 +115,10 @@ export class Connection {
     return this.wasm.c["last_insert_rowid"](this.handle);
   }
 
-  /** The first statement of the text, or null if it has none, and the text after it. Throws SqliteFailure. */
+  /**
+   * Compiles the first statement in `sql`. Returns it (null if there is none) and the remaining text. Throws
+   * SqliteFailure.
+   */
   prepare(sql: string): { readonly statement: Statement | null; readonly rest: string } {
     const { handle, rest } = this.compile(sql);
     return { statement: handle === 0 ? null : new Statement(this, handle), rest };
@@ -129,7 +141,10 @@ export class Connection {
     throw failure;
   }
 
-  /** Runs all statements of the text. It yields whenever one meets a lock; see `Statement.stepping`. */
+  /**
+   * Runs all statements in `sql`. The generator yields whenever a statement is blocked by a lock; see
+   * `Statement.stepping`.
+   */
   *executing(sql: string): Generator<number, void, boolean> {
     for (let rest = sql; rest !== ""; ) {
       const next = yield* this.waiting(() => this.prepare(rest));
@@ -144,8 +159,8 @@ export class Connection {
   }
 
   /**
-   * Repeats a call that fails because another connection has a lock. It yields how long SQLite would wait in all, and
-   * goes on if it gets true.
+   * Retries a call that fails with SQLITE_BUSY. Before each retry it yields SQLite's total busy timeout in
+   * microseconds. It retries if resumed with true, and throws otherwise.
    */
   *waiting<T>(call: () => T): Generator<number, T, boolean> {
     const { vfs } = this.owner;
@@ -159,7 +174,10 @@ export class Connection {
     }
   }
 
-  /** Called before each statement is compiled, and before it starts. */
+  /**
+   * Applies better-sqlite3's default of `synchronous = NORMAL` in WAL mode. Called before a statement is compiled and
+   * before it starts.
+   */
   applyDefaults(sql: string): void {
     if (!this.#isBetterSqlite || this.#hasChosenSyncs) return;
     this.#hasChosenSyncs = /\bpragma\s+(?:main\.)?synchronous\s*[=(]/i.test(sql);
@@ -168,12 +186,15 @@ export class Connection {
     this.#hasChosenSyncs = true;
   }
 
-  /** Runs a statement that is not the program's, and ignores its result. */
+  /** Runs one of Seedbed's own statements, without reporting it, and ignores the result. */
   quietly(sql: string): void {
     this.wasm.using(sql, (at) => this.wasm.c["exec"](this.handle, at, 0, 0, 0));
   }
 
-  /** The error of the call that has just returned this code. */
+  /**
+   * Creates the error for the SQLite call that has just returned `code`. Throws instead if the call used an unsupported
+   * feature.
+   */
   failure(code: number): SqliteFailure {
     const message = this.wasm.text(this.wasm.c["errmsg"](this.handle))!;
     const absent = ABSENT.exec(message);
@@ -190,7 +211,10 @@ export class Connection {
   }
 }
 
-/** For the synchronous interfaces. No other connection can release its lock while the only thread waits. */
+/**
+ * Runs a SQLite generator to completion without waiting for locks, since no connection can release one while the only
+ * thread blocks.
+ */
 export function atOnce<T>(work: Generator<number, T, boolean>): T {
   for (;;) {
     const step = work.next(false);

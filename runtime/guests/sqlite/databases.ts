@@ -1,4 +1,4 @@
-/** The SQLite of one boot of a guest. It starts when the program first opens a database. */
+/** The SQLite state of one boot of a guest. It is created when the program first opens a database. */
 import * as path from "node:path";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
@@ -14,27 +14,38 @@ import { guestFiles } from "./files.ts";
 import type { Work } from "./sqlite3-statement.ts";
 import { Vfs } from "./vfs.ts";
 
-/** `file` is empty for a database in memory. */
+/**
+ * An executed SQLite statement and its outcome. `file` is the database's path, and is empty for an in-memory database.
+ */
 export type Executed = { readonly file: string; readonly text: string; readonly outcome: string };
 
-/** Follows the statements of a host. */
+/** Observes the SQLite statements of a host, and can delay those that run asynchronously. */
 export type Watcher<Gated = unknown, Caller = unknown> = {
-  /** The result is called with the outcome. `gated` is what `gate` has returned for it. It may throw SqliteFailure. */
+  /**
+   * Called when a statement starts, with `gate`'s result as `gated`. Returns a callback for the outcome. It may throw
+   * SqliteFailure.
+   */
   onStatement(connection: Connection, text: string, site: string | undefined, gated?: Gated): (outcome: string) => void;
-  /** Called before a thread takes up a statement. It may call `pass` in a later event. */
+  /**
+   * Called before an asynchronous statement runs. The statement waits until `pass` is called, which may be in a later
+   * event.
+   */
   gate(text: string, site: string | undefined, caller: Caller, pass: () => void): Gated | undefined;
-  /** On whose behalf the program is running. `resume` gets it back before the result of the work that starts now. */
+  /**
+   * Returns a token for the request that the program is serving. `resume` receives it again when asynchronous work
+   * continues.
+   */
   caller(): Caller;
   resume(caller: Caller): void;
-  /** Whether it wants the lines of the program that send statements. */
+  /** True if the watcher needs the source line from which each statement was issued. */
   wantsSites(): boolean;
 };
 
-/** What a host's disk has of SQLite, over all of its boots. */
+/** The SQLite state associated with a host's disk, which persists across boots. */
 export type SqliteOnDisk = {
-  /** The databases that programs have used, in that order. */
+  /** The paths of the database files that programs have opened, in order of first use. */
   readonly files: Set<string>;
-  /** Of the latest boot that has used SQLite. A watcher clears it when that boot ends. */
+  /** The SQLite state of the latest boot that used SQLite. It is reset to null when that boot ends. */
   databases: Databases | null;
   watcher: Watcher | null;
 };
@@ -59,12 +70,12 @@ export class Databases implements Owner {
   readonly #numbers: WeakMap<Connection, number> = new WeakMap();
   readonly #origins: WeakMap<object, { readonly site: string | undefined; readonly caller: unknown }> = new WeakMap();
   #count = 0;
-  /** The line that has asked for the work which a thread does now. */
+  /** The source line that issued the asynchronous work that is running now. */
   #site: string | undefined;
   #gated: unknown;
   #threadFreeUs = 0;
 
-  /** `fs` is the guest's node:fs. */
+  /** `fs` is the guest's own node:fs, through which SQLite reaches the simulated disk. */
   constructor(boot: Boot, fs: Internal, cwd: () => string) {
     const { host } = boot;
     const nowMs = () => host.clock.wallUs() / 1000;
@@ -74,7 +85,7 @@ export class Databases implements Owner {
     this.#channel = host.channel(SQLITE_STATEMENT);
     this.#disk = sqliteOn(systemCallsOf(host.disk).fileSystem);
     this.#disk.databases = this;
-    // The disk outlives the boot, and must not keep its memory.
+    // Drop the reference when the boot ends, because the disk outlives the boot and would otherwise retain its memory.
     eventHooks().afterBoot.push(() => Object.assign(this.#disk, { databases: null }));
   }
 
@@ -85,7 +96,7 @@ export class Databases implements Owner {
   refuse(what: string): never {
     const remedy = "turn this feature of the program off.";
     const why = { property: SQLITE, cause: `${what} cannot run in a simulation`, remedy: `T${remedy.slice(1)}` };
-    // The program may catch the error, and answer with 500.
+    // Also mark the run as undecided, because the program may catch the error and just respond with status 500.
     this.#boot.host.observe(UNDECIDED, (): Undecided => why);
     throw new GuestError(what, remedy);
   }
@@ -102,7 +113,7 @@ export class Databases implements Owner {
     let text: string | undefined;
     const lazily = (): string => (text ??= oneLine(textOf()));
     const site = this.#site ?? this.#siteNow();
-    // The fields of a decoded write to a connection, which explanations read.
+    // Log the statement with the same fields as a decoded write to a network connection, so that `explain` can read it.
     const to = path.posix.basename(file) || ":memory:";
     const id = `${host.name}/${this.incarnation}/${this.#numbers.get(connection)}`;
     host.log("SQLite", () => ({ protocol: SQLITE, connection: id, to, requests: [lazily()], code: site }));
@@ -119,14 +130,17 @@ export class Databases implements Owner {
     };
   }
 
-  /** The same work. Its statements belong to the line that was running at the first call. */
+  /** Records the current source line and caller as the origin of `work`, unless it already has one. Returns `work`. */
   located<T>(work: Work<T>): Work<T> {
     if (!this.#origins.has(work))
       this.#origins.set(work, { site: this.#siteNow(), caller: this.#disk.watcher?.caller() });
     return work;
   }
 
-  /** Does the work in a later event, as a thread would. `text` is its statement, if it has one. */
+  /**
+   * Runs `work` in a later event, like a pool thread, and retries while it is blocked by a lock. `text` is its SQL, if
+   * it has any.
+   */
   inThread<T>(text: string | null, work: Work<T>, done: (failure: SqliteFailure | null, result: T) => void): void {
     const { host, soon } = this.#boot;
     const { site, caller } = this.#origins.get(this.located(work))!;

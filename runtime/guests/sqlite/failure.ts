@@ -1,10 +1,12 @@
-/** An error of SQLite. Each interface turns it into its own kind of error. */
+/**
+ * SQLite's result codes, and the error that carries them. Each emulated Node package converts it to its own error type.
+ */
 
 const PRIMARY: readonly string[] =
   `OK ERROR INTERNAL PERM ABORT BUSY LOCKED NOMEM READONLY INTERRUPT IOERR CORRUPT NOTFOUND
   FULL CANTOPEN PROTOCOL EMPTY SCHEMA TOOBIG CONSTRAINT MISMATCH MISUSE NOLFS AUTH FORMAT RANGE NOTADB`.split(/\s+/);
 
-/** By primary code, from the extended number 1 on (sqlite.org/rescode.html). */
+/** The name suffixes of the extended result codes for each primary code, numbered from 1 (sqlite.org/rescode.html). */
 const EXTENDED: { readonly [primary: string]: string } = {
   ERROR: "MISSING_COLLSEQ RETRY SNAPSHOT",
   ABORT: "- ROLLBACK",
@@ -16,15 +18,15 @@ const EXTENDED: { readonly [primary: string]: string } = {
   CONSTRAINT: "CHECK COMMITHOOK FOREIGNKEY FUNCTION NOTNULL PRIMARYKEY TRIGGER UNIQUE VTAB ROWID PINNED DATATYPE",
 };
 
-/** Such as `{ BUSY: 5 }`. */
+/** SQLite's primary result codes by name, such as `{ BUSY: 5 }`. */
 export const RESULT_CODES: { readonly [name: string]: number } = Object.fromEntries(
   PRIMARY.map((name, code) => [name, code]),
 );
 
 export class SqliteFailure extends Error {
-  /** The extended result code. */
+  /** SQLite's extended result code. Its low byte is the primary code. */
   readonly code: number;
-  /** What SQLite says of any error with this code. */
+  /** SQLite's generic description of this result code (`sqlite3_errstr`), as opposed to the specific message. */
   readonly general: string;
 
   constructor(code: number, message: string, general: string = message) {
@@ -33,12 +35,12 @@ export class SqliteFailure extends Error {
     this.code = code;
   }
 
-  /** Such as SQLITE_CONSTRAINT. */
+  /** The name of the primary result code, such as SQLITE_CONSTRAINT. */
   get primaryName(): string {
     return `SQLITE_${PRIMARY[this.code & 0xff]}`;
   }
 
-  /** Such as SQLITE_CONSTRAINT_UNIQUE. */
+  /** The name of the extended result code, such as SQLITE_CONSTRAINT_UNIQUE. */
   get extendedName(): string {
     const suffix = EXTENDED[PRIMARY[this.code & 0xff]!]?.split(" ")[(this.code >> 8) - 1];
     return suffix === undefined ? this.primaryName : `${this.primaryName}_${suffix}`;
@@ -48,7 +50,7 @@ export class SqliteFailure extends Error {
     return this.primaryName === "SQLITE_BUSY";
   }
 
-  /** As traces show it. */
+  /** The error formatted as a statement's outcome in a trace. */
   get outcome(): string {
     return `ERROR ${this.primaryName}: ${this.message}`;
   }

@@ -1,4 +1,7 @@
-/** Reads and replaces the files of a database from outside of its program. That is no operation of the disk. */
+/**
+ * Reads and replaces a SQLite database's files from outside its program. These accesses bypass the disk's latency and
+ * faults.
+ */
 import { makeStable, readCache, truncateData, writeBytes } from "../../../sim/disk/file-data.ts";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import type { FileNode } from "../../../sim/disk/names.ts";
@@ -9,16 +12,20 @@ import { SqliteFailure } from "./failure.ts";
 import { memoryFiles } from "./files.ts";
 import { Vfs, WAL_AT } from "./vfs.ts";
 
-/** The bytes of a database and of its journal or log, by their paths. */
+/**
+ * A snapshot of a SQLite database: the contents of its main file and of any journal or write-ahead log, keyed by path.
+ */
 export type Image = ReadonlyMap<string, Buffer>;
 
 export type Table = { readonly names: readonly string[]; readonly rows: readonly (readonly Value[])[] };
 
-/** Runs one statement that only reads. Throws SqliteFailure. */
+/** Runs one read-only SQL statement, and returns at most `rowsMax` rows. Throws SqliteFailure. */
 export type Select = (sql: string, rowsMax?: number) => Table;
 
 const SUFFIXES = ["", "-journal", "-wal"];
-/** The places of the counter by which connections notice a change. */
+/**
+ * Offsets of the two copies of the change counter in a database's header. Connections use it to detect a modified file.
+ */
 const COUNTERS_AT = [24, 92];
 const HEADER_BYTES = 100;
 const NO_CHECKPOINT_ON_CLOSE = 1006;
@@ -35,12 +42,15 @@ export function imageOf(system: FileSystem, file: string): Image {
   return new Map(entries);
 }
 
-/** Whether `replace` can change the files while the program runs. */
+/**
+ * True if the database's files can be replaced while the program runs: it holds no lock, and the journal mode stays the
+ * same.
+ */
 export function canReplace({ vfs }: Databases, file: string, wanted: Image, now: Image): boolean {
   return !vfs.isLocked(file) && wanted.has(file) && wanted.get(file)![WAL_AT] === now.get(file)?.[WAL_AT];
 }
 
-/** Makes the files durable with these bytes. `running` is null if the program is down. */
+/** Replaces a database's files with the snapshot `wanted`, durably. `running` is null if the program is not running. */
 export function replace(system: FileSystem, file: string, wanted: Image, running: Databases | null): void {
   const before = nodeAt(system, file)?.data;
   const header = Buffer.from(before === undefined ? [] : readCache(before, 0, HEADER_BYTES));
@@ -68,7 +78,10 @@ function counted(bytes: Buffer | undefined, header: Buffer): Buffer {
   return copy;
 }
 
-/** Makes what a setup has written durable, as the time between a deployment and its first request would. */
+/**
+ * Makes all SQLite files on a disk durable after a setup, as the idle time between a deployment and its first request
+ * would.
+ */
 export function syncDatabases(system: FileSystem): void {
   for (const file of sqliteOn(system).files) {
     for (const node of SUFFIXES.flatMap((suffix) => nodeAt(system, file + suffix) ?? [])) makeStable(node.data);
@@ -88,7 +101,10 @@ function nodeAt(system: FileSystem, path: string): FileNode | undefined {
   }
 }
 
-/** Opens copies of databases. SQLite recovers each as after a crash, so it has the committed data. */
+/**
+ * Opens in-memory copies of databases. SQLite recovers each copy as after a crash, so it shows exactly the committed
+ * data.
+ */
 export class ImageReader {
   readonly #contents: Map<string, Buffer> = new Map();
   readonly #owner: Owner;
@@ -103,10 +119,10 @@ export class ImageReader {
     this.#owner = { vfs, connections: new Set(), onOpen: () => {}, announce: () => null, refuse };
   }
 
-  /** Throws SqliteFailure. */
+  /** Opens a copy of the snapshot, and passes `use` a function for read-only queries. Throws SqliteFailure. */
   read<T>(file: string, image: Image, use: (select: Select) => T): T {
     const connection = this.#open(file, image);
-    // Closing would copy the log into the database.
+    // Disable the checkpoint on close, which would needlessly copy the write-ahead log into the database.
     connection.wasm.c["_wasm_db_config_ip"](connection.handle, NO_CHECKPOINT_ON_CLOSE, 1, 0);
     try {
       return use((sql, rowsMax = Number.POSITIVE_INFINITY) => {
@@ -124,7 +140,7 @@ export class ImageReader {
     }
   }
 
-  /** The image after `change`. Throws SqliteFailure. */
+  /** Applies `change` to a copy of the snapshot, and returns the resulting snapshot. Throws SqliteFailure. */
   changed(file: string, image: Image, change: (connection: Connection) => void): Image {
     const connection = this.#open(file, image);
     try {
@@ -135,7 +151,7 @@ export class ImageReader {
     return new Map(this.#contents);
   }
 
-  /** With the defaults of SQLite's command line. */
+  /** Opens a copy of the snapshot with the default settings of SQLite's command-line shell. */
   #open(file: string, image: Image): Connection {
     this.#contents.clear();
     for (const [path, bytes] of image) this.#contents.set(path, bytes);

@@ -1,4 +1,4 @@
-/** The module node:sqlite, as Node 24 has it. */
+/** Emulates the module node:sqlite of Node 24. */
 import type { Internal } from "../internals.ts";
 import { atOnce, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { SqliteFailure } from "./failure.ts";
@@ -6,7 +6,7 @@ import type { Statement } from "./statement.ts";
 import { defineAggregate, defineFunction, isInt64, type Signature } from "./values.ts";
 import { guestPath } from "../platform/file-urls.ts";
 
-/** Those of a database are the defaults of its statements. */
+/** Options of a node:sqlite statement. A database accepts the same options, as defaults for its statements. */
 type Settings = {
   readBigInts?: boolean;
   returnArrays?: boolean;
@@ -17,7 +17,10 @@ type Settings = {
 const REFUSED: readonly string[] = `createSession applyChangeset createTagStore setAuthorizer enableDefensive
   enableLoadExtension loadExtension serialize deserialize`.split(/\s+/);
 
-/** `ownerOf` starts SQLite, which an import alone does not. */
+/**
+ * Returns a boot's node:sqlite. `ownerOf` starts SQLite when first called, so merely importing the module costs
+ * nothing.
+ */
 export function nodeSqlite(ownerOf: () => Owner): Internal {
   class DatabaseSync {
     readonly #name: string;
@@ -239,7 +242,7 @@ function fromSqlite(value: Value, hasBigInts: boolean): unknown {
   throw Object.assign(error, { code: "ERR_OUT_OF_RANGE" });
 }
 
-/** Undefined for a type that SQLite does not have. */
+/** Converts a JavaScript value to a SQLite value. Returns undefined for an unsupported type. */
 function toSqlite(value: unknown): Value | undefined {
   if (typeof value === "bigint" && !isInt64(value)) throw invalid("ARG_VALUE", "BigInt value is too large to bind.");
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);

@@ -1,4 +1,4 @@
-/** The statements of the package sqlite3. Each runs its own calls one at a time. */
+/** Emulates the Statement class of the package sqlite3. Each statement runs its own calls one at a time. */
 import type { Internal } from "../internals.ts";
 import type { Connection, Value } from "./connection.ts";
 import type { Databases } from "./databases.ts";
@@ -6,25 +6,28 @@ import { RESULT_CODES, SqliteFailure } from "./failure.ts";
 import type { Statement as Prepared } from "./statement.ts";
 
 export type Callback = (this: unknown, ...values: unknown[]) => void;
-/** It yields when it meets a lock; see `Connection.waiting`. */
+/** A SQLite operation as a generator, which yields whenever a lock blocks it; see `Connection.waiting`. */
 export type Work<T> = Generator<number, T, boolean>;
 
-/** The calls of one database. */
+/** The queue that schedules the asynchronous calls on one sqlite3 database. */
 export type Queue = {
   readonly databases: Databases;
   readonly connection: Connection | null;
-  /** How many are not finalized. */
+  /** The number of this database's statements that have not been finalized. */
   statements: number;
   schedule(start: () => void, isExclusive: boolean, fail: (error: SqliteFailure) => void): void;
   perform<T>(text: string | null, work: Work<T>, done: (failure: SqliteFailure | null, result: T) => void): void;
 };
 
-/** Values by the number or the name of their parameter. */
+/** The values to bind to a statement, each paired with its parameter's number or name. */
 type Parameters = readonly (readonly [number | string, Value])[];
 
 export const queues: WeakMap<object, Queue> = new WeakMap();
 
-/** Without a callback, an error is an event. */
+/**
+ * Passes a call's result or error to its callback. If there is no callback, an error is emitted as an "error" event on
+ * `to`.
+ */
 export function report(
   to: Internal,
   callback: Callback | undefined,
@@ -38,7 +41,9 @@ export function report(
   else callback.call(to, error);
 }
 
-/** A class for each boot, because the package adds to its prototype. */
+/**
+ * Returns a new Statement class. Each boot needs its own, because the package sqlite3 adds methods to the prototype.
+ */
 export function statementClassOf(): object {
   return class Statement {
     readonly sql: string;
@@ -46,10 +51,10 @@ export function statementClassOf(): object {
     declare changes: number;
     readonly #queue: Queue;
     readonly #calls: { readonly start: () => void; readonly callback: Callback | undefined }[] = [];
-    /** Null if the text has no statement. */
+    /** The compiled statement. Null until it is compiled, and if the SQL text contains no statement. */
     #prepared: Prepared | null = null;
     #state: "preparing" | "busy" | "idle" | "finalized" | "failed" = "preparing";
-    /** `get` has passed the last row. */
+    /** True once the statement has run past its last row, so that `get` returns no more rows. */
     #isDone = false;
 
     constructor(database: object, sql: string, callback?: Callback) {
@@ -144,7 +149,10 @@ export function statementClassOf(): object {
       });
     }
 
-    /** `work` returns the function that reports its result. */
+    /**
+     * Queues an asynchronous call on this statement. `work` may return a function that passes its result to the
+     * callback.
+     */
     #call(
       args: unknown[],
       executes: boolean,
@@ -184,7 +192,7 @@ export function statementClassOf(): object {
 
     #process(): void {
       while (this.#state === "idle" && this.#calls.length > 0) this.#calls.shift()!.start();
-      // The calls on a statement that did not compile are dropped.
+      // Drop the queued calls of a statement that failed to compile, without calling their callbacks.
       if (this.#state === "failed") this.#calls.length = 0;
       if (this.#state !== "finalized") return;
       for (const { callback } of this.#calls.splice(0))
@@ -197,7 +205,7 @@ function rowOf({ names, values }: Prepared): object {
   return Object.fromEntries(values.map((value, i) => [names[i], typeof value === "bigint" ? Number(value) : value]));
 }
 
-/** An undefined value binds nothing. */
+/** Converts a call's arguments to parameter bindings. Undefined values and bigints are skipped. */
 function parametersOf(args: readonly unknown[]): Parameters {
   const [first] = args;
   const isValue = typeof first !== "object" || first === null || first instanceof Date || first instanceof RegExp;

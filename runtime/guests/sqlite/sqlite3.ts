@@ -1,6 +1,7 @@
 /**
- * The add-on of the package sqlite3, with its queues of calls. Each piece of work that the add-on gives to a thread is an
- * event of its own, in the order of the calls. One that meets a lock waits in virtual time, while others go on.
+ * Emulates the native add-on of the package sqlite3, including its call queues. Each task that the add-on would run on
+ * a thread is a separate event, in call order. A task blocked by a lock waits in virtual time while other tasks
+ * continue.
  */
 import type { Internal } from "../internals.ts";
 import { Connection, OPEN } from "./connection.ts";
@@ -30,7 +31,9 @@ type Call = {
   readonly fail: (error: SqliteFailure) => void;
 };
 
-/** The order in which the calls on one database start. */
+/**
+ * Decides when each queued call on one sqlite3 database starts. An exclusive call runs only while no other is pending.
+ */
 class CallQueue implements Queue {
   readonly databases: Databases;
   connection: Connection | null = null;

@@ -1,4 +1,7 @@
-/** A prepared statement. Each execution is announced with its values and its outcome, for traces and episodes. */
+/**
+ * A prepared SQLite statement. Each execution is reported with its values and outcome, for traces and for service
+ * episodes.
+ */
 import type { Connection, Value } from "./connection.ts";
 import { readValue, writeValue } from "./values.ts";
 
@@ -17,14 +20,16 @@ const ROWS_SHOWN = 3;
 export class Statement {
   readonly connection: Connection;
   readonly sql: string;
-  /** For each parameter its name with the prefix, such as ":id"; null for a plain question mark. */
+  /** The name of each parameter with its prefix, such as ":id", or null for an anonymous "?". */
   readonly parameters: readonly (string | null)[];
   readonly isReadOnly: boolean;
   #handle: number;
-  /** By number, from 1. They are kept in case the statement has to be prepared again. */
+  /**
+   * The bound values by parameter number, starting at 1. They are kept in case the statement has to be prepared again.
+   */
   #bound: ReadonlyMap<number, Value> = new Map();
   #names: readonly string[] | null = null;
-  /** Null between executions. */
+  /** The execution in progress: its outcome callback and its first rows as text. Null between executions. */
   #run: { readonly report: ((outcome: string) => void) | null; readonly rows: string[] } | null = null;
 
   constructor(connection: Connection, handle: number) {
@@ -43,7 +48,7 @@ export class Statement {
     return this.#run !== null;
   }
 
-  /** Of the columns of its result. */
+  /** The names of the statement's result columns. */
   get names(): readonly string[] {
     const { wasm } = this.connection;
     const handle = this.#compiled();
@@ -68,7 +73,7 @@ export class Statement {
     });
   }
 
-  /** The text with the values in the place of the parameters. */
+  /** The statement's SQL text with the bound values substituted for the parameters. */
   get expanded(): string {
     const { wasm } = this.connection;
     const at: number = wasm.c["expanded_sql"](this.#compiled());
@@ -77,7 +82,7 @@ export class Statement {
     return text;
   }
 
-  /** Resets it, and replaces all of its values. Throws SqliteFailure. */
+  /** Resets the statement and replaces all of its bound values. Throws SqliteFailure. */
   bind(values: ReadonlyMap<number, Value>): void {
     const { wasm } = this.connection;
     this.reset();
@@ -91,7 +96,9 @@ export class Statement {
     this.#bound = values;
   }
 
-  /** Returns whether there is another row. It yields as `Connection.waiting` does. Throws SqliteFailure. */
+  /**
+   * Advances the statement, and returns true if it produced a row. Yields while a lock blocks it. Throws SqliteFailure.
+   */
   *stepping(): Generator<number, boolean, boolean> {
     const { connection } = this;
     const handle = this.#compiled();
@@ -99,7 +106,7 @@ export class Statement {
       connection.applyDefaults(this.sql);
       connection.onStatement?.(this.expanded);
       this.#run = { report: connection.owner.announce(connection, () => this.expanded), rows: [] };
-      // SQLite compiles it again if the schema has changed.
+      // Discard the cached column names, because SQLite recompiles the statement if the schema has changed.
       this.#names = null;
     }
     const { report, rows } = this.#run;
@@ -116,12 +123,12 @@ export class Statement {
     }
   }
 
-  /** Of the present row. */
+  /** The column values of the current row. */
   get values(): Value[] {
     return this.names.map((_, i) => readValue(this.connection.wasm, "column", this.#handle, i));
   }
 
-  /** Ends the execution, which may commit. Throws SqliteFailure. */
+  /** Ends the statement's current execution, which may commit an implicit transaction. Throws SqliteFailure. */
   reset(): void {
     const run = this.#run;
     if (run === null) return;
@@ -132,7 +139,7 @@ export class Statement {
     if (failure !== null) throw failure;
   }
 
-  /** Frees it unless it is running, and returns whether it did. It stays usable. */
+  /** Frees the compiled statement unless it is running, and returns true if it did. The next use compiles it again. */
   evict(): boolean {
     if (!this.isRunning) this.finalize();
     return !this.isRunning;
@@ -168,7 +175,7 @@ export class Statement {
     throw failure;
   }
 
-  /** In the words of Postgres, which explanations already know. */
+  /** Describes the statement's result in the format of Postgres's command tags, which `explain` already understands. */
   #outcome(rows: readonly string[]): string {
     const shown = `${rows.slice(0, ROWS_SHOWN).join(", ")}${rows.length > ROWS_SHOWN ? ", …" : ""}`;
     const verb = /[a-z]+/i.exec(this.sql.replace(/--.*|\/\*[\s\S]*?\*\//g, ""))![0].toUpperCase();

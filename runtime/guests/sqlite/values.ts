@@ -1,16 +1,18 @@
-/** Values on their way into and out of SQLite, and the SQL functions that a program defines. */
+/** Converts values to and from SQLite's C API, and registers a program's user-defined SQL functions. */
 import type { Connection, Value } from "./connection.ts";
 import type { Wasm } from "./wasm.ts";
 
 export type Aggregate<State> = {
   start(): State;
   step(state: State, values: Value[]): State;
-  /** With it, the function also works over a window. */
+  /**
+   * Removes a row from the aggregate's state. If it is defined, the aggregate can also be used as a window function.
+   */
   readonly inverse: ((state: State, values: Value[]) => State) | undefined;
   result(state: State): Value;
 };
 
-/** `count` is the number of arguments, or -1 for any. */
+/** The name and flags of a user-defined SQL function. `count` is its number of arguments, or -1 for any number. */
 export type Signature = {
   readonly name: string;
   readonly count: number;
@@ -22,10 +24,10 @@ const INTEGER = 1;
 const FLOAT = 2;
 const TEXT = 3;
 const BLOB = 4;
-/** Makes SQLite copy a text or a blob. */
+/** SQLITE_TRANSIENT, which makes SQLite take its own copy of a text or blob. */
 const TRANSIENT = -1;
 
-/** Reads a column of a statement, or the argument of a function. */
+/** Reads a SQLite value: a column of a statement's current row, or an argument of a user-defined function. */
 export function readValue(wasm: Wasm, kind: "column" | "value", handle: number, index: number = 0): Value {
   const { c } = wasm;
   const isColumn = kind === "column";
@@ -38,7 +40,10 @@ export function readValue(wasm: Wasm, kind: "column" | "value", handle: number, 
   return type === TEXT ? wasm.bytes.toString("utf8", at, end) : Buffer.from(wasm.bytes.subarray(at, end));
 }
 
-/** Binds a parameter, or sets the result of a function. Returns the result code. */
+/**
+ * Passes a value to SQLite, as a statement's parameter or a user-defined function's result. Returns SQLite's result
+ * code.
+ */
 export function writeValue(wasm: Wasm, kind: "bind" | "result", place: readonly number[], value: Value): number {
   const call = (type: string, ...args: unknown[]): number => wasm.c[`${kind}_${type}`](...place, ...args);
   if (value === null) return call("null");
@@ -59,7 +64,9 @@ export function defineFunction(connection: Connection, signature: Signature, cal
 
 export function defineAggregate<State>(connection: Connection, signature: Signature, of: Aggregate<State>): void {
   const { wasm } = connection;
-  /** By the memory that SQLite keeps for each group. */
+  /**
+   * The aggregate's state for each group of rows, keyed by the address of SQLite's aggregate context for that group.
+   */
   const states = new Map<number, State>();
   const groupOf = (context: number): number => {
     const group: number = wasm.c["aggregate_context"](context, 1);
@@ -99,7 +106,9 @@ function callback(connection: Connection, act: (context: number, values: Value[]
   });
 }
 
-/** An error ends the statement, which throws it again. */
+/**
+ * Runs a user-defined function. If it throws, saves the error and aborts the statement, which then rethrows that error.
+ */
 function guarded(connection: Connection, context: number, act: () => unknown): void {
   try {
     act();

@@ -1,6 +1,6 @@
 /**
- * SQLite's interface to the operating system (sqlite.org/vfs.html). It writes and syncs as SQLite's Unix interface does.
- * A host has one process, so locks and the index of a write-ahead log are kept in memory.
+ * Implements SQLite's VFS, its interface to the operating system (sqlite.org/vfs.html). It writes and syncs like
+ * SQLite's Unix VFS. A host runs one process, so file locks and the WAL index are kept in memory.
  */
 import { memoryFiles, type SqliteFile, type SqliteFiles } from "./files.ts";
 import { type Callback, Wasm } from "./wasm.ts";
@@ -11,10 +11,10 @@ type Open = {
   readonly path: string;
   readonly file: SqliteFile;
   readonly isMain: boolean;
-  /** A new journal or log syncs its directory with its first sync. */
+  /** True for a newly created journal or write-ahead log until its first sync, which also syncs its directory. */
   isNameUnsynced: boolean;
   lock: number;
-  /** Its locks on the index of the log, as masks; null unless it has mapped the index. */
+  /** Bit masks of this open file's shared and exclusive locks on the WAL index. Null unless it has mapped the index. */
   index: { shared: number; exclusive: number } | null;
 };
 
@@ -32,20 +32,23 @@ const EXCLUSIVE = 4;
 const OPEN = { readWrite: 2, create: 4, main: 0x100, journals: 0x800 | 0x4000 | 0x80000 };
 const INDEX = { unlock: 1, shared: 4 };
 const POWERSAFE_OVERWRITE = 0x1000;
-/** The byte of a database's header that is 2 in WAL mode. */
+/** Offset of the byte in a database's header that is 2 if the database is in WAL mode. */
 export const WAL_AT = 18;
 const JULIAN_EPOCH_MS = 210_866_760_000_000n;
 const PATH_MAX = 512;
 
 export class Vfs {
   readonly wasm: Wasm = new Wasm();
-  /** The databases whose header says WAL mode. */
+  /** The paths of the databases that are in WAL mode, according to their headers. */
   readonly logged: Set<string> = new Set();
-  /** How long SQLite has asked to sleep. It waits for a lock that way, and no virtual time passes meanwhile. */
+  /**
+   * Total time that SQLite has requested to sleep while waiting for a lock. The sleeps return at once, and take no
+   * virtual time.
+   */
   sleptUs = 0;
   readonly #system: System;
   readonly #open: Map<number, Open> = new Map();
-  /** By database: the address and size of each region of the index. */
+  /** The address and size of each memory region of a WAL index, keyed by database path. */
   readonly #regions: Map<string, (readonly [number, number])[]> = new Map();
 
   constructor(system: System) {
@@ -63,14 +66,14 @@ export class Vfs {
     wasm.c["vfs_register"](struct([2, 4, PATH_MAX, 0, name, 0, ...pointers(this.#systemMethods(methods))]), 1);
   }
 
-  /** Whether a connection is in a transaction on the database, or keeps it locked. */
+  /** True if any connection is in a transaction on the database, or otherwise keeps it locked. */
   isLocked(path: string): boolean {
     return this.#openAt(path).some(({ lock, index }) =>
       index === null ? lock > 0 : lock > SHARED || index.shared + index.exclusive > 0,
     );
   }
 
-  /** Makes SQLite rebuild the index from the log. No connection may be in a transaction. */
+  /** Zeroes a database's WAL index, so that SQLite rebuilds it from the log. No connection may be in a transaction. */
   forgetIndex(path: string): void {
     for (const [at, size] of this.#regions.get(path) ?? []) this.wasm.bytes.fill(0, at, at + size);
   }
@@ -97,7 +100,7 @@ export class Vfs {
     const remove = (_vfs: number, name: number, syncsFolder: number): number =>
       attempt(ioError("delete"), () => files.remove(wasm.text(name)!)) ||
       (syncsFolder & 1 && attempt(ioError("syncFolder"), () => files.syncFolderOf(wasm.text(name)!)));
-    // As in the Unix interface, an empty file does not exist.
+    // As in SQLite's Unix VFS, an existence check treats an empty file as missing.
     const access = (_vfs: number, name: number, flags: number, result: number): number =>
       attempt(ioError("access"), () => {
         const size = files.sizeOf(wasm.text(name)!);
@@ -158,7 +161,7 @@ export class Vfs {
     };
     const sync = (open: Open): void => {
       open.file.sync();
-      // The Unix interface ignores an error here.
+      // Ignore a failure to sync the directory, as SQLite's Unix VFS does.
       if (open.isNameUnsynced) attempt(OK, () => this.#system.files.syncFolderOf(open.path));
       open.isNameUnsynced = false;
     };
@@ -184,7 +187,7 @@ export class Vfs {
     if (open.lock >= level) return OK;
     const others = Math.max(0, ...this.#openAt(open.path).map((each) => (each === open ? 0 : each.lock)));
     if (others >= (level === SHARED ? PENDING : RESERVED)) return BUSY;
-    // A writer that waits for readers keeps new ones out.
+    // A writer that must wait for readers takes the PENDING lock, which keeps new readers out.
     open.lock = level === EXCLUSIVE && others > 0 ? PENDING : level;
     return open.lock === level ? OK : BUSY;
   }
@@ -234,7 +237,10 @@ function ioError(operation: keyof typeof IO): number {
   return IOERR | (IO[operation] << 8);
 }
 
-/** The result code of a call of the file system. Any other error, such as the end of the program, passes through SQLite. */
+/**
+ * Runs a file system call and returns a SQLite result code. Errors without an errno code, such as a program exit, are
+ * rethrown.
+ */
 function attempt(failure: number, act: () => unknown): number {
   try {
     return (act() as number | undefined) ?? OK;

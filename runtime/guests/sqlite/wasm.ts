@@ -1,6 +1,6 @@
 /**
- * One instance of SQLite's own WebAssembly build. Its JavaScript is not used: that starts asynchronously, and brings a
- * file system and a clock of its own. Files, time and randomness come from vfs.ts.
+ * Wraps one instance of SQLite's official WebAssembly build. The build's JavaScript is not used, because it starts
+ * asynchronously and has its own file system and clock. Files, time and randomness come from vfs.ts.
  */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
@@ -12,21 +12,27 @@ export type Callback = (...args: any[]) => unknown;
 
 const engine: Internal = Reflect.get(globalThis, "WebAssembly");
 const PAGE_BYTES = 65_536;
-/** As the build declares them. */
+/** The initial and maximum memory size in pages, as SQLite's WebAssembly build declares them. */
 const PAGES = { initial: 128, maximum: 32_768 };
 const TYPES: { readonly [letter: string]: number } = { i: 0x7f, j: 0x7e };
 const DAY_MS = 86_400_000;
 
 let compiled: object | undefined;
-/** By signature: a module that exports the function which it imports. */
+/**
+ * For each function signature, a tiny WebAssembly module that re-exports an imported function, so that it fits in a
+ * table.
+ */
 const adapters = new Map<string, object>();
 
 export class Wasm {
-  /** The functions of the C API, without the prefix `sqlite3_`. */
+  /** The functions of SQLite's C API, keyed by their names without the prefix `sqlite3_`. */
   readonly c: Internal = {};
-  /** What a callback has thrown through SQLite, such as the end of the program. The instance is unusable after that. */
+  /**
+   * The error that a callback threw through SQLite's C code, such as a program exit, or null. If set, the instance is
+   * unusable.
+   */
   broken: { readonly error: unknown } | null = null;
-  /** Sixteen bytes for the results of a call. */
+  /** Address of 16 bytes in SQLite's memory, for the output parameters of C calls. */
   readonly scratch: number;
   readonly #memory: { readonly buffer: ArrayBuffer; grow(pages: number): number } = new engine["Memory"](PAGES);
   readonly #table: { grow(count: number): number; set(index: number, value: unknown): void };
@@ -49,7 +55,7 @@ export class Wasm {
     this.scratch = this.allocate(16);
   }
 
-  /** Any call into SQLite may replace it. */
+  /** A view of SQLite's memory. Any call into SQLite may grow the memory and invalidate the view. */
   get bytes(): Buffer {
     return this.#bytes;
   }
@@ -62,7 +68,7 @@ export class Wasm {
     this.#bytes.writeInt32LE(value, at);
   }
 
-  /** Zeroed. The caller frees it with `c.free`. */
+  /** Allocates zeroed memory in SQLite's heap, and returns its address. The caller must free it with `c.free`. */
   allocate(length: number): number {
     const at: number = this.c["malloc"](Math.max(1, length));
     if (at === 0) throw new RangeError("SQLite is out of memory.");
@@ -70,7 +76,9 @@ export class Wasm {
     return at;
   }
 
-  /** Copies a value into the memory, with a zero after it, for the time of the call. */
+  /**
+   * Copies a value into SQLite's memory with a terminating NUL, calls `use` with its address and length, and frees it.
+   */
   using<T>(value: string | Uint8Array, use: (at: number, length: number) => T): T {
     const bytes = typeof value === "string" ? Buffer.from(value) : value;
     const at = this.allocate(bytes.length + 1);
@@ -80,12 +88,15 @@ export class Wasm {
     return result;
   }
 
-  /** Null for a null pointer. */
+  /** Reads the NUL-terminated UTF-8 string at an address. Returns null for a null pointer. */
   text(at: number): string | null {
     return at === 0 ? null : this.#bytes.toString("utf8", at, this.#bytes.indexOf(0, at));
   }
 
-  /** A pointer to the function. `signature` is its result and its parameters: i for 32 bits, j for 64, v for none. */
+  /**
+   * Returns a C function pointer for a callback. `signature` lists the result and parameter types: i (32 bits), j (64),
+   * v (void).
+   */
   pointerTo(signature: string, callback: Callback): number {
     if (!adapters.has(signature)) adapters.set(signature, new engine["Module"](adapterOf(signature)));
     const f: Callback = (...args) => {
@@ -118,7 +129,7 @@ export class Wasm {
         return 0;
       },
       environ_get: () => 0,
-      // All hosts use UTC.
+      // SQLite's local time is always UTC in a simulation, so there is no time zone to set up.
       _tzset_js: () => {},
       _localtime_js: (seconds: bigint, at: number) => {
         const date = new Date(Number(seconds) * 1000);

@@ -1,6 +1,6 @@
 /**
- * The add-on of leveldown 5 and 6 and of classic-level 1 to 3. Their functions have the same names. Up to classic-level 1
- * they take a callback, and later they return a promise.
+ * Emulates the native add-on of leveldown 5 and 6 and of classic-level 1 to 3, which use the same function names. Up to
+ * classic-level 1 the functions take a callback, and later they return a promise.
  */
 import * as path from "node:path";
 import type { Boot } from "../boot.ts";
@@ -15,13 +15,13 @@ type Batch = { readonly db: Database; changes: Change[] };
 type Iterator = { readonly db: Database; readonly cursor: LevelCursor; state?: Uint8Array; isAborted?: boolean };
 type Lock = { readonly store: LevelStore; readonly opened: Promise<void>; readonly isShared: boolean; users: number };
 
-/** The time until a thread of the pool starts a read. */
+/** Delay before an asynchronous read completes, which models the wait for a thread of the pool. */
 const THREAD_US = 50;
 const READ_AHEAD = 1_000;
-/** Flags of classic-level 3. */
+/** Bits of the `flags` argument that classic-level 3 passes to its get functions. */
 const VALUE_AS_BUFFER = 4;
 const SHARED_KEY = 8;
-/** The number of this encoding in classic-level 2. */
+/** The number by which classic-level 2 identifies the UTF-8 encoding. */
 const UTF8 = 1;
 const CODES = [
   ["IO error: lock ", "LEVEL_LOCKED"],
@@ -30,12 +30,15 @@ const CODES = [
   ["NotFound: ", "LEVEL_NOT_FOUND"],
 ] as const;
 
-/** The open databases of a boot, by folder. A program may have several copies of the packages. */
+/**
+ * Each boot's open LevelDB databases, keyed by directory. It is per boot because a program may load several copies of
+ * the packages.
+ */
 const locksOfBoots = new WeakMap<Boot, Map<string, Lock>>();
 
 function dataOf(bytes: string | undefined, isBuffer: boolean): Buffer | string | undefined {
   if (bytes === undefined) return undefined;
-  // Not a part of Buffer's pool: programs use the whole `buffer` of a result.
+  // Allocate outside Buffer's shared pool, because programs use the whole underlying `buffer` of a result.
   const buffer = Buffer.alloc(bytes.length, bytes, "latin1");
   return isBuffer ? buffer : buffer.toString();
 }
@@ -51,7 +54,10 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
     const code = isLeveldown ? undefined : CODES.find(([start]) => message.startsWith(start))?.[1];
     return Object.assign(new Error(message), code && { code });
   };
-  /** Reports the outcome in an event of its own: to `done` if it is a function, or else by the returned promise. */
+  /**
+   * Reports the outcome of `work` in a separate event: to the callback `done` if it is a function, or else by a
+   * returned promise.
+   */
   const settle = (work: Promise<unknown[]>, done: unknown): unknown => {
     if (typeof done !== "function")
       return new Promise((resolve, reject) => {
@@ -62,7 +68,7 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
       (error) => boot.soon(() => done(errorOf(error))),
     );
   };
-  /** Work on an open database, for which `db_close` waits. */
+  /** Runs `work` on the thread pool, and registers it as pending so that `db_close` waits for it. */
   const start = (db: Database, done: unknown, work: () => Promise<unknown[]>): unknown => {
     const running = pool(work);
     const ended: Promise<unknown> = running.catch(() => {}).then(() => db.pending.delete(ended));
@@ -73,7 +79,10 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
     start(db, done, () => new Promise<void>((resolve) => boot.soon(resolve, THREAD_US)).then(results));
   const write = (db: Database, changes: Change[], options: Internal | undefined, done: unknown): unknown =>
     start(db, done, () => db.store.write(changes, options?.["sync"] === true).then(nothing));
-  /** Reads `keys` from one snapshot: `given` if it is one, or else the present state. */
+  /**
+   * Reads `keys` from one consistent state. `given` is either the snapshot to read, or a callback or nothing for the
+   * current state.
+   */
   const lookUp = (
     db: Database,
     keys: unknown[],
@@ -127,7 +136,7 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
   };
   const destroy = async ({ folder }: LevelStore): Promise<void> => {
     for (const name of [LEVEL_FILE, `${LEVEL_FILE}.tmp`]) await fs["promises"].rm(`${folder}/${name}`, { force: true });
-    // As in LevelDB, other files stay, and then so does the folder.
+    // As in LevelDB, leave unrelated files in place, and keep the directory if it is not empty.
     await fs["promises"].rmdir(folder).catch(() => {});
   };
   const closeIterator = (_: Iterator, done?: () => void): void => done && boot.soon(done);
@@ -136,7 +145,7 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
     db_init: () => ({ pending: new Set() }),
     db_open: (db: Database, location: string, options: Internal, done: unknown) => {
       const opening = lock(location, options["multithreading"] === true, async (store) => {
-        // LevelDB creates only the last folder of the path.
+        // Require the parent directory to exist, because LevelDB creates only the last component of the path.
         await fs["promises"].access(path.posix.dirname(store.folder));
         await store.open(options);
       });
@@ -158,7 +167,7 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
       const [first, second, last] = args as [unknown, Internal, unknown];
       if (typeof first === "number")
         return lookUp(db, [second], last, ([value]) => dataOf(value, (first & VALUE_AS_BUFFER) !== 0));
-      // classic-level 2 numbers its encodings.
+      // classic-level 2 passes the value encoding as a number.
       if (typeof second === "number") return lookUp(db, [first], null, ([value]) => dataOf(value, second !== UTF8));
       return lookUp(db, [first], last, ([value]) => {
         if (value === undefined) throw new Error("NotFound: ");
@@ -229,7 +238,7 @@ export function levelAddOn(boot: Boot, fs: Internal, cwd: () => string, isLeveld
     },
     db_compact_range: (db: Database, _start: unknown, _end: unknown, done: unknown) =>
       start(db, done, () => db.store.compact().then(nothing)),
-    // There are no tables to report on.
+    // The emulation has no sorted table files, so every level has 0 files and all other properties are empty.
     db_get_property: (_: Database, name: string) => (name.startsWith("leveldb.num-files-at-level") ? "0" : ""),
   };
 }

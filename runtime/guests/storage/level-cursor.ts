@@ -1,10 +1,13 @@
-/** A range of a LevelDB snapshot, read in either direction. */
+/** A cursor over a key range of a LevelDB snapshot, which reads forwards or backwards. */
 import type { Internal } from "../internals.ts";
 import { type Entry, rankOf } from "./level-store.ts";
 
 const HIGH_WATER_BYTES = 16 * 1024;
 
-/** The bytes of a string, which stands for its UTF-8, or of a view. The add-ons read any other value as empty. */
+/**
+ * Converts a string (as UTF-8) or a buffer to a string with one character per byte. Like the add-ons, it treats other
+ * values as empty.
+ */
 export function bytesOf(data: unknown): string {
   if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString("latin1");
   return typeof data === "string" ? Buffer.from(data).toString("latin1") : "";
@@ -15,20 +18,23 @@ export class LevelCursor {
   /** Whether no entry has been read since the start or the last seek. */
   isFirst = true;
   readonly #entries: readonly Entry[];
-  /** The range includes `#low` and excludes `#high`. */
+  /** The cursor's key range, which includes `#low` and excludes `#high`. */
   readonly #low: string;
   readonly #high: string;
   #at: number;
   #remaining: number;
 
-  /** leveldown ignores empty bounds, and up to version 5 has `start` and `end`. */
+  /**
+   * Creates a cursor from iterator options. leveldown ignores empty bounds, and up to version 5 also accepts `start`
+   * and `end`.
+   */
   constructor(entries: readonly Entry[], options: Internal, isLeveldown: boolean) {
     const bound = (name: string, suffix = ""): string | undefined => {
       const bytes = bytesOf(options[name]);
       return (isLeveldown ? bytes === "" : !(name in options)) ? undefined : bytes + suffix;
     };
     const [first, last] = options["reverse"] ? ["end", "start"] : ["start", "end"];
-    // A zero byte gives the next key, and U+0100 is above all keys.
+    // Appending "\0" to a key gives the smallest greater key, and "\u0100" sorts after every key.
     this.#low = bound("gte") ?? bound("gt", "\0") ?? (isLeveldown ? bound(first) : undefined) ?? "";
     this.#high = bound("lte", "\0") ?? bound("lt") ?? (isLeveldown ? bound(last, "\0") : undefined) ?? "\u0100";
     this.options = options;
@@ -37,14 +43,20 @@ export class LevelCursor {
     this.#remaining = options["limit"] >= 0 ? options["limit"] : Number.POSITIVE_INFINITY;
   }
 
-  /** A target outside of the range ends the iteration. */
+  /**
+   * Moves the cursor to `key`, or to the next entry in its direction. A key outside the cursor's range ends the
+   * iteration.
+   */
   seek(key: string): void {
     this.isFirst = true;
     if (!this.#includes(key)) this.#at = -1;
     else this.#at = this.options["reverse"] ? rankOf(this.#entries, `${key}\0`) - 1 : rankOf(this.#entries, key);
   }
 
-  /** At most `count` entries, and fewer once they exceed `bytesMax`. A part that is not wanted is empty. */
+  /**
+   * Reads up to `count` entries, stopping once their size exceeds `bytesMax`. Keys or values that were not requested
+   * are empty.
+   */
   read(count: number, bytesMax: number = HIGH_WATER_BYTES): { entries: Entry[]; isEnded: boolean } {
     const { reverse, keys, values } = this.options;
     const entries: Entry[] = [];

@@ -1,10 +1,13 @@
-/** One open LevelDB database: sorted entries in memory, and a log on the guest's disk. The files are not LevelDB's. */
+/**
+ * One open LevelDB database, emulated as sorted entries in memory and a log on the guest's disk. The file format is not
+ * LevelDB's.
+ */
 import type { Internal } from "../internals.ts";
 import { RecordLog, readRecords, runAsync, type Steps } from "./log.ts";
 
-/** Keys and values are strings with one character for each byte, which compare as the bytes do. */
+/** A key and its value. Both are strings with one character per byte, so they compare in byte order. */
 export type Entry = readonly [key: string, value: string];
-/** Null deletes the key. */
+/** A key and its new value. A null value deletes the key. */
 export type Change = readonly [key: string, value: string | null];
 export type OpenOptions = { readonly createIfMissing?: boolean; readonly errorIfExists?: boolean };
 
@@ -12,7 +15,9 @@ export const LEVEL_FILE = "seedbed-v1.log";
 
 const encode = (changes: readonly Change[]): Uint8Array => Buffer.from(JSON.stringify(changes));
 
-/** The number of entries with a smaller key. */
+/**
+ * Returns the number of sorted entries whose key is less than `key`, which is the index at which `key` is or would be.
+ */
 export function rankOf(entries: readonly Entry[], key: string): number {
   let low = 0;
   for (let high = entries.length; low < high; ) {
@@ -33,7 +38,7 @@ export class LevelStore {
   readonly #fs: Internal;
   readonly #log: RecordLog;
   #entries: Entry[] = [];
-  /** A snapshot has `#entries`, so the next write copies them. */
+  /** True if a snapshot refers to `#entries`, so that the next write must copy the array first. */
   #isShared = false;
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -43,7 +48,7 @@ export class LevelStore {
     this.#log = new RecordLog(`${folder}/${LEVEL_FILE}`, () => encode(this.#entries));
   }
 
-  /** For immediate use. */
+  /** The current entries. Later writes may modify this array, so use `snapshot` for a view that must last. */
   get entries(): readonly Entry[] {
     return this.#entries;
   }
@@ -53,7 +58,10 @@ export class LevelStore {
     return this.#entries;
   }
 
-  /** As in LevelDB, what it recovers becomes durable. A repair discards damaged data. */
+  /**
+   * Recovers the database from its log and, as LevelDB does, makes the result durable. `isRepair` discards damaged
+   * data.
+   */
   async open({ createIfMissing, errorIfExists }: OpenOptions, isRepair: boolean = false): Promise<void> {
     const { folder } = this;
     const records = await this.#run(readRecords(`${folder}/${LEVEL_FILE}`));
@@ -70,7 +78,7 @@ export class LevelStore {
     await this.compact();
   }
 
-  /** Readers see the changes only once the log has them. */
+  /** Applies a batch of changes atomically. Readers see them only after they have been appended to the log. */
   write(changes: readonly Change[], isSynced: boolean): Promise<void> {
     return this.#run(this.#write(changes, isSynced));
   }

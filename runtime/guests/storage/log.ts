@@ -1,16 +1,22 @@
 /**
- * A file of records on a guest's disk: one synced snapshot, then the changes since. A power loss can discard only a
- * suffix of the unsynced changes, and never a part of one. Its steps are calls of the guest's node:fs, so the disk's
+ * A log of records on a guest's disk: one synced snapshot, followed by the changes since. A power loss can discard only
+ * a suffix of the unsynced changes, and never part of a change. All I/O uses the guest's node:fs, so the disk's
  * latencies and faults apply.
  */
 import * as path from "node:path";
 import { frame, readFrames } from "../../../systems/kit/frame.ts";
 import type { Internal } from "../internals.ts";
 
-/** Yields the name and the arguments of each call of node:fs, and gets its result or its error. */
+/**
+ * A file operation as a generator, which yields the name and arguments of each node:fs call and receives its result or
+ * error.
+ */
 export type Steps<T = void> = Generator<readonly [name: string, ...args: unknown[]], T, Internal>;
 
-/** LevelDB's write buffer has this size. */
+/**
+ * Bytes of changes that the log may accumulate, beyond its snapshot's size, before compaction. It matches LevelDB's
+ * write buffer.
+ */
 const CHANGES_BYTES_MAX = 4 * 1024 * 1024;
 
 export function runBlocking<T>(fs: Internal, steps: Steps<T>): T {
@@ -37,7 +43,7 @@ export async function runAsync<T>(fs: Internal, steps: Steps<T>): Promise<T> {
   }
 }
 
-/** Null if there is no such file. The list is empty if the snapshot is damaged. */
+/** Reads a log's intact records. Returns null if the file is missing, and an empty list if its snapshot is damaged. */
 export function* readRecords(file: string): Steps<readonly Uint8Array[] | null> {
   try {
     return readFrames(new Uint8Array((yield ["readFile", file]) as Buffer)).payloads;
@@ -47,23 +53,28 @@ export function* readRecords(file: string): Steps<readonly Uint8Array[] | null> 
   }
 }
 
-/** Calls must not overlap. */
+/**
+ * Appends records to a log file, and compacts the file when it grows too large. Operations on one log must not overlap.
+ */
 export class RecordLog {
   readonly #file: string;
   readonly #snapshot: () => Uint8Array;
   #fd: unknown = null;
   #size = 0;
   #sizeMax = 0;
-  /** After a failed sync the contents are unknown, so every later change fails too. */
+  /**
+   * The error of a failed sync, or null. The file's contents are then unknown, so every later append fails with that
+   * error.
+   */
   #failure: unknown = null;
 
-  /** `snapshot` returns one record with the state after all changes that have been appended. */
+  /** `snapshot` must return one record that holds the state after all changes appended so far. */
   constructor(file: string, snapshot: () => Uint8Array) {
     this.#file = file;
     this.#snapshot = snapshot;
   }
 
-  /** Replaces the file with a snapshot, durably. */
+  /** Atomically and durably replaces the log file with a single snapshot of the current state. */
   *compact(): Steps {
     const bytes = frame(this.#snapshot());
     const temporary = `${this.#file}.tmp`;
@@ -72,7 +83,8 @@ export class RecordLog {
       yield* writeAt(fd, bytes, 0);
       yield ["fsync", fd];
     });
-    // Until the new file is durable and open, the next change starts again from here.
+    // Close the old file first. If a later step fails, the next append then finds no open file and repeats the
+    // compaction.
     yield* this.close();
     yield ["rename", temporary, this.#file];
     for (let folder = this.#file; folder !== "/"; ) {
@@ -100,7 +112,7 @@ export class RecordLog {
     }
   }
 
-  /** It does not sync. */
+  /** Closes the log file without syncing it. */
   *close(): Steps {
     const fd = this.#fd;
     this.#fd = null;

@@ -1,10 +1,13 @@
-/** The servers of an older build of Seedbed, from which built-in scenarios upgrade. */
+/** Locates the servers of an older build of Seedbed, from which built-in scenarios test upgrades. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { runAs } from "../../guards/guards.ts";
 import { VersionError } from "./revision.ts";
 
-/** The guest program of a system, in the package or clone that the environment variable names. Throws VersionError. */
+/**
+ * Returns the path of a system's guest program in the older Seedbed that the environment variable names. Throws
+ * VersionError.
+ */
 export function oldServer(variable: string, system: string): string {
   return runAs(null, () => {
     const folder = process.env[variable];

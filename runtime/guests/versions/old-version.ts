@@ -1,6 +1,6 @@
 /**
- * The old version of a guest, in a second directory or at a git revision. It gets the paths of the current version, so
- * both find their data in the same place, also by way of `__dirname`.
+ * Locates the old version of a guest for an upgrade test, in a second directory or at a git revision. It runs under the
+ * same guest paths as the current version, so both find their data in the same place, even through `__dirname`.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -15,11 +15,17 @@ import { providePackages } from "./packages.ts";
 import { exportRevision, link, VersionError } from "./revision.ts";
 import { forgettable } from "../../user-code/reload.ts";
 
-/** Exactly one of `revision` and `directory`. Paths are relative to the calling file. */
+/**
+ * Selects the old version of a program. Give exactly one of `revision` and `directory`. Paths are relative to the
+ * calling file.
+ */
 export type OldVersion = {
   /** A commit, tag or branch of the git repository that holds the program. */
   readonly revision?: string;
-  /** The old copy of the program's `root`; by default, of the directory with its package.json. */
+  /**
+   * The directory with the old version. It corresponds to the option `root`, or by default to the directory with
+   * package.json.
+   */
   readonly directory?: string;
   /** The name of the entry file in that version, if it has been renamed since. */
   readonly entry?: string;
@@ -30,18 +36,24 @@ type Current = Pick<GuestOptions, "files" | "replace"> & { readonly entry: strin
 
 export type OldProgram = {
   readonly entry: string;
-  /** The option `root` that gives it the paths of the current version, if it needs one. */
+  /**
+   * The value of the guest option `root` that gives the old version the same paths as the current one. Undefined if not
+   * needed.
+   */
   readonly root: string | undefined;
-  /** Where the old version has, or would have, a file of the current one. A file outside of the project is shared. */
+  /**
+   * Maps a path of the current version to the same path in the old version. A path outside the project is returned
+   * unchanged.
+   */
   locate(file: string): string;
-  /** Makes results record the commit of a revision. */
+  /** Wraps a program so that results record the commit of the old version, if that is a git revision. */
   identified(program: Program): Program;
 };
 
 const FIELDS = ["revision", "directory", "entry"];
 const known = forgettable(new Map<string, OldProgram>());
 
-/** `field` names the value in the message. */
+/** Throws VersionError unless `version` is a valid OldVersion. `field` is the option's name in the error message. */
 export function requireVersion(version: unknown, field: string): void {
   const entries = Object.entries(typeof version === "object" ? (version ?? {}) : {});
   const isWellFormed = entries.every(([name, value]) => FIELDS.includes(name) && typeof value === "string" && value);
@@ -56,7 +68,10 @@ export function withAbsoluteVersion(version: OldVersion, resolve: (file: string)
   return { ...version, ...(directory && { directory: resolve(directory) }), ...(entry && { entry: resolve(entry) }) };
 }
 
-/** The same until the files are forgotten. Paths are absolute. Throws VersionError if the version cannot run. */
+/**
+ * Locates the old version of a program, with caching. All paths must be absolute. Throws VersionError if that version
+ * cannot run.
+ */
 export function locateOld(version: OldVersion, { entry, root, files = [], replace = {} }: Current): OldProgram {
   const key = JSON.stringify([version, entry, root, files, replace]);
   if (!known.has(key)) runAs(null, () => known.set(key, find(version, { entry, root, files, replace })));
@@ -81,7 +96,8 @@ function find(version: OldVersion, { entry, root, files = [], replace = {} }: Cu
   const oldEntry = locate(version.entry ?? entry);
   if (exported !== null) {
     providePackages(path.dirname(oldEntry), exported, title);
-    // Such as .env, which belongs to the deployment and not to a commit.
+    // Link in any of the option `files` that the revision lacks, such as .env, which belongs to the deployment and not
+    // to a commit.
     for (const file of files.map((each) => path.resolve(path.dirname(entry), each)))
       if (fs.existsSync(file) && !fs.existsSync(locate(file))) link(file, locate(file));
   }
@@ -95,7 +111,7 @@ function find(version: OldVersion, { entry, root, files = [], replace = {} }: Cu
     );
   }
   const wanted = locate(appRoot);
-  // Without the option, a program in src/ can also read the files above it.
+  // Set `root` only if it is needed, because without that option a program in src/ can also read the files above it.
   const isNatural = root === undefined && programOf(oldEntry, undefined, replace).project.root === wanted;
   if (
     !isNatural &&
@@ -117,7 +133,7 @@ function find(version: OldVersion, { entry, root, files = [], replace = {} }: Cu
   return { entry: oldEntry, root: isNatural ? undefined : wanted, locate, identified };
 }
 
-/** Resolves the links in a path that need not exist. */
+/** Resolves the symbolic links in a path, even if its last components do not exist. */
 function realPlace(file: string): string {
   return realOrNull(file) ?? path.join(realPlace(path.dirname(file)), path.basename(file));
 }

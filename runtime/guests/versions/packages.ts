@@ -1,6 +1,7 @@
 /**
- * The node_modules of an exported revision. It shares those of the checkout only if they are the packages that it asks
- * for: otherwise both versions would run the new packages, and a change of their formats would go unnoticed.
+ * Provides node_modules for an exported git revision. It shares the checkout's packages only if they are the versions
+ * that the revision requires. Otherwise both versions would run the new packages, and a change in their data formats
+ * would go unnoticed.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -22,7 +23,10 @@ const INSTALLS: readonly (readonly [lock: string, command: string])[] = [
 type Table<T> = { readonly [name: string]: T };
 type Locked = { readonly version?: string; readonly resolved?: string; readonly integrity?: string };
 
-/** `within` is a directory of the export. Throws VersionError with the install command. */
+/**
+ * Links the checkout's node_modules into the export that contains `within`. If they do not fit, throws VersionError
+ * with the install command.
+ */
 export function providePackages(within: string, { repository, folder }: Exported, title: string): void {
   const old = topOf(within);
   if (old === null || !isWithin(old, folder)) return;
@@ -38,14 +42,14 @@ export function providePackages(within: string, { repository, folder }: Exported
     if (installed !== undefined) link(installed, packages);
     return;
   }
-  // An install would go through the link of an earlier run, and change the packages of the checkout.
+  // Remove a link left by an earlier run. An install would follow it and change the checkout's packages.
   fs.rmSync(packages, { force: true });
   throw new VersionError(
     `The packages of ${title} are not installed, and those of the checkout do not fit: ${difference}. Run: (${shellIn(old, command)})`,
   );
 }
 
-/** Null if the current packages include the old ones. */
+/** Returns why the current packages cannot serve the old version, or null if they include everything that it needs. */
 function differenceOf(old: string, current: string, lock: string | null): string | null {
   const wanted = dependenciesOf(old);
   const present = dependenciesOf(current);
@@ -71,7 +75,7 @@ function dependenciesOf(folder: string): Table<string> {
   return Object.assign({}, devDependencies, dependencies, optionalDependencies);
 }
 
-/** Empty if the file is missing, or is not JSON. */
+/** Parses a JSON file. Returns an empty object if the file is missing or invalid. */
 function jsonOf(folder: string, name: string): Table<unknown> {
   try {
     return { ...JSON.parse(textOf(folder, name).trimStart()) };

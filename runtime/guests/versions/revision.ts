@@ -1,4 +1,6 @@
-/** Exports a git revision to the user's cache. The checkout, its index and its repository are only read. */
+/**
+ * Exports a git revision into the user's cache directory, without modifying the checkout, its index or its repository.
+ */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -7,15 +9,17 @@ import * as path from "node:path";
 import { quoted } from "../../command/errors.ts";
 import { PackageError } from "../../packages/packages.ts";
 
-/** An old version cannot be run. Like a missing package, this is wrong with the project and not with a seed. */
+/**
+ * Thrown when an old version cannot be run. Like a missing package, it is a problem of the project and not of one seed.
+ */
 export class VersionError extends PackageError {}
 
-/** `folder` has the files of `repository` at `commit`. Both are real paths. */
+/** An exported git revision: `folder` holds the files of `repository` at `commit`. Both directories are real paths. */
 export type Exported = { readonly repository: string; readonly commit: string; readonly folder: string };
 
-/** An export that no process has used for this long is removed when another is made. */
+/** Time after which an unused export of a git revision is deleted, when the next export is created. */
 const UNUSED_MS_MAX = 14 * 86_400_000;
-/** These would write into the repository, or run its programs. */
+/** Git settings that turn off the features which would write to the repository or run its hooks and programs. */
 const SETTINGS = [
   "core.splitIndex=false",
   "core.sparseCheckout=false",
@@ -23,7 +27,10 @@ const SETTINGS = [
   `core.hooksPath=${os.devNull}`,
 ];
 
-/** `within` is any directory of the repository. Throws VersionError. */
+/**
+ * Exports a revision of the git repository that contains the directory `within`, or reuses an earlier export. Throws
+ * VersionError.
+ */
 export function exportRevision(revision: string, within: string): Exported {
   const top = git(
     within,
@@ -34,11 +41,11 @@ export function exportRevision(revision: string, within: string): Exported {
   const unknown = `There is no revision ${quoted(revision)} in ${repository}. A shallow clone may have to fetch it`;
   if (/^-|\0/.test(revision)) throw new VersionError(`${quoted(revision)} is not a git revision.`);
   const commit = git(repository, ["rev-parse", "--verify", "--quiet", `${revision}^{commit}`], unknown);
-  // A range resolves too.
+  // Reject a revision range, which `git rev-parse` also resolves.
   if (!/^[\da-f]{40,}$/.test(commit)) throw new VersionError(`${quoted(revision)} does not name one commit.`);
-  // Not in the project, where tools would find its files, and Node the current packages above it.
+  // Export outside the project. Inside it, tools would find the old files, and Node would resolve the current packages.
   const cache = path.join(process.env["XDG_CACHE_HOME"] || path.join(os.homedir(), ".cache"), "seedbed", "revisions");
-  // An export has links into its checkout.
+  // Key the export by repository as well as commit, because it contains links into that checkout.
   const folder = path.join(cache, `${createHash("sha256").update(repository).digest("hex").slice(0, 8)}-${commit}`);
   try {
     if (!fs.existsSync(folder)) write({ repository, commit, folder });
@@ -52,7 +59,10 @@ export function exportRevision(revision: string, within: string): Exported {
   return { repository, commit, folder: fs.realpathSync(folder) };
 }
 
-/** Several processes may make the same link. */
+/**
+ * Creates a symbolic link at `file`. An existing one is not an error, because several processes may create the same
+ * link.
+ */
 export function link(target: string, file: string): void {
   fs.mkdirSync(path.dirname(file), { recursive: true });
   try {
@@ -62,7 +72,10 @@ export function link(target: string, file: string): void {
   }
 }
 
-/** The folder appears whole or not at all. Of several processes that write it, the first one wins. */
+/**
+ * Writes an export atomically, and removes stale exports. If several processes write the same export, the first one
+ * wins.
+ */
 function write({ repository, commit, folder }: Exported): void {
   const cache = path.dirname(folder);
   fs.mkdirSync(cache, { recursive: true });
@@ -75,7 +88,7 @@ function write({ repository, commit, folder }: Exported): void {
   const index = path.join(scratch, "index");
   try {
     fs.mkdirSync(files);
-    // `git archive` would leave out what is marked export-ignore.
+    // Check out through a temporary index, because `git archive` would omit files marked export-ignore.
     for (const words of [
       ["read-tree", commit],
       ["checkout-index", "--all", `--prefix=${files}/`],
@@ -90,7 +103,7 @@ function write({ repository, commit, folder }: Exported): void {
 }
 
 function git(cwd: string, words: readonly string[], failure: string, variables: NodeJS.ProcessEnv = {}): string {
-  // In a git hook, these name the repository of the hook.
+  // Drop these variables, because inside a git hook they would point git at the hook's repository.
   const { GIT_DIR: _directory, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env;
   const all = [...SETTINGS.flatMap((setting) => ["-c", setting]), ...words];
   try {

@@ -1,4 +1,4 @@
-/** Catalogued bugs of the production host: each removes one kind of sync. */
+/** The bug catalogue's entries for the production host. Each bug omits one kind of disk sync. */
 import type { Bug } from "../../bug.ts";
 
 const COMMON = {

@@ -1,4 +1,4 @@
-// A sync server, which keeps documents in files.
+// An Automerge sync server that stores its documents in files.
 import fs from "node:fs";
 import path from "node:path";
 import { Repo } from "@automerge/automerge-repo";
@@ -6,7 +6,8 @@ import { WebSocketServerAdapter } from "@automerge/automerge-repo-network-websoc
 import { NodeFSStorageAdapter } from "@automerge/automerge-repo-storage-nodefs";
 import { WebSocketServer } from "ws";
 
-// The published adapter writes in place without a sync, and a document with a torn chunk does not load again.
+// Saves chunks atomically. The published adapter writes in place without a sync, and a document with a torn chunk
+// cannot load.
 class AtomicStorage extends NodeFSStorageAdapter {
   async save(key, bytes) {
     const file = this.getFilePath(key);
@@ -23,6 +24,7 @@ new Repo({
   network: [new WebSocketServerAdapter(server, 1_000)],
   storage: new Storage("documents"),
   peerId: "server",
-  // Only a server that offers a document forgets what it had sent on a broken connection (docs/reference/findings.md).
+  // Offer every document, as only then does the server resend changes lost on a broken connection
+  // (docs/reference/findings.md).
   sharePolicy: async () => process.env.HAS_RESEND_BUG !== "true",
 });

@@ -1,8 +1,8 @@
-// See automerge-reset in docs/reference/findings.md.
+// The workaround for the bug automerge-reset in docs/reference/findings.md.
 import { WebSocketClientAdapter } from "@automerge/automerge-repo-network-websocket";
 
-// The published adapter throws every error of its socket but ECONNREFUSED, where nobody can catch it. And when it tries
-// again, it leaves the earlier socket open without a listener for errors.
+// The published adapter throws every socket error except ECONNREFUSED, where the program cannot catch it. When it
+// reconnects, it also leaves the old socket open without an error listener.
 export class QuietAdapter extends WebSocketClientAdapter {
   onError = () => {};
 

@@ -9,7 +9,8 @@ const VARIANTS = [{}, {}, { delay: 300 }, { priority: 1 }];
 export const invoke = invoking({
   add: (value) => queue.add("job", value, { jobId: `job${value}`, ...VARIANTS[value % VARIANTS.length] }),
   ping: () => connection.ping(),
-  // Each finished job as often as it was started. One that stalled too often may have failed without a start.
+  // Lists each finished job once per start. A job that stalled too often may have failed without ever starting, and is
+  // listed once.
   read: async () => {
     const starts = (await connection.hvals("starts")).map(Number);
     const valuesOf = async (state) => (await queue.getRanges([state], 0, -1)).map((id) => Number(id.slice("job".length)));

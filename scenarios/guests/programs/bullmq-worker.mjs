@@ -1,4 +1,5 @@
-// Records each start of a job under its lock token, so that a command which is sent again does not count twice.
+// A BullMQ worker. It records each start of a job under the job's lock token, so that a resent command does not count
+// twice.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "bullmq";
 import { connect } from "./bullmq-connection.mjs";

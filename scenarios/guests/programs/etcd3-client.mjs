@@ -1,4 +1,5 @@
-// Reads and writes with etcd3. RESEND=yes: as it does by default, it repeats a call after a timeout or a lost connection.
+// A client that uses etcd3. With RESEND=yes it keeps etcd3's default of retrying a call after a timeout or a lost
+// connection.
 import { Etcd3 } from "etcd3";
 
 const TIMEOUT_MS = 700;

@@ -1,4 +1,5 @@
-// Counts with ioredis. RESEND=yes: as it does by default, it sends again what was not answered when the connection broke.
+// A counter client that uses ioredis. With RESEND=yes it keeps the default of resending unanswered commands after a
+// reconnect.
 import { Redis } from "ioredis";
 
 const redis = new Redis({

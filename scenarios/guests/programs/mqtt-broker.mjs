@@ -5,7 +5,8 @@ const broker = await Aedes.createBroker();
 broker.on("clientReady", ({ id }) => console.log(`${id} is connected`));
 broker.on("clientError", ({ id }, error) => console.log(`${id}: ${error.message}`));
 
-// tests/findings/aedes-pubrel: the store takes all PUBRELs for one packet, unless each has an identity.
+// Workaround for tests/findings/aedes-pubrel: the store treats all PUBRELs as one packet, unless each has its own
+// broker ID.
 if (process.env.HAS_PUBREL_BUG !== "true") {
   const update = broker.persistence.outgoingUpdate.bind(broker.persistence);
   const named = (packet) => ({ ...packet, brokerId: `pubrel ${packet.messageId}`, brokerCounter: 1 });

@@ -1,4 +1,4 @@
-// Publishes to a topic and subscribes to it, in a session that outlives its connections.
+// An MQTT client that publishes to a topic and subscribes to it, in a persistent session that survives reconnects.
 import { hostname } from "node:os";
 import mqtt from "mqtt";
 import { invoking } from "./operations.mjs";

@@ -1,4 +1,4 @@
-// Compacts often, so that crashes meet the rewriting of the file.
+// A list service on NeDB. It compacts often, so that crashes are likely to interrupt the rewrite of the data file.
 import Datastore from "@seald-io/nedb";
 import { serve } from "./list-service.mjs";
 

@@ -1,6 +1,9 @@
 const TIMEOUT_MS = 500;
 
-/** Makes `invoke` of a function for each operation. What throws or takes too long has an unknown outcome. */
+/**
+ * Builds a client's `invoke` from one function per operation. An operation that throws or times out has an unknown
+ * outcome.
+ */
 export function invoking(operations) {
   return async ({ f, value }) => {
     let timer;

@@ -1,4 +1,5 @@
-// A transfer reads both balances and writes them back, so it is right only inside a transaction.
+// A bank client that uses pg. A transfer reads both balances and writes them back, so it is correct only in a
+// transaction.
 import pg from "pg";
 
 const pool = new pg.Pool({ host: "n1", user: "postgres", max: 1, connectionTimeoutMillis: 500, query_timeout: 500 });

@@ -1,7 +1,8 @@
-// Connections of pg for the workloads of scenarios/sql. A query resolves to null if its connection is lost.
+// Manages pg connections for the workloads of scenarios/sql. A query resolves to null if its connection is lost.
 import { createRequire } from "node:module";
 
-// As in Node 21 and later. Without it, pg constructs a Response to detect its runtime, which loads undici at every boot.
+// Define `navigator` as Node 21 does. Without it, pg constructs a Response to detect its runtime, which loads undici at
+// every boot.
 globalThis.navigator ??= { userAgent: "Node.js" };
 const pg = createRequire(import.meta.url)("pg");
 

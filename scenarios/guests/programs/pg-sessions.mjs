@@ -11,7 +11,7 @@ async function connect(options) {
   clients.push(client);
   return client;
 }
-/** The first value of the result, or the error's code. */
+/** Runs a query, and resolves to the first column of its first row, or to the error's code. */
 const ask = (client, ...query) =>
   client.query(...query).then((result) => Object.values([result].flat().at(-1).rows[0] ?? {})[0], (error) => error.code);
 

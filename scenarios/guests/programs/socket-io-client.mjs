@@ -1,4 +1,4 @@
-// Relies on connection state recovery for what it missed.
+// A socket.io client that relies on connection state recovery to receive the events that it missed while disconnected.
 import { io } from "socket.io-client";
 import { invoking } from "./operations.mjs";
 import { dropBuffered } from "./socket-io-workarounds.mjs";

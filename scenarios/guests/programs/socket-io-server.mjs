@@ -1,4 +1,5 @@
-// Broadcasts each value. A client whose session was not recovered gets the whole log, as the documentation advises.
+// A socket.io server that broadcasts each value. As the documentation advises, it sends the whole log if recovery
+// fails.
 import { Server } from "socket.io";
 import { restoreOnce } from "./socket-io-workarounds.mjs";
 

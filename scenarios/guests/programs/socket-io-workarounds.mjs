@@ -1,4 +1,7 @@
-/** tests/findings/socket-io-session: a stored session is handed out once, so that no two live sockets have one id. */
+/**
+ * Workaround for tests/findings/socket-io-session: restores each stored session only once, so no two live sockets share
+ * an ID.
+ */
 export function restoreOnce(server) {
   const { adapter } = server.of("/");
   const restore = adapter.restoreSession.bind(adapter);
@@ -9,7 +12,10 @@ export function restoreOnce(server) {
   };
 }
 
-/** tests/findings/socket-io-buffer: the server will send again what an interrupted recovery has left in the buffer. */
+/**
+ * Workaround for tests/findings/socket-io-buffer: drops events buffered by an interrupted recovery, as the server
+ * resends them.
+ */
 export function dropBuffered(socket) {
   socket.io.on("close", () => (socket.receiveBuffer = []));
 }

@@ -1,4 +1,6 @@
-/** Takes tickets with fetch, from a desk at random. DESKS names them. */
+/**
+ * A client that requests a ticket with fetch from a random server. The variable DESKS lists the servers' host names.
+ */
 const desks = (process.env["DESKS"] ?? "").split(" ");
 const PATIENCE_MS = 500;
 

@@ -1,4 +1,6 @@
-/** An ordinary service on node:http that gives each caller a ticket of its own. It knows nothing of the simulation. */
+/**
+ * An ordinary node:http service that returns a unique ticket for each request. It contains no simulation-specific code.
+ */
 import { randomUUID } from "node:crypto";
 import { createServer } from "node:http";
 

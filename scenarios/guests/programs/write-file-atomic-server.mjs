@@ -1,4 +1,4 @@
-// Replaces one file at each add. Half a file would not parse at the next start.
+// A list service that rewrites one JSON file on each add. A partly written file would fail to parse at the next start.
 import fs from "node:fs";
 import writeFileAtomic from "write-file-atomic";
 import { serve } from "./list-service.mjs";

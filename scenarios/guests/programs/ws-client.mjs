@@ -1,4 +1,5 @@
-// Follows the log, and reconnects when the server does not answer a ping. An add is done when it comes back.
+// A ws client that follows the server's log, and reconnects if a ping gets no pong. An add completes when its value is
+// echoed.
 import { once } from "node:events";
 import WebSocket from "ws";
 import { invoking } from "./operations.mjs";

@@ -1,4 +1,4 @@
-// Keeps a log and sends it to every client, from the offset in its URL on.
+// A ws server that keeps a log, and sends it to each client starting from the offset in that client's URL.
 import { WebSocketServer } from "ws";
 
 const log = [];

@@ -4,7 +4,8 @@ import { WebsocketProvider } from "y-websocket";
 import { Doc } from "yjs";
 import { invoking } from "./operations.mjs";
 
-// Neither package limits a handshake. Without this, a peer whose server loses its power during one waits forever.
+// Adds a handshake timeout, which ws and y-websocket lack by default. A peer would wait forever if the server lost
+// power then.
 class BoundedSocket extends WebSocket {
   constructor(url, protocols) {
     super(url, protocols, { handshakeTimeout: 2_000 });
@@ -17,7 +18,8 @@ const provider = new WebsocketProvider("ws://n1", "room", doc, { WebSocketPolyfi
 
 export const invoke = invoking({
   add: (value) => list.push([value]),
-  // A connection to a server that lost its power counts as synced until it is used: the server echoes awareness.
+  // Wait for the server to echo an awareness update, because a connection to a crashed server counts as synced until it
+  // is used.
   ping: async () => {
     assert(provider.synced, "not synced");
     provider.awareness.setLocalState({});

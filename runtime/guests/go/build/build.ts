@@ -1,4 +1,7 @@
-/** Builds a Go program into a WebAssembly module, or takes that from the cache. It writes only to Seedbed's and Go's caches. */
+/**
+ * Builds a Go program into a WebAssembly module, or loads that from the cache. It writes only to Seedbed's and Go's
+ * caches.
+ */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as os from "node:os";
@@ -14,7 +17,7 @@ import { noteNearest, noteRead } from "../../../loader/read-files.mjs";
 
 export type BuildOptions = {
   readonly tags?: readonly string[];
-  /** Goroutines may also yield at function calls. */
+  /** If true, goroutines may also yield at function calls. */
   readonly preempt?: boolean;
 };
 
@@ -22,24 +25,29 @@ type Plan = Context & {
   readonly go: GoCommand;
   readonly flags: readonly string[];
   readonly target: string;
-  /** The same packages, with the files that Go selects before the overlay applies. */
+  /** The program's packages as listed for GOOS=js, with the files that Go selects before the overlay is applied. */
   readonly forJs: readonly GoPackage[];
   readonly overlay: Overlay;
 };
 
-/** A program that imports one of these is written for GOOS=js, and is built as it is. */
+/** A program that imports one of these packages is written for GOOS=js, and is built without the Linux overlay. */
 const JS_PACKAGES = ["syscall/js", "seedbed/simnet"];
-/** The usual tags with which a package does without its assembly. */
+/** The conventional build tags that make a package use pure Go instead of assembly. */
 const PURE_TAGS = ["purego", "noasm"];
-/** The standard library is left out, so that it need not be compiled again. */
+/**
+ * Compiler flags that add a yield point to function calls. They exclude the standard library, to avoid recompiling it.
+ */
 const PREEMPT_FLAGS = ["-gcflags=all=-d=maymorestack=runtime.simPreempt", "-gcflags=std="];
 const KEPT_MS = 7 * 24 * 3_600_000;
 
-/** `source` is a package's folder or one file. The result depends on neither its path nor its commit. Throws UsageError. */
+/**
+ * Builds `source`, a package directory or a single file, and returns the WebAssembly module. The result does not depend
+ * on the source's path or commit. Throws UsageError if the build fails.
+ */
 export function build(toolchain: Toolchain, source: string, options: BuildOptions = {}): Buffer {
   const isFile = fs.statSync(source).isFile();
   const cwd = isFile ? path.dirname(source) : source;
-  // With -mod=mod, Go would update go.mod.
+  // Replace -mod=mod in GOFLAGS, because with that flag Go would modify the user's go.mod.
   const env = { ...JS, CGO_ENABLED: "0", GOFLAGS: toolchain.flags.replace("-mod=mod", "-mod=readonly") };
   for (const name of ["go.mod", "go.sum", "go.work"]) noteNearest(cwd, name);
   let plan: Plan | undefined;
@@ -57,7 +65,7 @@ export function build(toolchain: Toolchain, source: string, options: BuildOption
 function planFor(toolchain: Toolchain, go: GoCommand, target: string, options: BuildOptions): Plan {
   const { tags = [], preempt = false } = options;
   const common = ["-trimpath", "-buildvcs=false"];
-  // The flag replaces that of GOFLAGS.
+  // Our -tags flag overrides the one in GOFLAGS, so carry those tags over if the option gives none.
   const ownTags = tags.length > 0 ? tags : (/-tags=(\S+)/.exec(toolchain.flags)?.[1]?.split(",") ?? []);
   const flags = [...common, `-tags=${[...PURE_TAGS, ...ownTags].join()}`];
   const packages = listPackages({ ...go, env: { ...go.env, ...LINUX } }, flags, [target]);
@@ -65,7 +73,8 @@ function planFor(toolchain: Toolchain, go: GoCommand, target: string, options: B
   const hasSources = fs.readdirSync(go.cwd).some((name) => name.endsWith(".go"));
   if (!hasSources || (Name !== undefined && Name !== "main")) throw notMain(go, target);
 
-  // A package has no name if Go could not read it for Linux. It may have files for js, or else the build says why.
+  // `Name` is missing if Go could not load the package for Linux. Then build for js, which either works or reports why
+  // not.
   const isLinux = Name === "main" && !packages.some(({ ImportPath }) => JS_PACKAGES.includes(ImportPath));
   if (!isLinux) {
     if (preempt && Name === "main")
@@ -76,7 +85,7 @@ function planFor(toolchain: Toolchain, go: GoCommand, target: string, options: B
   }
   if (/-overlay\b/.test(toolchain.flags))
     throw new UsageError("Remove -overlay from GOFLAGS: Seedbed needs that flag.");
-  // A file cannot be listed together with packages, and has no constraints.
+  // `go list` cannot mix a file with packages. A single file has no build constraints, so it can be left out.
   const names = packages.slice(0, -1).map(({ ImportPath }) => ImportPath);
   const forJs = listPackages(go, flags, target === "." ? [...names, target] : names);
   const overlay = overlayFor(packages, forJs, toolchain);
@@ -102,7 +111,9 @@ function notMain(go: GoCommand, target: string): UsageError {
   return new UsageError(`${source} is not a Go main package. Give the folder that has \`func main\`${next}`);
 }
 
-/** Covers all that the build reads. The toolchain's version stands for the standard library. */
+/**
+ * Returns the cache key: a hash of all inputs of the build. The toolchain's version represents the standard library.
+ */
 function keyOf({ toolchain, flags, packages, forJs, overlay }: Plan): string {
   const hash = createHash("sha256").update(JSON.stringify([toolchain, flags, packages, forJs, [...overlay]]));
   const own = [...packages, ...forJs].filter(({ Standard }) => !Standard);
@@ -119,24 +130,27 @@ function keyOf({ toolchain, flags, packages, forJs, overlay }: Plan): string {
   return hash.digest("hex").slice(0, 32);
 }
 
-/** Go names a package outside of GOPATH by its absolute path, in spite of -trimpath. A list of files has no such name. */
+/**
+ * Returns the targets for `go build`. A package outside GOPATH is passed as a list of files, because Go would otherwise
+ * name it by its absolute path, despite -trimpath.
+ */
 function targetsOf({ toolchain, target, forJs, overlay }: Plan): string[] {
   const { ImportPath = "", Dir = "", GoFiles, SFiles } = forJs.find(({ Name }) => Name === "main") ?? {};
   if (!ImportPath.startsWith("_/") || GoFiles === undefined || SFiles !== undefined) return [target];
   const files = new Set([...GoFiles.map((name) => path.join(Dir, name)), ...overlay.keys()]);
-  // The build ID still depends on the path. This flag would replace that of GOFLAGS.
+  // Clear the build ID, which still depends on the path, unless that would override the user's -ldflags in GOFLAGS.
   const flags = toolchain.flags.includes("-ldflags") ? [] : ["-ldflags=-buildid="];
   return [...flags, ...[...files].filter((file) => path.dirname(file) === Dir && overlay.get(file) !== null).sort()];
 }
 
 function compile(plan: Plan, cached: string): void {
   const { toolchain, go, flags, target, packages, forJs, overlay } = plan;
-  // Other processes may be building the same module.
+  // Build in a private temporary directory, because other processes may be building the same module.
   const folder = fs.mkdtempSync(`${cached}.`);
   try {
     const staged = overlay.size === 0 ? null : stage(overlay, forJs, toolchain.moduleCache, folder);
     const output = path.join(folder, "module.wasm");
-    // Listing has downloaded what it could, and has selected the toolchain.
+    // Build offline: `go list` has already downloaded the available dependencies and selected the toolchain.
     const env = { ...go.env, ...staged?.env, GOPROXY: "off", GOTOOLCHAIN: "local" };
     runGo(
       { ...go, env },
@@ -153,7 +167,9 @@ function compile(plan: Plan, cached: string): void {
   }
 }
 
-/** Also removes the modules that were not used for a week. */
+/**
+ * Returns the directory of cached Go modules, creating it if needed. Also deletes modules that were unused for a week.
+ */
 function cacheFolder(): string {
   const folder = path.resolve(process.env["XDG_CACHE_HOME"] || path.join(os.homedir(), ".cache"), "seedbed", "go");
   try {

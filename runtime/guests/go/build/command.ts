@@ -6,17 +6,17 @@ import { quoted, UsageError } from "../../../command/errors.ts";
 export type GoCommand = {
   readonly command: string;
   readonly cwd: string;
-  /** Besides the user's. */
+  /** Environment variables to set on top of the user's environment. */
   readonly env: NodeJS.ProcessEnv;
 };
 
 export type Progress = {
   readonly title: string;
-  /** A file for the command's output. */
+  /** Path of the file that receives the command's stderr, from which progress is counted. */
   readonly log: string;
 };
 
-/** The command has failed. */
+/** Thrown when a `go` command fails. The message is its output, and `verb` is the subcommand, such as "build". */
 export class GoFailure extends Error {
   readonly verb: string;
   constructor(verb: string, output: string) {
@@ -28,10 +28,13 @@ export class GoFailure extends Error {
 const LIMIT_VARIABLE = "SEEDBED_GO_BUILD_SECONDS";
 const LIMIT_SECONDS = 900;
 const OUTPUT_BYTES_MAX = 256 << 20;
-/** What `go build -v` prints when it starts to compile a package. */
+/** Matches the line that `go build -v` prints when it starts to compile a package. */
 const PACKAGE_LINE = /^[^\s:]+\n/gm;
 
-/** A process of its own, because this one is blocked. It ends with its parent, and is silent about a short build. */
+/**
+ * Script that prints build progress. It runs in a child process because this one is blocked, exits with its parent, and
+ * prints nothing for the first 5 s.
+ */
 const REPORTER = `
   const [title, log] = process.argv.slice(1);
   const report = () => {
@@ -42,7 +45,10 @@ const REPORTER = `
   setTimeout(report, 5000);
   process.stdin.on("end", () => process.exit()).resume();`;
 
-/** Returns its standard output. Throws GoFailure, or UsageError at the time limit. */
+/**
+ * Runs a `go` command and returns its stdout. Throws GoFailure if it fails, and UsageError if it exceeds the time
+ * limit.
+ */
 export function runGo({ command, cwd, env }: GoCommand, args: readonly string[], progress?: Progress): string {
   const seconds = limitSeconds();
   const log = progress && fs.openSync(progress.log, "w");
@@ -51,7 +57,7 @@ export function runGo({ command, cwd, env }: GoCommand, args: readonly string[],
     spawn(process.execPath, ["-e", REPORTER, progress.title, progress.log], {
       env: {},
       stdio: ["pipe", "ignore", "inherit"],
-    }).on("error", () => {}); // The build does not depend on it.
+    }).on("error", () => {}); // Progress output is optional, so ignore a failure to start the reporter.
   const { status, stdout, stderr, error } = spawnSync(command, args, {
     cwd,
     env: { ...process.env, ...env },

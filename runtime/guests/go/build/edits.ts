@@ -1,18 +1,20 @@
 /**
- * The changes to the text of Go's own packages and of x/sys/unix. Each keeps the numbers of all lines. The files that
- * they call are in go/_overlay/.
+ * The source edits applied to Go's standard library and to x/sys/unix. They preserve all line numbers. The functions
+ * that the edited code calls are defined in go/_overlay/.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { packageRoot } from "../../../sources/version.ts";
 
-/** Texts by file name. */
+/** The source text of a package's files, keyed by file name. */
 export type Sources = Map<string, string>;
 
 type Edit = {
-  /** What it looks for, for the message if that is missing. */
+  /** Describes the code that the edit looks for. It appears in the error message if that code is not found. */
   readonly subject: string;
-  /** Only some releases have its subject. If one has it under another name, the build fails later. */
+  /**
+   * True if only some Go releases have the edited code. If a release has it under another name, the build fails later.
+   */
   readonly isOptional?: boolean;
   apply(text: string): string;
 };
@@ -24,7 +26,10 @@ const POLL_HOOKS = ["ServerInit", "Open", "Close", "Wait", "WaitCanceled", "Rese
 const FORK_HOOKS = ["BeforeFork", "AfterFork", "AfterForkInChild", "BeforeExec", "AfterExec"];
 const WASM_IMPORT_MINOR = 21;
 
-/** The end of a large mapping has no memory, and the garbage collector must not find a pointer to it. */
+/**
+ * Makes Go's mmap wrapper key a mapping by its first byte instead of its last. The end of a large mapping is not backed
+ * by memory, and the garbage collector must not find a pointer to it.
+ */
 const MAPPING_KEY = replace("the key of a mapping", /&(\w+)\[cap\(\1\)-1\]/g, "&$1[0]");
 
 const PORTS: { readonly [importPath: string]: Port } = {
@@ -33,7 +38,7 @@ const PORTS: { readonly [importPath: string]: Port } = {
     edits: [
       replace("GOOS", /(?<![.\w"])GOOS\b(?![=:])/g, "simGOOS"),
       replace("the call of eventHandler", /(?<=^\t(?:if !)?)eventHandler\(\)/gm, "simEvent()"),
-      // WebAssembly's pages have 64 kB, and databases would adopt that size.
+      // Report a page size of 4 kB. WebAssembly's pages are 64 kB, and databases would adopt that size.
       replace("Getpagesize", /(?<=Getpagesize\(\) int \{ return )int\(physPageSize\)/g, "4096"),
       replace("NumCPU", /^func NumCPU\(\) int \{$/gm, "$& if simProcessors != 0 { return simProcessors };"),
       replace(
@@ -48,7 +53,7 @@ const PORTS: { readonly [importPath: string]: Port } = {
       counted("selectgo"),
       counted("Gosched"),
       counted("timeSleep"),
-      // Any other receive has a send, which is counted.
+      // simReceive counts only receives from a closed channel. Any other receive has a matching send, which is counted.
       counted("chanrecv1", "simReceive(c)"),
       counted("chanrecv2", "simReceive(c)"),
       counted("time_now", "simStep(simCallSteps)"),
@@ -90,7 +95,7 @@ const PORTS: { readonly [importPath: string]: Port } = {
     shim: "xsys.go",
     edits: [
       ...[...SYSTEM_CALLS, "SyscallNoError", "RawSyscallNoError"].map(redirect),
-      // Only the removed declarations used it.
+      // Keep the import of syscall in use, because only the removed declarations referred to it.
       replace("the import of syscall", /^import "syscall"$/gm, "$&; var _ syscall.Errno"),
       MAPPING_KEY,
     ],
@@ -101,9 +106,12 @@ export function hasEdits(importPath: string): boolean {
   return Object.hasOwn(PORTS, importPath);
 }
 
-/** Edits the files of a package, and adds ours. Returns the subjects that it did not find. */
+/**
+ * Edits a package's sources in place and adds Seedbed's shim files. Returns the subjects of required edits that did not
+ * match.
+ */
 export function edit(importPath: string, sources: Sources, minor: number): string[] {
-  const { edits, shim } = PORTS[importPath]!; // the caller has asked hasEdits
+  const { edits, shim } = PORTS[importPath]!; // the caller has checked hasEdits
   const missing: string[] = [];
   for (const { subject, isOptional = false, apply } of edits) {
     let isFound = false;
@@ -131,7 +139,10 @@ function replace(subject: string, pattern: RegExp, replacement: string): Edit {
   return { subject, apply: (text) => text.replace(pattern, replacement) };
 }
 
-/** Makes a function of the runtime count a step, where a goroutine that never waits can be paused. */
+/**
+ * Returns an edit that makes a runtime function count a step. Steps are where a goroutine that never blocks can be
+ * paused.
+ */
 function counted(name: string, call = "simStep(1)"): Edit {
   return replace(`func ${name}`, new RegExp(`^func ${name}\\(.*\\{$`, "gm"), `$& ${call};`);
 }
@@ -141,8 +152,8 @@ function optional(required: Edit): Edit {
 }
 
 /**
- * Removes a function with its directives, so that a shim can define it. A private one gets the prefix `sim_`, because
- * the runtime may define its old name with go:linkname.
+ * Returns an edit that removes a function and its directives, so that a shim can define it. Uses of an unexported
+ * function get the prefix `sim_`, because the runtime may define the old name with go:linkname.
  */
 function redirect(name: string): Edit {
   const declaration = new RegExp(`^(?://.*\\n)*func ${name}\\(.*?(?:\\{\\n(?:.*\\n)*?\\}|[^{\\n])\\n`, "gm");

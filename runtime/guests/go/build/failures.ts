@@ -1,4 +1,4 @@
-/** The messages for a build that has failed. */
+/** Produces the error messages for a failed Go build, with advice on how to fix it. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../../command/errors.ts";
@@ -11,7 +11,7 @@ export const GO_VARIABLE = "SEEDBED_GO_BIN";
 export const GO_PAGE = "docs/simulation/go.md";
 export const LINES_SHOWN_MAX = 20;
 
-/** What the build was made of. */
+/** The inputs of a Go build, used to diagnose its failure. */
 export type Context = {
   readonly toolchain: Toolchain;
   readonly packages: readonly GoPackage[];
@@ -20,13 +20,13 @@ export type Context = {
 
 const REPLACE = `Select a version in pure Go with the option tags, or replace the package in go.mod (${GO_PAGE}).`;
 const IMPORTS_C = /^(?:import)?\s*"C"\s*$/m;
-/** `i32.const 0; call N` with a negative N, which is what the linker writes for a function without a body. */
+/** Matches `i32.const 0; call N` with a negative N, which Go's linker emits for a call to a function without a body. */
 const UNDEFINED_CALL = new RegExp(`${String.fromCharCode(0x41, 0, 0x10)}[\\x80-\\xff]\\x60`);
 const INVALID_OPCODE = 0xff;
 
 const ADD_SEEDBED = "go mod edit -require seedbed@v0.0.0 -replace seedbed=./node_modules/seedbed/go";
 
-/** By Go's output. The first match applies. */
+/** Pairs of a pattern in Go's error output and the advice to show for it. The first match applies. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/main redeclared/, "This folder holds several programs. Give the .go file of one of them."],
   [/go\.mod file not found|cannot find main module/, "Run `go mod init NAME` and `go mod tidy` in the project."],
@@ -56,7 +56,7 @@ export function explain({ verb, message }: GoFailure, folder: string, context?: 
   );
 }
 
-/** Our edits do not fit this version of a package. */
+/** Returns the error message for a package version to which Seedbed's source edits do not apply. */
 export function misfit({ ImportPath, Standard, Module }: GoPackage, { version }: Toolchain, reason: string): string {
   const next = Standard ? `Set ${GO_VARIABLE} to the bin directory of a tested release` : "Use another version of it";
   const of = Standard ? ` of ${version}` : Module?.Version ? ` ${Module.Version}` : "";
@@ -64,17 +64,17 @@ export function misfit({ ImportPath, Standard, Module }: GoPackage, { version }:
 }
 
 /**
- * Go's linker for WebAssembly accepts a call of a function that has no body. In a large module, the call would even
- * reach another function. Throws UsageError if there is one.
+ * Throws UsageError if the module calls a function that has no body. Go's WebAssembly linker accepts such a call, and
+ * in a large module the call would even reach a different function.
  */
 export function requireBodies(module: Buffer, packages: readonly GoPackage[]): void {
   const at = module.toString("latin1").search(UNDEFINED_CALL);
   if (at < 0) return;
   let caller = "The program";
   try {
-    // The engine's message names the function that has the invalid instruction.
+    // Compile a copy with an invalid opcode at the match. The engine's error then names the function that contains it.
     new engine.Module(Buffer.from(module).fill(INVALID_OPCODE, at, at + 1));
-    return; // The bytes are data.
+    return; // The copy still compiles, so the match was in data and not in code.
   } catch (error) {
     caller = /"(.+?)"/.exec((error as Error).message)?.[1] ?? caller;
   }
@@ -93,7 +93,8 @@ function hasOtherAssembly({ IgnoredOtherFiles = [] }: GoPackage): boolean {
 
 function diagnose(output: string, { toolchain, packages, isLinux }: Context): string | undefined {
   const words = new Set(output.split(/[\s:]+/));
-  // Go names the importers before the package that it cannot load, and packages are listed after their dependencies.
+  // Find the package at fault. Go's output also names its importers, but dependencies are listed first and so match
+  // first.
   const failed = packages.find(({ ImportPath }) => output.includes(`# ${ImportPath}\n`));
   const unloaded = packages.find((each) => each.GoFiles === undefined && words.has(each.ImportPath));
   const unlinked = packages.find(({ ImportPath }) => output.includes(`relocation target ${ImportPath}.`));
@@ -103,7 +104,7 @@ function diagnose(output: string, { toolchain, packages, isLinux }: Context): st
 
   const isIncomplete = /build constraints exclude|undefined|missing function body|relocation target/.test(output);
   if (!isIncomplete) return undefined;
-  // Without its files for cgo or for a processor, a package may still compile, and lack what its importer uses.
+  // Suspect its imports too. Without its cgo or assembly files, a package may compile but lack what its importer uses.
   const used = packages.filter(
     (each) => culprit.Imports?.includes(each.ImportPath) && output.includes(` ${each.Name}.`),
   );

@@ -10,19 +10,24 @@ import { edit, hasEdits, type Sources } from "./edits.ts";
 import { misfit } from "./failures.ts";
 import type { GoPackage } from "./packages.ts";
 
-/** The new text of each file by its absolute path, or null to hide it. */
+/** Replacement text for source files, keyed by absolute path. Null hides the file from the build. */
 export type Overlay = Map<string, string | null>;
 
-/** The standard packages that call the operating system. The others depend on the processor, or on nothing. */
+/**
+ * The standard packages that call the operating system, and so need their Linux files. The rest keep their files for
+ * js.
+ */
 const SYSTEM_PACKAGES = new Set(
   `syscall time os os/exec os/signal os/user net net/http mime log/syslog path/filepath archive/tar crypto/rand
   crypto/x509 crypto/internal/sysrand internal/poll internal/filepathlite internal/syscall/unix
   internal/syscall/execenv`.split(/\s+/),
 );
-/** It would ask Linux for the features of a RISC-V processor. */
+/** This package keeps its files for js, because its Linux files would query the features of a RISC-V processor. */
 const PROCESSOR_PACKAGE = "golang.org/x/sys/cpu";
 
-/** `linux` and `js` list the same program. Throws UsageError if an edit does not fit. */
+/**
+ * Computes the overlay from the program's packages as listed for Linux and for js. Throws UsageError if an edit fails.
+ */
 export function overlayFor(linux: readonly GoPackage[], js: readonly GoPackage[], toolchain: Toolchain): Overlay {
   const overlay: Overlay = new Map();
   const jsByPath = new Map(js.map((each) => [each.ImportPath, each]));
@@ -42,7 +47,8 @@ export function overlayFor(linux: readonly GoPackage[], js: readonly GoPackage[]
     const missing = hasEdits(name) ? edit(name, sources, toolchain.minor) : [];
     if (missing.length > 0) throw new UsageError(misfit(forLinux, toolchain, `it lacks ${missing.join(", ")}`));
     for (const [file, text] of sources) {
-      // Go reads a constraint from the end of a file's name. This name has none, and keeps the order of the files.
+      // Go infers a constraint from a suffix such as _linux. Appending "_" to the base name removes it, and keeps the
+      // file order.
       if (originals.has(file) && !present.includes(file))
         overlay.set(inFolder(file.replace(/\.|$/, "_$&")), unconstrained(text, `${shownFolder(forLinux)}/${file}`));
       else if (text !== originals.get(file)) overlay.set(inFolder(file), text);
@@ -58,16 +64,18 @@ function takesLinuxFiles(name: string, linux: GoPackage, js: GoPackage): boolean
   return hasEdits(name) || !(needsAssembly || name === PROCESSOR_PACKAGE);
 }
 
-/** As -trimpath names it. */
+/** Returns a package's directory as it appears in stack traces of a build with -trimpath. */
 function shownFolder({ ImportPath, Module }: GoPackage): string {
   if (ImportPath.startsWith("_/")) return ".";
   return Module?.Version ? `${Module.Path}@${Module.Version}${ImportPath.slice(Module.Path.length)}` : ImportPath;
 }
 
-/** Removes the build constraints, except the version of the language. Stacks and errors call the result `shownAs`. */
+/**
+ * Removes a Go file's build constraints, except for the language version. Stacks and errors show the file as `shownAs`.
+ */
 export function unconstrained(text: string, shownAs: string): string {
   const source = text.replace(/^\uFEFF/, "");
-  const header = /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*/.exec(source)![0]; // it matches the empty string
+  const header = /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*/.exec(source)![0]; // the pattern always matches
   const free = header.replace(/^\/\/(?:go:build| *\+build)\s.*/gm, (line) => {
     const version = /^\/\/go:build(?: [^|]*&&)? (go1\.\d+)(?: &&[^|]*)?$/.exec(line.replace(/\([^()]*\)/g, "x"));
     return version === null ? "//" : `//go:build ${version[1]}`;

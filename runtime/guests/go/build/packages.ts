@@ -1,7 +1,7 @@
-/** The packages of a program, as `go list` selects their files for one system. */
+/** Lists the packages of a Go program, with the files that `go list` selects for one target system. */
 import { type GoCommand, runGo } from "./command.ts";
 
-/** Go omits a field that is empty. */
+/** A package in the JSON output of `go list`, which omits empty fields. */
 export type GoPackage = {
   readonly ImportPath: string;
   readonly Name?: string;
@@ -17,15 +17,21 @@ export type GoPackage = {
   readonly Imports?: readonly string[];
 };
 
-/** Like WebAssembly, riscv64 has pointers of 64 bits. It also has few system calls, and little assembly. */
+/**
+ * The Linux target for builds. Like Go's wasm, riscv64 has 64-bit pointers. It also has few system calls and little
+ * assembly.
+ */
 export const LINUX: NodeJS.ProcessEnv = { GOOS: "linux", GOARCH: "riscv64" };
 export const JS: NodeJS.ProcessEnv = { GOOS: "js", GOARCH: "wasm" };
 
-/** DefaultGODEBUG and the rest of Module only enter the key of the cache. */
+/** The fields requested from `go list`. DefaultGODEBUG and the undeclared parts of Module serve only the cache key. */
 const FIELDS =
   "ImportPath,Name,Dir,Standard,Module,GoFiles,SFiles,HFiles,EmbedFiles,IgnoredGoFiles,IgnoredOtherFiles,Imports,DefaultGODEBUG";
 
-/** Each package follows its dependencies. One that cannot be loaded is listed too: the build reports it. */
+/**
+ * Lists the targets and their dependencies, dependencies first. Packages that fail to load are included; the build
+ * reports them.
+ */
 export function listPackages(go: GoCommand, flags: readonly string[], targets: readonly string[]): GoPackage[] {
   const output = runGo(go, ["list", "-e", "-deps", `-json=${FIELDS}`, ...flags, ...targets]);
   return JSON.parse(`[${output.replaceAll("\n}\n{", "\n},{")}]`) as GoPackage[];

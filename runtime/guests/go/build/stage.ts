@@ -1,8 +1,9 @@
 /**
- * Puts an overlay where `go build` finds it, in a temporary folder.
+ * Writes an overlay to a temporary directory, and returns the flag and environment that make `go build` use it.
  *
- * Go refuses to overlay the module cache. So the build gets a cache of its own, with copies of the modules that change
- * and links to everything else. Unlike a `replace`, that leaves no trace in the module, and needs no other go.mod.
+ * Go refuses to overlay files in the module cache. So the build gets its own cache, with copies of the changed modules
+ * and links to everything else. Unlike a `replace` directive, that leaves no trace in the built module and needs no
+ * other go.mod.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -15,7 +16,7 @@ export function stage(overlay: Overlay, packages: readonly GoPackage[], moduleCa
   const ownCache = path.join(folder, "modules");
   const moved = (file: string): string => path.join(ownCache, path.relative(moduleCache, file));
   const inCache = [...overlay.keys()].filter((file) => isInside(file, moduleCache));
-  // A downloaded toolchain is in the cache too, and so may be the program. Go reads those from their real place.
+  // Copy only dependencies. A downloaded toolchain or the program may be in the cache too, but Go reads those in place.
   const dependencies = packages.filter(({ Module }) => Module?.Version && Module.Dir);
   const roots = [...new Set(dependencies.map(({ Module }) => Module!.Dir!))].filter((root) =>
     inCache.some((file) => isInside(file, root)),
@@ -36,7 +37,7 @@ export function stage(overlay: Overlay, packages: readonly GoPackage[], moduleCa
 
   const list = path.join(folder, "overlay.json");
   write(list, JSON.stringify({ Replace: replaced }));
-  // Go's index of packages takes the toolchain and the module cache for immutable.
+  // Turn off Go's package index, which assumes that the toolchain and the module cache never change.
   return {
     flag: `-overlay=${list}`,
     env: { GODEBUG: "goindex=0", ...(inCache.length > 0 && { GOMODCACHE: ownCache }) },

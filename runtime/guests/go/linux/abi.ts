@@ -1,6 +1,9 @@
-/** The numbers of linux/riscv64. Node's constants cannot serve: they are those of the machine that runs Seedbed. */
+/**
+ * The constants of linux/riscv64. Node's constants are unsuitable, because they belong to the machine that runs
+ * Seedbed.
+ */
 
-/** A call that fails returns one of these. */
+/** Linux error numbers, negated, as a failed system call returns them. */
 // biome-ignore format: a table
 export const ERRNO = {
   EPERM: -1, ENOENT: -2, ESRCH: -3, EIO: -5, EBADF: -9, ECHILD: -10, EAGAIN: -11, EACCES: -13, EBUSY: -16, EEXIST: -17,
@@ -11,7 +14,7 @@ export const ERRNO = {
   ECONNREFUSED: -111, EHOSTUNREACH: -113, EINPROGRESS: -115,
 } as const;
 
-/** For the code of a DiskError, a NetError or a Socket. */
+/** Returns the negated Linux error number for a code such as "ENOENT", taken from a disk or network error. */
 export const errnoOf = (code: string): number => ERRNO[code as keyof typeof ERRNO];
 
 // biome-ignore format: a table
@@ -23,10 +26,13 @@ export const OPEN = {
 
 export const FILE_TYPE = { pipe: 0o10000, device: 0o20000, regular: 0o100000, socket: 0o140000 } as const;
 export const FAMILY = { unix: 1, ipv4: 2, ipv6: 10, netlink: 16 } as const;
-/** In place of the descriptor of a folder. */
+/** AT_FDCWD: passed instead of a directory's descriptor to mean the working directory. */
 export const WORKING_DIRECTORY = -100;
 
-/** Runs of consecutive numbers, by the first one. From 1000 on they are Seedbed's own, which go/_overlay makes. */
+/**
+ * System call names, as runs of consecutive numbers keyed by the first. Those from 1000 are Seedbed's, used by
+ * go/_overlay.
+ */
 const NAMES: { readonly [first: number]: string } = {
   0: `io_setup io_destroy io_submit io_cancel io_getevents setxattr lsetxattr fsetxattr getxattr lgetxattr fgetxattr
     listxattr llistxattr flistxattr removexattr lremovexattr fremovexattr getcwd lookup_dcookie eventfd2 epoll_create1

@@ -1,4 +1,4 @@
-/** The calls that take a descriptor of any kind. */
+/** Implements the Linux system calls that accept any kind of descriptor, such as read, write, dup and fcntl. */
 import { ERRNO, OPEN } from "./abi.ts";
 import type { Span } from "./memory.ts";
 import { PIPE_BYTES, Pipe } from "./pipes.ts";
@@ -6,11 +6,11 @@ import { type Calls, DESCRIPTORS_MAX, type Task } from "./task.ts";
 import { DiskFile, type Volume } from "./volume.ts";
 
 const FCNTL = { duplicate: 0, getFd: 1, setFd: 2, getFlags: 3, setFlags: 4, duplicateCloseOnExec: 1030 } as const;
-/** F_GETLK, F_SETLK and F_SETLKW, then the same for open file descriptions. */
+/** The lock commands of `fcntl`: F_GETLK, F_SETLK and F_SETLKW, followed by their F_OFD_ variants. */
 const RECORD_LOCKS = [5, 6, 7, 36, 37, 38];
 const SET_PIPE_SIZE = 1031;
 const GET_PIPE_SIZE = 1032;
-/** Requests of `ioctl` for terminals begin with this byte. */
+/** The high byte of the `ioctl` request numbers for terminals. */
 const TERMINAL = 0x54;
 const SET_NON_BLOCKING = 0x5421;
 const UNREAD_COUNT = 0x541b;
@@ -73,7 +73,7 @@ export function descriptorCalls(task: Task, volume: Volume): Calls {
         return setNonBlocking(descriptor, (argument & OPEN.nonBlocking) !== 0);
       }
       if (RECORD_LOCKS.includes(command)) return volume.locks.record(volume.fileOf(descriptor), command, argument);
-      // As beyond the limit of /proc/sys/fs/pipe-max-size. Go asks for it before `splice`.
+      // Refuse, as Linux does for a size above /proc/sys/fs/pipe-max-size. Go tries to enlarge a pipe before `splice`.
       if (command === SET_PIPE_SIZE) return ERRNO.EPERM;
       if (command === GET_PIPE_SIZE) return PIPE_BYTES;
       return task.refuse(`made the system call fcntl with the command ${command}, which is not simulated`);

@@ -1,24 +1,32 @@
-/** What all kinds of sockets have in common, and their addresses as `struct sockaddr`. */
+/**
+ * The interface shared by all kinds of sockets of a Go program, and conversion of addresses to and from `struct
+ * sockaddr`.
+ */
 import { current } from "../../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isOwnAddress, isWildcard } from "../../addresses.ts";
 import { FAMILY } from "./abi.ts";
 import type { Memory, Span } from "./memory.ts";
 import type { Resource, Task } from "./task.ts";
 
-/** `name` is an address of IPv4, "::", "::1", or the path of a Unix socket, where "@" begins an abstract one. */
+/**
+ * A socket address. `name` is an IPv4 address, "::", "::1", or a Unix socket's path, which starts with "@" if abstract.
+ */
 export type Endpoint = { readonly name: string; readonly port: number };
 
-/** The options of a socket, by the keys of OPTION. */
+/** The values of a socket's options, keyed by level * 1000 + option name, as in OPTION. */
 export type SocketOptions = Map<number, number>;
 
 export type Receiving = {
-  /** Gets the sender of a datagram, and whether it was cut. */
+  /** Called with the sender of a received datagram, and with whether the datagram was truncated. */
   readonly from?: (sender: Endpoint, isCut: boolean) => void;
-  /** The data stays for the next call. */
+  /** If true, the data is not consumed, and the next call receives it again (MSG_PEEK). */
   readonly isPeeking?: boolean;
 };
 
-/** The methods return what a call returns. One that is absent fails with ENOTSUP. */
+/**
+ * The protocol behind a socket. Methods return the system call's result. If a method is absent, its call fails with
+ * ENOTSUP.
+ */
 export type Transport = Pick<Resource, "close"> & {
   readonly readiness: NonNullable<Resource["readiness"]>;
   local(): Endpoint;
@@ -30,9 +38,9 @@ export type Transport = Pick<Resource, "close"> & {
   listen?(backlog: number): number;
   accept?(options: SocketOptions): Transport | number;
   shutdown?(ends: { readonly reading: boolean; readonly writing: boolean }): number;
-  /** SO_ERROR, as a negative errno. */
+  /** Returns and clears the socket's pending error (SO_ERROR), as a negative errno. */
   takeError?(): number;
-  /** Called after an option was set. `address` is that of its value. */
+  /** Called after a socket option was set. `address` points to the option's value in Go's memory. */
   configure?(option: number, address: number): number;
 };
 
@@ -66,7 +74,10 @@ export function loadEndpoint(memory: Memory, [address, length]: Span): Endpoint 
   return { name: hex.startsWith(IPV4_IN_IPV6) ? bytes.subarray(20, 24).join(".") : other, port: bytes.readUInt16BE(2) };
 }
 
-/** `lengthAt` holds the room at `address`, and gets the length. Nothing is stored at the address 0. */
+/**
+ * Writes a `struct sockaddr` to `address`, unless that is 0. `lengthAt` points to the buffer's size, and receives the
+ * length.
+ */
 export function storeEndpoint(memory: Memory, [address, lengthAt]: Span, family: number, endpoint: Endpoint): number {
   if (address === 0) return 0;
   const bytes = encode(family, endpoint);
@@ -89,7 +100,10 @@ function encode(family: number, { name, port }: Endpoint): Buffer {
   return bytes;
 }
 
-/** The host that has the address. Otherwise null, and a run that does not hold gets a note. */
+/**
+ * Returns the host that has this IP address. If there is none, returns null and records a note for a run that does not
+ * pass.
+ */
 export function route(task: Task, ip: string): string | null {
   const target = isOwnAddress(ip, task.host.name) ? task.host.name : hostAt(ip);
   if (target !== null && current()?.hasHost?.(target) !== false) return target;
@@ -97,7 +111,7 @@ export function route(task: Task, ip: string): string | null {
   return null;
 }
 
-/** The address from which this host reaches another one. */
+/** Returns the source address that this host uses to reach `ip`. */
 export function sourceFor(task: Task, ip: string): string {
   if (ip === "::1") return ip;
   return isLoopback(ip) || isWildcard(ip) ? "127.0.0.1" : addressOf(task.host.name);

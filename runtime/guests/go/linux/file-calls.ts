@@ -1,4 +1,4 @@
-/** The calls that take the descriptor of a file or a folder. */
+/** Implements the Linux system calls that take the descriptor of a file or directory. */
 import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
 import { bytesOfPath, canonical } from "../../files/paths.ts";
 import { ERRNO, FILE_TYPE } from "./abi.ts";
@@ -8,12 +8,15 @@ import type { Calls, Task } from "./task.ts";
 import { DiskFile, type Volume } from "./volume.ts";
 
 const KEEP_SIZE = 1;
-/** Of `struct linux_dirent64`. */
+/** Field offsets and `d_type` values of `struct linux_dirent64`. */
 const ENTRY = { lengthAt: 16, typeAt: 18, nameAt: 19, directory: 4, regular: 8, socket: 12 } as const;
 
 export function fileCalls(task: Task, volume: Volume): Calls {
   const { memory } = task;
-  /** `otherwise` is the result for a pipe or a socket. */
+  /**
+   * Defines a system call for files on disk. For other descriptors, such as pipes and sockets, the call returns
+   * `otherwise`.
+   */
   const onFile =
     (otherwise: number, call: (file: DiskFile, a: number, b: number, c: number) => number): Calls[string] =>
     (descriptor, a, b, c) => {
@@ -43,7 +46,7 @@ export function fileCalls(task: Task, volume: Volume): Calls {
     lseek: (...args) => (task.get(args[0]).resource.type === FILE_TYPE.device ? 0 : seek(...args)),
     fsync: sync("fsync"),
     fdatasync: sync("fdatasync"),
-    // These promise nothing about durability.
+    // These calls guarantee nothing about durability, so they can do nothing.
     ...{ sync_file_range: advice, fadvise64: advice, readahead: advice },
     ftruncate: onFile(ERRNO.EINVAL, (file, size) =>
       file.submit("truncate", (files) => resize(volume, files, file, size)),

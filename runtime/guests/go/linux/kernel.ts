@@ -1,6 +1,7 @@
 /**
- * The system calls of Linux for one boot of a Go program. They all arrive through one import, with a number and six
- * arguments on Go's stack. A call that must wait returns a ticket, and only its goroutine waits.
+ * Dispatches the Linux system calls of one boot of a Go program. All arrive through one WebAssembly import, with a
+ * number and six arguments on Go's stack. A blocking call returns a ticket, and only the calling goroutine waits for
+ * it.
  */
 import { DiskError, type Host } from "../../../../sim/host.ts";
 import { hostHas } from "../../host-behaviour.ts";
@@ -21,42 +22,47 @@ import { processCalls } from "./process-calls.ts";
 import { socketCalls } from "./socket-calls.ts";
 import { type Calls, type Resource, Task } from "./task.ts";
 
-/** What the kernel needs of the process around it. */
+/** The settings and callbacks that the simulated kernel gets from the Go process that it serves. */
 export type KernelHooks = {
   readonly scheduler: Scheduler;
   readonly command: string;
   readonly env: { readonly [name: string]: string };
   readonly isStdinOpen: boolean;
   readonly stallUsMax: number | undefined;
-  /** Null if the run does not look for loops. */
+  /** The detector for goroutines that never block. Null if this run does not detect such loops. */
   readonly spinning: Spinning | null;
-  /** Go has counted more steps. */
+  /** Called when Go's runtime has counted another batch of steps. */
   onTick(): void;
   readonly memory: { readonly buffer: ArrayBuffer };
-  /** Runs Go until all goroutines wait. */
+  /** Runs Go until all goroutines are blocked. */
   resume(): void;
-  /** The bytes are not used again. */
+  /** Writes to stdout or stderr. The callee may keep `bytes`, which are not reused. */
   write(descriptor: number, bytes: Uint8Array): void;
-  /** Gets the writes to /dev/seedbed, if the program has that device. */
+  /** Receives the program's writes to /dev/seedbed. Undefined if the program does not have that device. */
   readonly writeDevice: ((bytes: Uint8Array) => void) | undefined;
-  /** Opens `HOST_DEVICE`, and returns what gets its writes. */
+  /**
+   * Opens /dev/seedbed-host. `send` passes text to the program, and the returned function receives the program's
+   * writes.
+   */
   connect(send: (text: string) => void): (bytes: Uint8Array) => void;
   onMissing(path: string): void;
-  /** A `stop` fault has sent SIGTERM. */
+  /** Called when a `stop` fault sends SIGTERM to the program. */
   onStop(): void;
   exit(code: number): never;
 };
 
 export type Kernel = {
-  /** The import. */
+  /**
+   * Handles one system call from Go's stack, and stores its result there. The WebAssembly module imports this function.
+   */
   call(stackPointer: number): void;
-  /** Tells Go that nothing can wake it, so that it prints its goroutines and exits. */
+  /** Signals to Go that no event can wake it any more, so that it prints its goroutines and exits. */
   reportDeadlock(): void;
   readonly stdin: StandardInput;
   toDevice(text: string): void;
 };
 
-/** Go's library tries these first, and uses other calls if the kernel lacks them. */
+/** System calls that fail with ENOSYS. Go's library tries them first, and falls back to other calls. */
 const OPTIONAL = "sendfile copy_file_range statx faccessat2 fchmodat2 openat2 pidfd_open riscv_hwprobe".split(" ");
 const CHILDREN = ["clone", "clone3", "execve", "execveat"];
 const DEADLOCK = -1;
@@ -79,7 +85,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
   const stacks = new Stacks(host.name, () => task.wake(DUMP));
   const calls: Calls = {
     ...Object.fromEntries(OPTIONAL.map((name) => [name, () => ERRNO.ENOSYS])),
-    // Go copies by itself only after this error.
+    // Fail with EINVAL, the only error after which Go falls back from `splice` to an ordinary copy.
     splice: () => ERRNO.EINVAL,
     ...descriptorCalls(task, volume),
     ...fileCalls(task, volume),

@@ -1,18 +1,21 @@
-/** Advisory locks on files. A host has one process, so only its own open files can be in conflict. */
+/** Simulates advisory file locks. A host runs one process, so conflicts arise only among that process's open files. */
 import { ERRNO } from "./abi.ts";
 import { Readiness, type Task } from "./task.ts";
 import type { DiskFile } from "./volume.ts";
 
 type Lock = "shared" | "exclusive" | null;
-/** Linux keeps the locks of `flock` apart from those of `fcntl`. */
+/**
+ * The lock that each open file holds. As on Linux, `flock` and `fcntl` locks are independent, so each kind has its own
+ * map.
+ */
 type Holders = Map<DiskFile, Lock>;
 
-/** A POSIX lock. It belongs to the process, so it conflicts only with the locks of open files. */
+/** A POSIX lock on a byte range. The process owns it, so it conflicts only with open file description (OFD) locks. */
 type Range = { readonly node: DiskFile["node"]; readonly start: number; readonly end: number; readonly lock: Lock };
 
 const FLOCK: { readonly [operation: number]: Lock } = { 1: "shared", 2: "exclusive", 8: null };
 const FLOCK_NO_WAIT = 4;
-/** By `l_type`. */
+/** The kinds of `fcntl` lock, indexed by the `l_type` field of `struct flock`. */
 const RECORD: readonly Lock[] = ["shared", "exclusive", null];
 const GET = 5;
 const WAIT = 7;
@@ -36,12 +39,12 @@ export class Locks {
   flock(file: DiskFile, operation: number): number {
     const lock = FLOCK[operation & ~FLOCK_NO_WAIT];
     if (lock === undefined) return ERRNO.EINVAL;
-    // Linux gives up the old lock before it takes the new one.
+    // Linux releases a file's old `flock` lock before it acquires the new one.
     if (this.#whole.get(file) !== lock) this.#take(this.#whole, file, null, false);
     return this.#take(this.#whole, file, lock, (operation & FLOCK_NO_WAIT) === 0);
   }
 
-  /** The commands of `fcntl`, with the address of a `struct flock`. */
+  /** Executes a lock command of `fcntl`. `address` points to its `struct flock`. */
   record(file: DiskFile, command: number, address: number): number {
     const { memory } = this.#task;
     const lock = RECORD[memory.view.getInt16(address, true)];
@@ -65,7 +68,10 @@ export class Locks {
     return command === WAIT ? this.#task.until(this.#released, attempt) : attempt();
   }
 
-  /** Closing any descriptor of a file also ends all POSIX locks on it. */
+  /**
+   * Releases a closed file's locks. Closing any descriptor of a file also releases all of the process's POSIX locks on
+   * it.
+   */
   release(file: DiskFile): void {
     if (this.#ranges.length > 0) this.#set({ node: file.node, start: 0, end: Infinity, lock: null });
     for (const holders of [this.#whole, this.#records]) this.#take(holders, file, null, false);
@@ -93,7 +99,7 @@ export class Locks {
     return 0;
   }
 
-  /** The lock of another owner that is in the way. */
+  /** Returns the kind of another owner's lock that conflicts with `wanted`, or null if there is no conflict. */
   #conflict(holders: Holders, file: DiskFile, wanted: Lock, isOfProcess: boolean): Lock {
     if (wanted === null) return null;
     const ofFiles = [...holders].filter(([other]) => other !== file || (isOfProcess && this.#task.followsLinux));

@@ -1,6 +1,6 @@
 /**
- * `mmap`. WebAssembly has no virtual memory, so Go allocates the bytes, and the kernel copies the file into them, and
- * every later change of it. A store cannot be detected, so a shared mapping must be read-only.
+ * Simulates `mmap`. WebAssembly has no virtual memory, so Go allocates a buffer, and the kernel copies the file and all
+ * its later changes into that. Writes to the buffer cannot be detected, so a shared mapping must be read-only.
  */
 import { readCache } from "../../../../sim/disk/file-data.ts";
 import type { FileNode, Node } from "../../../../sim/disk/names.ts";
@@ -10,17 +10,23 @@ import type { Calls, Task } from "./task.ts";
 import type { DiskFile, Volume } from "./volume.ts";
 
 type Mapping = {
-  /** Null for anonymous memory. */
+  /** The mapped file, or null for anonymous memory. */
   readonly file: DiskFile | null;
   readonly offset: number;
   readonly length: number;
-  /** How much of `length` has memory. */
+  /** The number of bytes at the start of the mapping that are backed by real memory. At most `length`. */
   readonly backed: number;
-  /** A private mapping that the program may write keeps its own bytes. */
+  /**
+   * True if changes to the file are copied into the mapping. False for a writable private mapping, which keeps its own
+   * bytes.
+   */
   readonly followsFile: boolean;
 };
 
-/** Databases map gigabytes of a small file, and only the part within the file may be read. */
+/**
+ * Maximum memory allocated for a file mapping. Databases map gigabytes for a small file, but may read only within the
+ * file.
+ */
 const FILE_BYTES_MAX = 64 << 20;
 const ANONYMOUS_BYTES_MAX = 512 << 20;
 const PAGE_BYTES = 4096;
@@ -42,7 +48,7 @@ export class Mappings {
   calls(volume: Volume): Calls {
     const task = this.#task;
     return {
-      // Go asks before it allocates.
+      // Returns how many bytes Go must allocate for a mapping. Go calls it before `mmap`.
       mappingBytes: (length, _protection, flags, _descriptor, offset) => {
         if (length <= 0 || offset < 0 || offset % PAGE_BYTES !== 0) return ERRNO.EINVAL;
         if ((flags & ANONYMOUS) === 0) return Math.min(length, FILE_BYTES_MAX);
@@ -81,12 +87,12 @@ export class Mappings {
             task.memory.bytes(address, length).fill(0);
         return 0;
       },
-      // Nothing is swapped out, and no mapping has changes to write back.
+      // These calls do nothing, because memory is never swapped out and no mapping has changes to write back.
       ...Object.fromEntries(["msync", "mlock", "munlock", "mlockall", "munlockall"].map((name) => [name, () => 0])),
     };
   }
 
-  /** Called after the bytes of a file from `start` to `end`, or its size, have changed. */
+  /** Updates a file's mappings after its bytes from `start` to `end`, or its size, have changed. */
   refresh(node: Node, start: number, end: number): void {
     for (const [address, mapping] of this.#byAddress) {
       if (mapping.file?.node !== node || !mapping.followsFile || node.isDirectory) continue;
@@ -105,7 +111,7 @@ export class Mappings {
     return address;
   }
 
-  /** Holes are skipped: memory that is never touched costs nothing. */
+  /** Copies a file into its new mapping. It skips holes, because memory that is never touched costs nothing. */
   #load(files: SystemFiles, volume: Volume, address: number, mapping: Mapping & { file: DiskFile }): number {
     const file = volume.boot.descriptors.file(mapping.file.handle);
     const { pageBytes } = files.space();

@@ -1,4 +1,6 @@
-/** The memory of a Go program. A view is valid only until Go runs again, because growing the memory detaches it. */
+/**
+ * Reads and writes a Go program's WebAssembly memory. A view is valid only until Go runs again, as growth detaches it.
+ */
 import { Slab } from "../../../../sim/disk/slab.ts";
 
 export const WORD = 0x1_0000_0000;
@@ -11,7 +13,7 @@ export class Memory {
   readonly #source: { readonly buffer: ArrayBuffer };
   #bytes: Uint8Array;
   #view: DataView;
-  /** To allocate an array costs more than a short write does. */
+  /** Supplies the buffers for copied data. Allocating a new array each time would cost more than a short write. */
   readonly #slab = new Slab();
 
   constructor(source: { readonly buffer: ArrayBuffer }) {
@@ -49,26 +51,29 @@ export class Memory {
     view.setInt32(address + 4, Math.floor(value / WORD), true);
   }
 
-  /** Fills a structure of `length` bytes that begins with these 64-bit fields. Returns 0, the result of its call. */
+  /**
+   * Zeroes a struct of `length` bytes, and sets its leading 64-bit fields. Returns 0, for use as a system call's
+   * result.
+   */
   setFields(address: number, length: number, fields: readonly number[]): number {
     this.bytes(address, length).fill(0);
     for (const [i, field] of fields.entries()) this.setInt64(address + 8 * i, field);
     return 0;
   }
 
-  /** A string that ends with NUL. */
+  /** Returns a view of the NUL-terminated string at `address`, without the NUL. */
   string(address: number): Buffer {
     const { buffer } = this.view;
     return Buffer.from(buffer, address, this.#bytes.indexOf(0, address) - address);
   }
 
-  /** An array of `struct iovec`. */
+  /** Reads an array of `count` `struct iovec` as pairs of address and length. */
   spans(address: number, count: number): Span[] {
     const at = (i: number): number => address + i * VECTOR_BYTES;
     return Array.from({ length: count }, (_, i) => [this.int64(at(i)), this.int64(at(i) + 8)]);
   }
 
-  /** Returns a copy. */
+  /** Returns a concatenated copy of the bytes in the given memory ranges. */
   gather(spans: readonly Span[]): Uint8Array {
     const all = this.#slab.take(lengthOf(spans));
     let done = 0;
@@ -79,7 +84,7 @@ export class Memory {
     return all;
   }
 
-  /** Returns how many of the bytes fit. */
+  /** Copies `bytes` into the given memory ranges in order, and returns the number of bytes that fit. */
   scatter(spans: readonly Span[], bytes: Uint8Array): number {
     let done = 0;
     for (const [address, length] of spans) {

@@ -1,4 +1,4 @@
-/** Streams of bytes inside one host: pipes, the standard streams, and the two directions of a Unix socket. */
+/** Byte streams within one host: pipes, the standard streams, and the two directions of a Unix socket. */
 import { COMPLETIONS_MAX, COMPLETIONS_US } from "../scheduler.ts";
 import { takeInto } from "../streams.ts";
 import { ERRNO, FILE_TYPE, OPEN } from "./abi.ts";
@@ -12,7 +12,7 @@ export const PIPE_BYTES = 65_536;
 const ATOMIC_BYTES = 4096;
 
 export class Pipe {
-  /** Called after each change, for the calls that wait at either end. */
+  /** Notified after each change to the pipe, to wake the calls that are blocked at either end. */
   readonly watchers: Readiness[] = [];
   readonly #task: Task;
   readonly #chunks: Uint8Array[] = [];
@@ -55,7 +55,7 @@ export class Pipe {
     return 0;
   }
 
-  /** The end that reads, and the end that writes. */
+  /** Returns the pipe's read end and write end. */
   ends(): [Resource, Resource] {
     const shared = { type: FILE_TYPE.pipe, readiness: new Readiness(this.canRead, this.canWrite) };
     this.watchers.push(shared.readiness);
@@ -70,7 +70,7 @@ export class Pipe {
   }
 }
 
-/** What connects a participant to its workload. It has no limit, takes no virtual time, and meets no fault. */
+/** Creates a device file that connects a Go program to Seedbed. It has unlimited capacity, no latency and no faults. */
 export function makeDevice(
   task: Task,
   onWrite: (bytes: Uint8Array) => void,
@@ -83,7 +83,10 @@ export function makeDevice(
   return { resource: { ...input.ends()[0], write }, send: (text) => void input.write(Buffer.from(text)) };
 }
 
-/** Opens the descriptors 0, 1 and 2. They have no limit, and take no virtual time. */
+/**
+ * Opens stdin, stdout and stderr as descriptors 0, 1 and 2. They have unlimited capacity, and normally take no virtual
+ * time.
+ */
 export function openStandardStreams(
   task: Task,
   hooks: { readonly isStdinOpen: boolean; write(descriptor: number, bytes: Uint8Array): void },
@@ -100,7 +103,7 @@ export function openStandardStreams(
       const nowUs = task.host.clock.monotonicUs();
       writes = nowUs === lastUs ? writes + 1 : 1;
       lastUs = nowUs;
-      // A loop that only prints must not stop the clock.
+      // Delay the write after many writes at the same instant, so that a loop that only prints cannot stop the clock.
       return writes < COMPLETIONS_MAX ? bytes.length : task.delay(COMPLETIONS_US, bytes.length);
     };
     task.open({ type: FILE_TYPE.pipe, read: () => ERRNO.EBADF, write, close: () => 0 }, OPEN.writeOnly);

@@ -1,9 +1,14 @@
-/** What Go's package internal/poll asks of its runtime: to wait for a descriptor, up to a deadline. */
+/**
+ * Implements the poller that Go's package internal/poll expects of the runtime: waiting for a descriptor, with a
+ * deadline.
+ */
 import type { Timer } from "../../../../sim/host.ts";
 import { ERRNO } from "./abi.ts";
 import type { Calls, Readiness, Task } from "./task.ts";
 
-/** Invariant: while a goroutine waits for a deadline, `timer` fires at or before it. */
+/**
+ * A descriptor's read or write deadline. Invariant: while a goroutine waits, `timer` fires at or before the deadline.
+ */
 type Direction = { deadlineUs: number; timer: Timer | null; timerUs: number };
 type Polled = {
   readonly readiness: Readiness;
@@ -12,7 +17,7 @@ type Polled = {
   isClosing: boolean;
 };
 
-/** The modes are the letters "r" and "w", or their sum. */
+/** Go's poll modes are the character codes of "r" and "w", or their sum for both. */
 const READ = 114;
 const WRITE = 119;
 const READY = 0;
@@ -21,14 +26,15 @@ const TIMED_OUT = 2;
 
 export function pollCalls(task: Task): Calls {
   const { clock, timers } = task.host;
-  /** Go opens a descriptor before it makes any other call for it. */
+  /** The poll state, indexed by descriptor. Go calls pollOpen for a descriptor before any other poll call. */
   const all: Polled[] = [];
   const errorOf = (polled: Polled, mode: number): number => {
     if (polled.isClosing) return CLOSING;
     const { deadlineUs } = mode === READ ? polled.read : polled.write;
     return deadlineUs !== Infinity && deadlineUs <= clock.monotonicUs() ? TIMED_OUT : READY;
   };
-  // Servers postpone a deadline at every request, so a timer that is early stays, and is set again when it fires.
+  // Ensures that a timer fires by the deadline. An earlier timer is kept, since servers extend deadlines on every
+  // request.
   const arm = (direction: Direction, readiness: Readiness): void => {
     if (direction.timerUs <= direction.deadlineUs) return;
     direction.timer?.cancel();
@@ -60,7 +66,7 @@ export function pollCalls(task: Task): Calls {
     pollSetDeadline: (descriptor, mode, delayNs) => {
       const { read, write, readiness } = all[descriptor]!;
       const deadlineUs = delayNs === 0 ? Infinity : clock.monotonicUs() + Math.max(0, Math.ceil(delayNs / 1000));
-      // Go saturates a distant deadline at 292 years.
+      // Treat a very distant deadline as none. Go saturates deadlines at 292 years.
       const bounded = deadlineUs > Number.MAX_SAFE_INTEGER / 2 ? Infinity : deadlineUs;
       if (mode !== WRITE) read.deadlineUs = bounded;
       if (mode !== READ) write.deadlineUs = bounded;

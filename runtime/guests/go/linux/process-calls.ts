@@ -1,4 +1,4 @@
-/** The calls about the process itself: its identity, its limits, its clocks and its signals. */
+/** Implements the Linux system calls about the process itself: its identity, limits, clocks and signals. */
 import { ERRNO } from "./abi.ts";
 import type { KernelHooks } from "./kernel.ts";
 import { randomBytes } from "./system-files.ts";
@@ -6,12 +6,14 @@ import { type Calls, DESCRIPTORS_MAX, Readiness, type Task } from "./task.ts";
 
 const PID_MAX = 4_194_303;
 const MEMORY_BYTES = 0x1_0000_0000;
-/** Only one goroutine runs at a time, but programs choose the number of their workers by this. */
+/**
+ * The CPU count reported to the program. Only one goroutine runs at a time, but programs size their worker pools by it.
+ */
 const PROCESSORS = 4;
 const UNAME_FIELD_BYTES = 65;
 const OPEN_FILES_LIMIT = 7;
 const UNLIMITED = -1;
-/** The clocks that count from 1970. */
+/** IDs of the clocks that report wall time: CLOCK_REALTIME, CLOCK_REALTIME_COARSE and CLOCK_TAI. */
 const WALL_CLOCKS = [0, 5, 11];
 const PROCESSOR_CLOCKS = [2, 3];
 
@@ -53,17 +55,18 @@ export function processCalls(task: Task, hooks: KernelHooks): Calls {
     },
     sysinfo: (address) => {
       memory.setFields(address, 112, [Math.floor(host.clock.monotonicUs() / 1e6), 0, 0, 0, MEMORY_BYTES, MEMORY_BYTES]);
-      // The unit of the sizes.
+      // Set `mem_unit` to 1, so that the memory sizes are in bytes.
       memory.setInt32(address + 104, 1);
       return 0;
     },
     getrlimit: storeLimit,
     setrlimit: setLimit,
     prlimit64: (_pid, resource, next, previous) => setLimit(resource, next) || storeLimit(resource, previous),
-    // Zero leaves the runtime as it is in repros of 0.4.0.
+    // Returns the CPU count, or GOMAXPROCS if `isLimit` is set. Repros of 0.4.0 get zero, which keeps the runtime's own
+    // values.
     processors: (isLimit) =>
       task.followsLinux ? (isLimit && Math.max(0, Number(hooks.env["GOMAXPROCS"]) | 0)) || PROCESSORS : 0,
-    // Computing takes no time.
+    // Report no resource usage, because computation takes no virtual time.
     getrusage: (_who, address) => memory.setFields(address, 144, []),
     sched_getaffinity: (_pid, length, address) =>
       memory.setFields(address, length, [task.followsLinux ? (1 << PROCESSORS) - 1 : 1]) + 8,
@@ -81,13 +84,15 @@ export function processCalls(task: Task, hooks: KernelHooks): Calls {
 
 function signalCalls(task: Task, hooks: KernelHooks, pid: number): Calls {
   const actions = new Map<number, number>();
-  /** As on Linux, a signal that is pending is not queued again. */
+  /**
+   * Signals that the program has not received yet. As on Linux, a signal that is already pending is not queued again.
+   */
   const pending = new Set<number>();
   const arrivals = new Readiness(
     () => pending.size > 0,
     () => false,
   );
-  /** Returns false if the signal ends the program. */
+  /** Delivers a signal to the program. Returns false if the signal terminates it. */
   const deliver = (signal: number): boolean => {
     const action = signal === SIGKILL ? DEFAULT : (actions.get(signal) ?? DEFAULT);
     if (action === NOTIFY) pending.add(signal);
@@ -116,7 +121,8 @@ function signalCalls(task: Task, hooks: KernelHooks, pid: number): Calls {
         pending.delete(signal);
         return signal;
       }),
-    // Servers restore the default action in this way, and then send themselves the signal that stopped them.
+    // Supports only SIG_DFL and SIG_IGN. Servers restore the default action this way, then re-raise the signal that
+    // stopped them.
     rt_sigaction: (signal, next, previous) => {
       const handler = next === 0 ? -1 : task.memory.int64(next);
       if (previous === 0 && (handler === 0 || handler === 1))

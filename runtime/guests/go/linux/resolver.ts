@@ -1,10 +1,10 @@
-/** What Go's package net asks about the network: names through DNS, and interfaces through netlink. */
+/** Replies to the network queries of Go's package net: DNS queries for names, and netlink requests for interfaces. */
 import { current } from "../../../guards/kit.ts";
 import { addressOf, hostAt } from "../../addresses.ts";
 import { octets } from "./endpoints.ts";
 import type { Task } from "./task.ts";
 
-/** As under Docker, which leaves port 53 of 127.0.0.1 to the program. */
+/** Address of the simulated DNS server. It is the one Docker uses, which leaves 127.0.0.1:53 free for the program. */
 export const NAME_SERVER = "127.0.0.11";
 export const DNS_PORT = 53;
 
@@ -24,7 +24,10 @@ const NETLINK = {
   multipart: 2,
 } as const;
 
-/** Each host has an A record and a PTR record (RFC 1035, section 4.1). Returns null for a malformed query. */
+/**
+ * Returns the response to a DNS query (RFC 1035, section 4.1), or null if it is malformed. Hosts have A and PTR
+ * records.
+ */
 export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
   const labels: string[] = [];
   let at = HEADER_BYTES;
@@ -43,12 +46,15 @@ export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
   else if (isKnown && type !== AAAA) task.decline(`a DNS query of type ${type}`, 0);
   const record =
     data === null ? [] : [0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, TTL_SECONDS, 0, data.length, ...data];
-  // An authoritative response, with the code of success or of a missing name.
+  // The header of an authoritative response, with the code NOERROR or, for an unknown name, NXDOMAIN.
   const header = [query[0]!, query[1]!, 0x85, isKnown ? 0x80 : 0x83, 0, 1, 0, Number(data !== null), 0, 0, 0, 0];
   return Uint8Array.from([...header, ...query.subarray(HEADER_BYTES, at + 5), ...record]);
 }
 
-/** A host has the interfaces lo and eth0, and no gateway (rtnetlink(7)). Returns null for any other request. */
+/**
+ * Returns the response to a netlink request for links, addresses or routes (rtnetlink(7)), and null for other requests.
+ * A host has the interfaces lo and eth0, and no gateway.
+ */
 export function answerNetlink(hostName: string, query: Uint8Array): Uint8Array | null {
   if (![NETLINK.getLinks, NETLINK.getAddresses, NETLINK.getRoutes].some((type) => type === query[4])) return null;
   const word = (value: number): number[] => [0, 8, 16, 24].map((shift) => (value >>> shift) & 255);
@@ -57,7 +63,7 @@ export function answerNetlink(hostName: string, query: Uint8Array): Uint8Array |
   const message = (type: number, ...body: number[][]): number[] =>
     word(16 + body.flat().length).concat([type, 0, NETLINK.multipart, 0, ...query.subarray(8, 12)], word(0), ...body);
   const own = octets(addressOf(hostName));
-  // The flags are up and running, with loopback, or with broadcast and multicast.
+  // Both interfaces have the flags UP and RUNNING. lo adds LOOPBACK, and eth0 adds BROADCAST and MULTICAST.
   const interfaces = [
     { name: "lo", ip: [127, 0, 0, 1], flags: 0x49, mtu: 65_536, hardware: [0, 0, 0, 0, 0, 0] },
     { name: "eth0", ip: own, flags: 0x1043, mtu: 1500, hardware: [2, 0x42, ...own] },

@@ -1,4 +1,7 @@
-/** The calls for sockets: they decode addresses, messages and options, and leave the rest to each kind of socket. */
+/**
+ * Implements the Linux socket calls. They decode addresses, messages and options, and delegate to the socket's
+ * transport.
+ */
 import { TcpPorts } from "../../bindings/tcp-ports.ts";
 import { BUFFER_BYTES_MAX, UdpPorts } from "../../bindings/udp-ports.ts";
 import { ERRNO, FAMILY, FILE_TYPE, OPEN } from "./abi.ts";
@@ -21,7 +24,7 @@ const TCP = 6;
 const UDP = 17;
 const MULTIPATH_TCP = 262;
 const MESSAGE = { peek: 2, cut: 0x20, noWait: 0x40, noSignal: 0x4000, more: 0x8000, closeOnExec: 0x4000_0000 } as const;
-/** Of `struct msghdr`. */
+/** Byte offsets of fields in `struct msghdr`. */
 const HEADER = { nameLength: 8, vectors: 16, vectorCount: 24, controlLength: 40, flags: 48 } as const;
 const DEFAULTS: readonly (readonly [number, number])[] = [
   [OPTION.sendBuffer, BUFFER_BYTES_MAX],
@@ -45,7 +48,7 @@ export function socketCalls(task: Task, volume: Volume): Calls {
       const options = new Map(socket.options).set(OPTION.isListening, 0);
       const accepted = socket.transport.accept?.(options) ?? ERRNO.ENOTSUP;
       if (typeof accepted === "number") return accepted;
-      storeEndpoint(memory, [address, lengthAt], familyOf(socket), accepted.peer()!); // it is connected
+      storeEndpoint(memory, [address, lengthAt], familyOf(socket), accepted.peer()!); // it has a peer
       return openSocket(task, accepted, options, flags);
     });
   const calls: { readonly [name: string]: SocketCall } = {
@@ -116,7 +119,7 @@ function creatingCalls(task: Task, volume: Volume): Calls {
       if (is(DATAGRAM, UDP)) return open(new UdpSocket(task, udpPorts, options));
       if (family === FAMILY.unix) return open(new UnixSocket(volume, names, type === STREAM));
       if (family === FAMILY.netlink && protocol === 0) return open(netlinkSocket(task));
-      // Go then uses plain TCP.
+      // Reject Multipath TCP with the error that makes Go fall back to plain TCP.
       return protocol === MULTIPATH_TCP ? ERRNO.EPROTONOSUPPORT : refuse("socket", family, type, protocol);
     },
     socketpair: (family, flags, protocol, address) => {
@@ -185,7 +188,7 @@ function optionCalls(task: Task): { readonly [name: string]: SocketCall } {
       if (!KNOWN_OPTIONS.includes(option)) return decline("setsockopt", level, name);
       const value = length < 4 ? memory.view.getUint8(address) : memory.int32(address);
       if (value < 1 && POSITIVE_OPTIONS.includes(option)) return ERRNO.EINVAL;
-      // Linux limits the size of a buffer, and doubles it.
+      // Linux caps a requested socket buffer size, and then doubles it.
       const size = 2 * (task.followsLinux ? Math.min(value, BUFFER_BYTES_MAX) : value);
       options.set(option, option === OPTION.sendBuffer || option === OPTION.receiveBuffer ? size : value);
       return transport.configure?.(option, address) ?? 0;

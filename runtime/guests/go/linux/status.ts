@@ -1,4 +1,4 @@
-/** The structures that `stat` and `statfs` fill. */
+/** Writes the results of `stat` and `statfs` into a Go program's memory. */
 import type { FileSystem } from "../../../../sim/disk/file-system.ts";
 import type { Node } from "../../../../sim/disk/names.ts";
 import type { SystemFiles } from "../../../../sim/disk/system-calls.ts";
@@ -12,11 +12,11 @@ const STATUS_BYTES = 128;
 const SPACE_BYTES = 120;
 const NAME_BYTES_MAX = 255;
 
-/** The files that `bind` has created for Unix sockets. They outlast a boot. */
+/** The files that `bind` has created for Unix sockets. They remain on the disk after a restart. */
 export const socketNodes: WeakSet<Node> = new WeakSet();
 const inodes = new WeakMap<FileSystem, { readonly numbers: WeakMap<Node, number>; count: number }>();
 
-/** A file keeps its number when it is renamed, which `os.SameFile` relies on. */
+/** Returns a file's inode number. The number survives a rename, which `os.SameFile` relies on. */
 export function inodeOf({ calls: { fileSystem } }: Volume, node: Node): number {
   const known = inodes.get(fileSystem) ?? { numbers: new WeakMap(), count: 1 };
   inodes.set(fileSystem, known);
@@ -24,7 +24,7 @@ export function inodeOf({ calls: { fileSystem } }: Volume, node: Node): number {
   return known.numbers.get(node)!;
 }
 
-/** `numbers` is the result of the file operation `stat` or `fstat`. */
+/** Writes a `struct stat` to `address`. `numbers` is the array that the file operation `stat` or `fstat` returned. */
 export function storeStatus(volume: Volume, address: number, node: Node, numbers: unknown): number {
   const [device = 0, mode = 0, links = 0, , , , blockBytes = 0, , size = 0, blocks = 0, ...times] = numbers as number[];
   const shown = socketNodes.has(node) ? FILE_TYPE.socket | 0o755 : mode;
@@ -32,7 +32,10 @@ export function storeStatus(volume: Volume, address: number, node: Node, numbers
   return volume.task.memory.setFields(address, STATUS_BYTES, [...head, ...times.slice(0, 6)]);
 }
 
-/** For what is not on the disk. */
+/**
+ * Writes a minimal `struct stat` with only a file type, for something that is not on the disk, such as a pipe or
+ * device.
+ */
 export function storeType(memory: Memory, address: number, type: number): number {
   return memory.setFields(address, STATUS_BYTES, [0, 1, (type | 0o666) + WORD]);
 }

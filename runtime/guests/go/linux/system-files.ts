@@ -1,4 +1,7 @@
-/** The files that every Linux machine has, and that are not on the simulated disk. */
+/**
+ * Provides the standard files and devices of Linux, such as /etc/hosts and /dev/null, which are not on the simulated
+ * disk.
+ */
 import { addressOf } from "../../addresses.ts";
 import { BACKLOG_MAX } from "../sockets.ts";
 import { ERRNO, FILE_TYPE } from "./abi.ts";
@@ -17,7 +20,7 @@ const TEXTS: { readonly [path: string]: (hostName: string) => string } = {
   "/proc/sys/net/core/somaxconn": () => `${BACKLOG_MAX}\n`,
 };
 
-/** What a read of each device gives. */
+/** For each device path, the function that returns the bytes of a read. */
 const DEVICES: { readonly [path: string]: (task: Task, length: number) => Uint8Array } = {
   "/dev/null": () => new Uint8Array(),
   "/dev/zero": (_task, length) => new Uint8Array(length),
@@ -25,7 +28,10 @@ const DEVICES: { readonly [path: string]: (task: Task, length: number) => Uint8A
   "/dev/urandom": randomBytes,
 };
 
-/** Opens one of them. Undefined for another path, and if the disk has a file of that name. */
+/**
+ * Opens a built-in device or system file. Returns undefined for other paths, and if a file on the disk overrides the
+ * file.
+ */
 export function systemFile(task: Task, volume: Volume, path: string): Resource | undefined {
   const device = DEVICES[path];
   const text = TEXTS[path];

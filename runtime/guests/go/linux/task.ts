@@ -1,4 +1,7 @@
-/** What all system calls of one boot share: its memory, its descriptors, and the ways to wait and to give up. */
+/**
+ * The state that all system calls of one Go process share: its memory and descriptors, and helpers to block or refuse a
+ * call.
+ */
 import { DiskError, type Host } from "../../../../sim/host.ts";
 import { current } from "../../../guards/kit.ts";
 import { hostHas } from "../../host-behaviour.ts";
@@ -8,34 +11,40 @@ import type { Spinning } from "../spinning.ts";
 import { ERRNO, OPEN } from "./abi.ts";
 import type { Memory, Span } from "./memory.ts";
 
-/** By name. A call returns its result, a negative errno, or a ticket of `Task.block`. */
+/**
+ * System call handlers by name. Each returns a result, a negative errno, or a ticket from `Task.block` if the call
+ * blocks.
+ */
 export type Calls = { readonly [name: string]: (...args: Arguments) => number };
 export type Arguments = [number, number, number, number, number, number];
 
-/** What a descriptor refers to. `read` and `write` return what a call returns, and EAGAIN if they would have to wait. */
+/** An object behind a descriptor. `read` and `write` return the system call's result, or EAGAIN if they would block. */
 export type Resource = {
-  /** One of FILE_TYPE. */
+  /** The file type bits that `stat` reports: one of the values of FILE_TYPE. */
   readonly type: number;
-  /** Absent if it is always ready, as a file is. */
+  /** Tracks whether the resource can be read or written. Absent if it is always ready, like a regular file. */
   readonly readiness?: Readiness;
   read(into: readonly Span[]): number;
-  /** The bytes are not used again. */
+  /** Writes the bytes. The resource may keep them, because the caller does not reuse the array. */
   write(bytes: Uint8Array): number;
   close(): number;
 };
 
-/** Linux's open file description: what the duplicates of a descriptor share. */
+/** Linux's open file description: the state that all duplicates of a descriptor share. */
 export type Description = { readonly resource: Resource; flags: number; references: number };
 
 export const DESCRIPTORS_MAX = 65_536;
-/** The results from here down are tickets. */
+/** A system call result at or below this value is not an errno but a ticket, which tells Go that the call blocks. */
 const FIRST_TICKET = -4096;
 
-/** Whether a resource can be read or written without waiting, and the calls that wait for a change. */
+/**
+ * Reports whether a resource can be read or written without blocking, and retries the blocked calls when that may
+ * change.
+ */
 export class Readiness {
   readonly canRead: () => boolean;
   readonly canWrite: () => boolean;
-  /** Each returns true when it has finished waiting. */
+  /** One function per blocked call, which retries that call and returns true if it has completed. */
   #retries: (() => boolean)[] = [];
 
   constructor(canRead: () => boolean, canWrite: () => boolean) {
@@ -47,7 +56,10 @@ export class Readiness {
     this.#retries.push(retry);
   }
 
-  /** A retry may cause another change, so those that still wait are tried again after each one that finishes. */
+  /**
+   * Retries the blocked calls after a state change. If any completes, retries the rest again, as it may have unblocked
+   * them.
+   */
   changed(): void {
     const retries = this.#retries;
     if (retries.length === 0) return;
@@ -68,10 +80,15 @@ export class Task {
   readonly #resume: () => void;
   readonly command: string;
   readonly spinning: Spinning | null;
-  /** False in repros of 0.4.0, which keep the behaviour that they were recorded with. */
+  /**
+   * True if the program gets the behaviour that matches Linux. False in repros of 0.4.0, which keep their recorded
+   * behaviour.
+   */
   readonly followsLinux: boolean = hostHas("followsLinux");
-  readonly #deny = current()!.deny; // a program starts in an event of its host
-  /** Go names the waiter of a ticket in its next call. */
+  readonly #deny = current()!.deny; // a program always starts in an event of its host, so current() is set
+  /**
+   * The most recently blocked call. Go's next system call supplies `waiter`, the address at which to store the result.
+   */
   #latest = { waiter: 0 };
   #completed = 0;
 
@@ -84,7 +101,9 @@ export class Task {
     this.spinning = parts.spinning;
   }
 
-  /** Suspends the calling goroutine until `finish` is called with the result. Returns the ticket. */
+  /**
+   * Suspends the calling goroutine until `finish` is called with the result. Returns the ticket that tells Go to wait.
+   */
   block(start: (finish: (result: number) => void) => void): number {
     const complete = this.#scheduler.expect();
     const call = { waiter: 0 };
@@ -102,7 +121,10 @@ export class Task {
     this.#latest.waiter = address;
   }
 
-  /** Runs Go, which asks `takeCompleted` for the reason. */
+  /**
+   * Resumes Go. Its runtime then calls `takeCompleted` to get `waiter`: a finished call's address, or a negative
+   * command.
+   */
   wake(waiter: number): void {
     this.#completed = waiter;
     this.#resume();
@@ -118,7 +140,10 @@ export class Task {
     return this.block((finish) => this.host.timers.after(delayUs, () => finish(result)));
   }
 
-  /** A sleep that the program did not ask for, so a loop around it still never waits. */
+  /**
+   * Blocks the goroutine for a time that Seedbed imposes. Unlike `sleep`, it does not count as waiting for loop
+   * detection.
+   */
   delay(delayUs: number, result = 0): number {
     const goOn = this.spinning?.suspend();
     return this.block((finish) =>
@@ -129,7 +154,10 @@ export class Task {
     );
   }
 
-  /** Repeats the attempt after each change, until its result is not EAGAIN. */
+  /**
+   * Tries `attempt`. While it returns EAGAIN, blocks the goroutine and tries again whenever the resource's state
+   * changes.
+   */
   until(readiness: Readiness, attempt: () => number): number {
     const first = attempt();
     if (first !== ERRNO.EAGAIN) return first;
@@ -142,19 +170,22 @@ export class Task {
     );
   }
 
-  /** Like `until`, but only one attempt if the descriptor is non-blocking. */
+  /** Tries `attempt`, and blocks until it stops returning EAGAIN. A non-blocking descriptor gets only a single try. */
   attempt({ resource: { readiness }, flags }: Description, attempt: () => number): number {
     return readiness === undefined || (flags & OPEN.nonBlocking) !== 0 ? attempt() : this.until(readiness, attempt);
   }
 
-  /** Throws DiskError EBADF. */
+  /** Returns the open file description of a descriptor. Throws a DiskError with EBADF if the descriptor is not open. */
   get(descriptor: number): Description {
     const found = this.descriptors[descriptor];
     if (found === undefined) throw new DiskError("EBADF", `there is no descriptor ${descriptor}`);
     return found;
   }
 
-  /** Returns a new descriptor. */
+  /**
+   * Assigns the lowest free descriptor to a resource and returns it. If none is free, closes the resource and returns
+   * EMFILE.
+   */
   open(resource: Resource, flags: number): number {
     const descriptor = this.duplicate({ resource, flags, references: 0 }, 0);
     if (descriptor < 0) resource.close();
@@ -176,14 +207,20 @@ export class Task {
     return --description.references === 0 ? description.resource.close() : 0;
   }
 
-  /** Ends the run as unknown. `what` continues "The program …". The ticket that it returns never completes. */
+  /**
+   * Ends the run with the verdict unknown, because the program used an unsupported feature. `what` completes a sentence
+   * whose subject is the program. The calling goroutine blocks forever.
+   */
   refuse(what: string, remedy = "Turn off the feature that needs it, with an option or a build tag."): number {
     const cause = `${this.command} on ${this.host.name} ${what}`;
     this.host.observe(UNDECIDED, (): Undecided => ({ property: "unsupported", cause, remedy }));
     return this.block(() => {});
   }
 
-  /** For a feature that a real machine may also lack: the call fails, and a run that does not hold gets a note. */
+  /**
+   * Fails a call with `errno`, for an unsupported feature that a real machine may also lack. A run that does not pass
+   * shows a note.
+   */
   decline(what: string, errno: number): number {
     this.#deny?.("refused", `${this.command} got an error from ${what}, which is not simulated.`);
     return errno;

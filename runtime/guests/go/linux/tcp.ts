@@ -1,4 +1,4 @@
-/** TCP sockets with the calls and the errors of Linux, over the sockets that `simnet` also uses. */
+/** TCP sockets with Linux's system calls and errors, built on the same Socket class that seedbed/simnet uses. */
 import { isLoopback, isOwnAddress, isWildcard, sourceOf } from "../../addresses.ts";
 import type { TcpPorts } from "../../bindings/tcp-ports.ts";
 import { BACKLOG_MAX, Socket, type Waits } from "../sockets.ts";
@@ -16,9 +16,14 @@ import {
 import { lengthOf, type Span } from "./memory.ts";
 import { Readiness, type Task } from "./task.ts";
 
-/** A Socket takes a whole write or nothing, so a large one is split, and meets backpressure. */
+/**
+ * Maximum bytes accepted by one write. A Socket takes a whole write or nothing, so splitting is needed for
+ * backpressure.
+ */
 const WRITE_BYTES_MAX = 65_536;
-/** The calls that wait are counted by the kernel. */
+/**
+ * Makes a Socket wake its waiters immediately, bypassing the scheduler. The kernel already tracks blocked calls itself.
+ */
 const AT_ONCE: Waits = { expect: () => (wake) => wake?.() };
 const KEEP_ALIVE_OPTIONS: readonly number[] = [
   OPTION.keepAlive,
@@ -36,7 +41,10 @@ export class TcpSocket implements Transport {
   #state: "new" | "listening" | "connected";
   #bound = UNBOUND;
   #dialed: Endpoint | null = null;
-  /** Linux reports an error once. After that a read finds the end, and a write a broken pipe. */
+  /**
+   * True once the socket's error has been returned. As on Linux, later reads then get end of file, and writes get
+   * EPIPE.
+   */
   #hasReported = false;
   #isDialing = false;
   #isReadShut = false;
@@ -165,12 +173,15 @@ export class TcpSocket implements Transport {
     return 0;
   }
 
-  /** For a connection that was accepted from the own host. */
+  /** Returns the address that the peer dialed, if this connection was accepted from the same host. */
   #destination(): string | undefined {
-    return this.#ports.destinationOf(this.#socket.connection!); // the callers have checked
+    return this.#ports.destinationOf(this.#socket.connection!); // the callers check for a connection
   }
 
-  /** No other host has an address of IPv6. */
+  /**
+   * Returns the effective bind address. An IPv6-only wildcard acts as "::1", because other hosts have no IPv6
+   * addresses.
+   */
   #reachedAt(name: string): string {
     return name === "::" && this.#options.get(OPTION.ipv6Only) ? "::1" : name;
   }

@@ -1,4 +1,6 @@
-/** Datagram sockets: UDP over the ports that Node programs also use, and netlink, which the kernel answers itself. */
+/**
+ * Datagram sockets of Go programs: UDP, on the same port table as for Node guests, and netlink, served by the kernel.
+ */
 import { DATAGRAM_BYTES_MAX, NetError } from "../../../../sim/host.ts";
 import type { GroupSocket, Origin } from "../../../../sim/net/groups.ts";
 import { addressOf, hostAt, isBroadcast, isLoopback, isMulticast, isOwnAddress, isWildcard } from "../../addresses.ts";
@@ -18,13 +20,13 @@ import type { Span } from "./memory.ts";
 import { answerDns, answerNetlink, DNS_PORT, NAME_SERVER } from "./resolver.ts";
 import { Readiness, type Task } from "./task.ts";
 
-/** What Linux charges to the receive buffer for each datagram, besides its bytes. */
+/** Bytes that Linux counts against a socket's receive buffer for each datagram, in addition to its payload. */
 const OVERHEAD_BYTES = 768;
 
 const isGroup = (ip: string): boolean => isBroadcast(ip) || isMulticast(ip);
 const isNameServer = ({ name, port }: Endpoint): boolean => name === NAME_SERVER && port === DNS_PORT;
 
-/** The datagrams that a socket has yet to read. */
+/** A queue of the received datagrams that a socket has not read yet. */
 class Inbox {
   readonly readiness: Readiness = new Readiness(
     () => this.#datagrams.length > 0,
@@ -114,7 +116,8 @@ export class UdpSocket implements Transport {
 
   connect(to: Endpoint): number {
     if (to.name.includes(":") && !isOwnAddress(to.name, this.#task.host.name)) return ERRNO.ENETUNREACH;
-    // Programs connect to a public address only to learn their own, so a missing host is noted when they send.
+    // Do not report an unknown host until a send. Programs often connect to a public address only to learn their own
+    // address.
     this.#peer = { ...to, host: isOwnAddress(to.name, this.#task.host.name) ? this.#task.host.name : hostAt(to.name) };
     return this.#bound === null && !isNameServer(to) ? this.bind(UNBOUND) : 0;
   }
@@ -151,7 +154,7 @@ export class UdpSocket implements Transport {
     const at = this.#memberships.findIndex((each) => each.group === group);
     if (!isMulticast(group)) return ERRNO.EINVAL;
     if (option === OPTION.leave) return at >= 0 && this.#memberships.splice(at, 1) ? 0 : ERRNO.EADDRNOTAVAIL;
-    // A program may join once for each interface.
+    // Joining a group again is not an error, because a program may join once for each interface.
     if (at < 0) this.#memberships.push({ group, isOnLoopback: false, source: undefined });
     return 0;
   }

@@ -1,4 +1,4 @@
-/** Unix stream sockets. They connect the goroutines of one program, and a bound path is a file on the disk. */
+/** Unix stream sockets. They connect goroutines of one program. Binding to a path creates a file on the disk. */
 import type { Node } from "../../../../sim/disk/names.ts";
 import { ERRNO, OPEN, WORKING_DIRECTORY } from "./abi.ts";
 import type { Endpoint, Receiving, Transport } from "./endpoints.ts";
@@ -9,7 +9,7 @@ import { socketNodes } from "./status.ts";
 import { Readiness } from "./task.ts";
 import type { Volume } from "./volume.ts";
 
-/** The bound sockets of a boot, by their file or their abstract name. */
+/** The bound Unix sockets of one boot, keyed by their file on the disk or by their abstract name. */
 export type UnixNames = Map<Node | string, UnixSocket>;
 
 const UNNAMED: Endpoint = { name: "@", port: 0 };
@@ -28,14 +28,17 @@ export class UnixSocket implements Transport {
   #backlog: UnixSocket[] | null = null;
   #link: { readonly incoming: Pipe; readonly outgoing: Pipe; readonly peer: UnixSocket } | null = null;
 
-  /** A socket of another type can only fail to reach a server, as a client of syslog or systemd does without one. */
+  /**
+   * If `isStream` is false, the socket cannot bind and every connect fails, as for a syslog or systemd client with no
+   * server.
+   */
   constructor(volume: Volume, names: UnixNames, isStream = true) {
     this.#volume = volume;
     this.#names = names;
     this.#isStream = isStream;
   }
 
-  /** Connects this socket to a new one. */
+  /** Creates a second socket that is connected to this one, and returns it. */
   pair(): UnixSocket {
     const peer = new UnixSocket(this.#volume, this.#names);
     const incoming = new Pipe(this.#volume.task);
@@ -56,7 +59,8 @@ export class UnixSocket implements Transport {
 
   bind(to: Endpoint): number {
     const volume = this.#volume;
-    // A client asks for any name, so that a server could reply.
+    // An empty name requests an automatic address, which a client binds so that a server could reply. Nothing is needed
+    // here.
     if (to.name === "") return 0;
     if (!this.#isStream) return volume.task.refuse("made the system call bind for a Unix socket that is not a stream");
     if (this.#key !== null) return ERRNO.EINVAL;

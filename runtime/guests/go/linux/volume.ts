@@ -1,4 +1,7 @@
-/** The simulated disk as one boot sees it: its working directory, its open files, and the way to submit an operation. */
+/**
+ * A Go process's view of the simulated disk: its working directory, its open files, and the submission of disk
+ * operations.
+ */
 import type { Node } from "../../../../sim/disk/names.ts";
 import type { SystemCall, SystemCalls, SystemFiles } from "../../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../../sim/host.ts";
@@ -18,9 +21,14 @@ import type { Resource, Task } from "./task.ts";
 /** A path as the program gave it, the folder that it is relative to, and its canonical form. */
 export type Place = { readonly given: string; readonly base: string; readonly path: string };
 
-/** Go's library probes these for optional files. Until a program creates one, that costs no disk operation. */
+/**
+ * System directories in which Go's library looks for optional files. While one does not exist, a lookup skips the disk.
+ */
 const SYSTEM_FOLDER = /^\/(?:etc|usr|proc|sys|dev|lib)(?=\/)/;
-/** A program that fails does not do so for lack of these. */
+/**
+ * Paths that Go routinely probes. If they are missing, they are not reported as the likely cause of a program's
+ * failure.
+ */
 const PROBED = /^\/(?:usr|proc|sys)\/|^\/etc\/localtime$/;
 
 export function errnoOfDisk(error: DiskError): number {
@@ -45,21 +53,28 @@ export class Volume {
     this.#onMissing = onMissing;
   }
 
-  /** Throws DiskError: EINVAL for a descriptor of another kind. */
+  /**
+   * Returns the disk file behind a descriptor. Throws a DiskError with EINVAL for other kinds, such as pipes and
+   * sockets.
+   */
   fileOf(descriptor: number): DiskFile {
     const { resource } = this.task.get(descriptor);
     if (resource instanceof DiskFile) return resource;
     throw new DiskError("EINVAL", `${descriptor} is not a file of the disk`);
   }
 
-  /** `folder` is a descriptor, or WORKING_DIRECTORY. Throws DiskError. */
+  /**
+   * Resolves a path against `folder`, a descriptor or WORKING_DIRECTORY. Throws DiskError for a bad path or descriptor.
+   */
   place(folder: number, given: string): Place {
     checkPathLength(given);
     const base = folder === WORKING_DIRECTORY || given.startsWith("/") ? this.directory.path : this.fileOf(folder).path;
     return { given, base, path: canonical(given, base) };
   }
 
-  /** Null if there is nothing at the path. It takes no time, and meets no fault. */
+  /**
+   * Returns the file or directory at a path, or null. The lookup takes no virtual time, and faults do not affect it.
+   */
   nodeAt(path: string): Node | null {
     try {
       return this.calls.fileSystem.names.node("stat", path);
@@ -69,7 +84,10 @@ export class Volume {
     }
   }
 
-  /** Performs the calls in turn, up to the first error. Returns a ticket for the result of the first, or for that error. */
+  /**
+   * Runs disk operations in order while the goroutine blocks. The system call returns the first one's result, or the
+   * first error.
+   */
   submit(call: SystemCall<unknown>, ...more: SystemCall<unknown>[]): number {
     return this.task.block((finish) =>
       this.task.host.spawn(call.name, async () => {
@@ -87,7 +105,10 @@ export class Volume {
     );
   }
 
-  /** Submits work on paths, after the checks that their canonical forms have lost. */
+  /**
+   * Submits a disk operation on paths. It first validates the ".", ".." and trailing slashes that canonical paths no
+   * longer have.
+   */
   atPlaces(name: SystemCall<unknown>["name"], places: readonly Place[], work: (files: SystemFiles) => unknown): number {
     const { path } = places[0]!;
     const system = SYSTEM_FOLDER.exec(path)?.[0];
@@ -103,12 +124,14 @@ export class Volume {
     return this.submit({ name, path, work: checked });
   }
 
-  /** Performs one of the file operations of guests. */
+  /** Runs the named entry of FILE_OPERATIONS, the file operations shared with Node guests. */
   operate(files: SystemFiles, name: string, ...args: unknown[]): unknown {
     return FILE_OPERATIONS[name]!.work(files, this.boot, ...args);
   }
 
-  /** What precedes "." or ".." must be a folder, and what precedes a final slash must not be a file. */
+  /**
+   * Throws unless each path component before "." or ".." is a directory, or if a trailing slash follows a regular file.
+   */
   #walk(files: SystemFiles, { given, base, path }: Place): void {
     for (const { index } of given.matchAll(/\/\.\.?(?=\/|$)/g))
       files.openDirectory(canonical(given.slice(0, index + 1), base));
@@ -116,16 +139,18 @@ export class Volume {
   }
 }
 
-/** An open file or folder of the disk. */
+/** An open file or directory on the simulated disk. */
 export class DiskFile implements Resource {
   readonly type: number = FILE_TYPE.regular;
-  /** Its number for the file operations of guests, which is not the program's descriptor. */
+  /**
+   * The file's descriptor number in the shared FILE_OPERATIONS. It differs from the descriptor that the program sees.
+   */
   readonly handle: number;
   readonly open: Descriptor;
   readonly node: Node;
-  /** The entries of a folder that `getdents64` has yet to return, last first. */
+  /** The directory entries that `getdents64` has not returned yet, in reverse order. Null before the listing starts. */
   unlisted: string[] | null = null;
-  /** Null for a file. */
+  /** For a directory, a reference to it that follows renames. Null for a regular file. */
   readonly folder: Folder | null;
   readonly #volume: Volume;
 
@@ -141,7 +166,7 @@ export class DiskFile implements Resource {
     return this.folder?.path ?? this.open.path;
   }
 
-  /** O_DIRECT needs aligned buffers too. */
+  /** False if the file has O_DIRECT and one of the buffers is not aligned in memory. */
   accepts(spans: readonly Span[]): boolean {
     return !this.open.isDirect || spans.every(([address, length]) => length === 0 || address % DIRECT_BYTES === 0);
   }
@@ -166,7 +191,7 @@ export class DiskFile implements Resource {
       try {
         return this.#volume.operate(files, "writeBuffer", handle, bytes, 0, bytes.length, position) as number;
       } finally {
-        // A write that fails may have stored a part.
+        // Update the file's mappings even after an error, because a failed write may have stored part of its data.
         this.#volume.mappings.refresh(node, offset, offset + bytes.length);
       }
     };
@@ -175,7 +200,7 @@ export class DiskFile implements Resource {
     return sync === undefined ? this.#volume.submit(write) : this.#volume.submit(write, sync);
   }
 
-  /** `result` is what the call returns if it succeeds. */
+  /** Releases the file's locks and closes it. `result` is what the system call returns on success. */
   close(result = 0): number {
     this.#volume.locks.release(this);
     return this.submit("close", (files) => {
