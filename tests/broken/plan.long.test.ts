@@ -9,7 +9,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
 import { FAULT_KINDS, generatePlan, PlanError } from "../../nemesis/index.ts";
-import { fieldsOf } from "../../nemesis/plan-schema.ts";
+import { fieldsAt } from "../../nemesis/issue.ts";
+import { planSchema } from "../../nemesis/plan-schema.ts";
 import { scenario } from "../../run/scenario.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { Random } from "../../sim/random.ts";
@@ -91,6 +92,7 @@ const LIKELY: readonly unknown[] = [
   { timeUs: 9, hosts: [] },
   { timeUs: 700_000, hosts: ["n1"], at: { host: "n1", incarnation: 1, ordinal: 2 } },
 ];
+const fieldsOf = (kind) => fieldsAt(planSchema, ["faults", 0], { faults: [{ kind }] });
 const FIELDS = [...new Set([...FAULT_KINDS.flatMap((kind) => fieldsOf(kind)), "stray"])];
 
 type Change = { readonly fault: number; readonly pick: number; readonly field: string | null; readonly value: unknown };

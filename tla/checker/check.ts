@@ -136,11 +136,11 @@ function assumptions(model: Model, found: FoundViolation[]): void {
   try {
     const failed = failedAssumption(model);
     if (failed === undefined) return;
-    const name = failed.name === "ASSUME" ? "an assumption" : failed.name;
+    const subject = failed.name === "ASSUME" ? "An assumption" : `The assumption ${failed.name}`;
     found.push({
       kind: "assumption",
       name: failed.name,
-      message: `The assumption ${name} is false.`,
+      message: `${subject} is false.`,
       span: failed.node.span,
       count: 1,
       counterexample: undefined,
