@@ -27,7 +27,7 @@ type Own = Map<Slot, PropertyDescriptor | undefined>;
 /**
  * A change to a shared object that was detected too late to attribute to a boot. All hosts see it until the run ends.
  */
-export type Stray = { readonly name: string; readonly value: unknown };
+export type UnattributedChange = { readonly name: string; readonly value: unknown };
 
 // Keep references to the original functions, because guests may replace them.
 const { defineProperty, deleteProperty, getOwnPropertyDescriptor, ownKeys } = Reflect;
@@ -37,7 +37,7 @@ export class OwnProperties {
   readonly #shared = new Map<object, Shared>();
   readonly #counted: { readonly shared: Shared; readonly listed: object; count: number }[] = [];
   readonly #ofBoots = new WeakMap<HostGlobals, Own>();
-  readonly #strays: Stray[] = [];
+  readonly #unattributedChanges: UnattributedChange[] = [];
   /** The changes currently applied to the shared objects, which belong to the boot that ran last. */
   #own: Own = new Map();
   #hasLoaded = false;
@@ -71,7 +71,7 @@ export class OwnProperties {
   }
 
   beforeModule(): void {
-    if (!this.#hasLoaded) this.strays();
+    if (!this.#hasLoaded) this.unattributedChanges();
     this.#hasLoaded = true;
   }
 
@@ -94,22 +94,22 @@ export class OwnProperties {
   /**
    * Compares all shared objects, and returns every change in this run so far that could not be attributed to a boot.
    */
-  strays(): readonly Stray[] {
+  unattributedChanges(): readonly UnattributedChange[] {
     this.#collect();
     for (const [{ name, object, common }, key] of this.#unclaimed()) {
       const found = getOwnPropertyDescriptor(object, key);
       if (found === undefined) common.delete(key);
       else common.set(key, found);
-      this.#strays.push({ name: `${name}.${String(key)}`, value: found?.get ?? found?.value });
+      this.#unattributedChanges.push({ name: `${name}.${String(key)}`, value: found?.get ?? found?.value });
     }
-    return this.#strays;
+    return this.#unattributedChanges;
   }
 
   /**
    * Returns the names of changes that cannot be attributed to a boot. It has no side effects, so runs need not all call
    * it.
    */
-  pendingStrays(): string[] {
+  pendingUnattributedNames(): string[] {
     const isAdded = (shared: Shared, key: PropertyKey): boolean =>
       typeof key === "string" && !shared.common.has(key) && this.#counted.some((each) => each.shared === shared);
     return (this.#hasLoaded ? [] : this.#unclaimed())

@@ -11,7 +11,7 @@ import { GuestExit, isCalledByOwnCode, noteUncaught, refusing } from "./errors.t
 import { folderOf } from "./files/folder.ts";
 import { canonical } from "./files/paths.ts";
 import { finishFileCalls } from "./files/thread-pool.ts";
-import { processFigures } from "./machine.ts";
+import { processOverrides } from "./machine.ts";
 import { withoutColumns } from "./modules/stacks.ts";
 import { isTypeScript } from "./modules/tsconfig.ts";
 import { addOnError } from "./packages/add-ons.ts";
@@ -117,7 +117,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     // Omit `libUrl`, which exists only on Windows.
     release: Object.fromEntries(Object.entries(process.release).filter(([name]) => name !== "libUrl")),
     finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
-    ...processFigures(options.machine ?? {}),
+    ...processOverrides(options.machine ?? {}),
   };
   const chaining =
     (name: string) =>
@@ -138,11 +138,11 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     return true;
   });
   host.onUncaught((error, rejected) => {
-    if (hearOfError(events, error, rejected)) return true;
+    if (dispatchUncaught(events, error, rejected)) return true;
     noteUncaught(error);
     finishFileCalls(boot);
     uncaughtOrigins.set(bootKey(host.name, host.boot.incarnation), originOf(error, rejected));
-    if (error instanceof Error) Reflect.set(error, "stack", toldToPeople(error));
+    if (error instanceof Error) Reflect.set(error, "stack", stackForReport(error));
     return false;
   });
   return guest;
@@ -232,7 +232,7 @@ export function endWhenIdle(boot: Boot, process: GuestProcess): void {
  * Returns an error's stack for a short report: with its cause, without columns, and without Node's frames if there are
  * others.
  */
-function toldToPeople(error: Error): string {
+function stackForReport(error: Error): string {
   const lines = withoutColumns(error.stack ?? "").split("\n");
   const own = lines.filter((line) => !/^\s+at .*\(?node:/.test(line));
   const hasOwn = own.some((line) => /^\s+at /.test(line));
@@ -245,7 +245,7 @@ function toldToPeople(error: Error): string {
  * Passes an uncaught error to the program's listeners, in Node's order. Returns false if none handles it, which means a
  * crash.
  */
-function hearOfError(events: EventEmitter, error: unknown, rejected?: Promise<unknown>): boolean {
+function dispatchUncaught(events: EventEmitter, error: unknown, rejected?: Promise<unknown>): boolean {
   if (error instanceof GuestExit) return true;
   if (rejected !== undefined && events.emit("unhandledRejection", error, rejected)) return true;
   const origin = rejected === undefined ? "uncaughtException" : "unhandledRejection";

@@ -3,7 +3,7 @@
  * released the connections and timers of clients that are gone.
  */
 import type { Control } from "../../sim/control.ts";
-import { timerGrowthOn } from "./timer-census.ts";
+import { timerGrowthOn } from "./timer-counts.ts";
 
 /**
  * A liveness condition that must become true after healing. A scenario's `watch` returns a list of them as

@@ -135,7 +135,7 @@ export function* changes(): Generator<string> {
   const { properties, reported, realGlobals } = run!; // `run` is set, because this is called in a guest's event
   for (const key of changedKeys(realGlobals, globalThis)) yield `globalThis.${String(key)}`;
   run!.realGlobals = propertiesOf(globalThis);
-  for (const name of properties.pendingStrays()) if (!reported.has(name) && reported.add(name)) yield name;
+  for (const name of properties.pendingUnattributedNames()) if (!reported.has(name) && reported.add(name)) yield name;
   for (const setting of SETTINGS) {
     if (setting.get() !== setting.last) yield setting.name;
     setting.last = setting.get();
@@ -149,7 +149,7 @@ export function* changes(): Generator<string> {
 function sharedFunctions(): SharedFunction[] {
   if (run === null || run.boots < 2) return [];
   const modules = [...run.modules];
-  return run.properties.strays().flatMap(({ name, value }) => {
+  return run.properties.unattributedChanges().flatMap(({ name, value }) => {
     const text = typeof value === "function" ? Function.prototype.toString.call(value) : null;
     const found = modules.find(([, code]) => text !== null && String(code).includes(text));
     return found === undefined ? [] : [{ name, module: found[0] }];

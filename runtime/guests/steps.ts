@@ -15,7 +15,7 @@ import type { Internals } from "./internals.ts";
  * Once an event has taken this many steps, its pending and rejected promises are tracked too. That is too slow for
  * every event.
  */
-const CLOSELY_STEPS = 50_000;
+const PROMISE_TRACKING_STEPS = 50_000;
 /**
  * Extra steps charged for a pending promise and a rejection. They cost memory and time, so such loops must hit the
  * limit sooner.
@@ -42,13 +42,13 @@ let stopHook: (() => void) | null = null;
 /** Starts counting the steps of each event of the current boot. Must be called in the boot's first event. */
 export function countSteps(watch: LoopWatch, internals: Internals): void {
   let steps = 0;
-  let stopLooking: (() => void) | null = null;
+  let stopTracking: (() => void) | null = null;
   let isReported = false;
   const hooks = eventHooks();
   setStepCounter(current()!, (count, isReading) => {
     steps += count;
-    if (steps < CLOSELY_STEPS && steps <= watch.stepsMax) return;
-    stopLooking ??= runAs(null, () => lookAtPromises(internals));
+    if (steps < PROMISE_TRACKING_STEPS && steps <= watch.stepsMax) return;
+    stopTracking ??= runAs(null, () => trackPromises(internals));
     if (isReading && steps > watch.stepsMax / 2) watch.block(READING_US);
     if (steps <= watch.stepsMax) return;
     if (!isReported) {
@@ -61,8 +61,8 @@ export function countSteps(watch: LoopWatch, internals: Internals): void {
   });
   hooks.afterEvent.push(() => {
     steps = 0;
-    stopLooking?.();
-    stopLooking = null;
+    stopTracking?.();
+    stopTracking = null;
   });
   if (stopHook !== null) return;
   stopHook = runAs(null, () => promiseHooks.onBefore(() => countStep(STEPS.job))) as () => void;
@@ -73,7 +73,7 @@ export function countSteps(watch: LoopWatch, internals: Internals): void {
 }
 
 /** Starts charging extra steps for pending and rejected promises. Returns a function that stops doing so. */
-function lookAtPromises({ internalBinding }: Internals): () => void {
+function trackPromises({ internalBinding }: Internals): () => void {
   const { getPromiseDetails } = internalBinding("util");
   let pending = 0;
   let pendingMax = 0;

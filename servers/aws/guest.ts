@@ -1,7 +1,7 @@
 /** S3 and SQS as a server of any scenario or workload (docs/servers/aws.md). */
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { eventHooks } from "../../runtime/engine/event-hooks.ts";
-import { answerFor } from "../../runtime/guests/bindings/names.ts";
+import { registerNames } from "../../runtime/guests/bindings/names.ts";
 import { keepingData } from "../../runtime/guests/emulators.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { fauxqsProgram } from "./fauxqs.ts";
@@ -43,7 +43,7 @@ export function aws({ queues = {}, ...others }: AwsOptions = {}): Program {
     if (!services.has(host.name)) {
       services.set(host.name, new Service(host, program, queues));
       eventHooks().afterRun.push(() => services.delete(host.name));
-      answerFor(host.name, (name) => isAwsName(name) || name.endsWith(`.${host.name}`));
+      registerNames(host.name, (name) => isAwsName(name) || name.endsWith(`.${host.name}`));
     }
     services.get(host.name)!.listen(host);
   };

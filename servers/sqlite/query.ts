@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import type { PlainJson } from "../../checkers/history.ts";
 import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
-import { atOnce, type Value } from "../../runtime/guests/sqlite/connection.ts";
+import { runWithoutWaiting, type Value } from "../../runtime/guests/sqlite/connection.ts";
 import { sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { SqliteFailure } from "../../runtime/guests/sqlite/failure.ts";
 import { ImageReader, imageOf, replace } from "../../runtime/guests/sqlite/images.ts";
@@ -16,7 +16,9 @@ export function executeOnSqlite(host: Host, database: string, sql: string): { re
   const { fileSystem } = systemCallsOf(host.disk);
   const file = path.posix.resolve(GUEST_ROOT, database);
   return orError(() => {
-    const image = new ImageReader(host).changed(file, imageOf(fileSystem, file), (to) => atOnce(to.executing(sql)));
+    const image = new ImageReader(host).changed(file, imageOf(fileSystem, file), (to) =>
+      runWithoutWaiting(to.executing(sql)),
+    );
     replace(fileSystem, file, image, null);
     sqliteOn(fileSystem).files.add(file);
     return {};
@@ -42,7 +44,7 @@ export function runOnSqlite(
       if (statement?.parameters.length !== params.length || connection.prepare(rest).statement !== null)
         throw new SqliteFailure(1, 'expected one statement, with a parameter for each value of "params"');
       statement.bind(new Map(values.map((value, i) => [i + 1, value])));
-      while (atOnce(statement.stepping()))
+      while (runWithoutWaiting(statement.stepping()))
         rows.push(Object.fromEntries(statement.values.map((value, i) => [statement.names[i], plainValue(value)])));
     });
     replace(system, file, image, running);

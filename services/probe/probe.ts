@@ -1,7 +1,7 @@
 /** One world without faults in which an application runs, and what its programs are seen to do there. */
 import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
 import { type Executed, sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
-import { timerDurationsOn } from "../../runtime/guests/timer-census.ts";
+import { timerDurationsOn } from "../../runtime/guests/timer-counts.ts";
 import { SQLITE_STATEMENT } from "../../runtime/engine/undecided.ts";
 import { Control } from "../../sim/control.ts";
 import type { Engine } from "../../sim/engine.ts";

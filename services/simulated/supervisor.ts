@@ -6,7 +6,7 @@
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards/guards.ts";
 import { type GuestOptions, guest } from "../../servers/index.ts";
-import { keepPortsInTurn } from "../../runtime/guests/bindings/any-port.ts";
+import { useSequentialPorts } from "../../runtime/guests/bindings/any-port.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { isInPackages } from "../../runtime/files/paths.ts";
@@ -172,7 +172,7 @@ export class Supervisor {
           return migration(this.#supervised(host, node, true));
         }
         if (node.port === null) this.#ready.add(name);
-        keepPortsInTurn();
+        useSequentialPorts();
         return main(this.#supervised(host, node, false));
       };
       if (!this.#backingOff.delete(name)) return start();

@@ -8,17 +8,17 @@ const COUNT = 7000;
 /** Distance between consecutive allocated ports. It is coprime with COUNT, so the sequence visits every port. */
 const STEP = 2671;
 
-const inTurn: WeakSet<object> = new WeakSet();
+const sequentialBoots: WeakSet<object> = new WeakSet();
 
 /** Makes the current boot allocate ports sequentially, so that the scenario can predict the port of its server. */
-export function keepPortsInTurn(): void {
-  inTurn.add(current()!); // a program always starts in an event of its host, so current() is set
+export function useSequentialPorts(): void {
+  sequentialBoots.add(current()!); // a program always starts in an event of its host, so current() is set
 }
 
 export class AnyPort {
   readonly #host: Host;
   /** True if allocation starts at a random port. False in repros of 0.4.0 and after a request for sequential ports. */
-  readonly #isRandom: boolean = hostHas("followsLinux") && !inTurn.has(current()!);
+  readonly #isRandom: boolean = hostHas("followsLinux") && !sequentialBoots.has(current()!);
   #count = 0;
 
   constructor(host: Host) {

@@ -4,7 +4,7 @@
  */
 import { eventHooks, type HeldStack } from "../../engine/event-hooks.ts";
 import type { Internal } from "../internals.ts";
-import { hidden } from "./http2-remains.ts";
+import { hidden } from "./http2-cleanup.ts";
 
 const PREFACE_BYTES = 24;
 const HEADER_BYTES = 9;

@@ -8,7 +8,7 @@ import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { asWriter, followWriters } from "./http2-callers.ts";
-import { hidden, remains } from "./http2-remains.ts";
+import { hidden, nativeResources } from "./http2-cleanup.ts";
 import { osConstants } from "../platform/constants.ts";
 
 type Callback = (this: unknown, ...args: unknown[]) => unknown;
@@ -45,12 +45,12 @@ const resuming = (callback: Callback): Callback =>
  * Wraps a callback that native code calls once. The reference is dropped when the boot ends, so the boot can be freed.
  */
 function releasable(request: { callback?: Callback }): Callback {
-  remains().requests.add(request);
+  nativeResources().requests.add(request);
   return (...args) => {
     if (request.callback === undefined) return;
     resumeEvent();
     if (current() === null) return;
-    remains().requests.delete(request);
+    nativeResources().requests.delete(request);
     request.callback(...args);
   };
 }
@@ -86,13 +86,13 @@ export function makeHttp2({ host, internals }: Boot): { readonly [name: string]:
     constructor(...args: unknown[]) {
       super(...args);
       eventHooks().needsTurn = true;
-      remains().sessions.add(this);
+      nativeResources().sessions.add(this);
       callbacksOf.set(current()!, callbacks);
       real["setCallbackFunctions"](...callbacks.map((_, i) => routerOf(i)));
     }
 
     override destroy(...args: unknown[]): void {
-      remains().sessions.delete(this);
+      nativeResources().sessions.delete(this);
       super.destroy(...args);
     }
 
@@ -122,7 +122,7 @@ export function adaptForHttp2(id: string, exports: Internal): object {
   const adapted =
     (write: Callback): Callback =>
     (...args) => {
-      const { requests } = remains();
+      const { requests } = nativeResources();
       let request: Internal = {};
       const done: Callback = (...results) => {
         requests.delete(request);

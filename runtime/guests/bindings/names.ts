@@ -14,12 +14,12 @@ const TTL_SECONDS = 60;
 const DNS_PORT = 53;
 
 /** For each host that has additional DNS names in this run, the predicate that matches those names. */
-const answering = new Map<string, (name: string) => boolean>();
+const nameOwners = new Map<string, (name: string) => boolean>();
 
 /** Resolves the names that `isOwn` accepts to this host until the run ends. A guest's `dns` option takes precedence. */
-export function answerFor(hostName: string, isOwn: (name: string) => boolean): void {
-  answering.set(hostName, isOwn);
-  eventHooks().afterRun.push(() => answering.delete(hostName));
+export function registerNames(hostName: string, isOwn: (name: string) => boolean): void {
+  nameOwners.set(hostName, isOwn);
+  eventHooks().afterRun.push(() => nameOwners.delete(hostName));
 }
 
 export function makeNames(boot: Boot): Internal {
@@ -56,7 +56,7 @@ export function makeNames(boot: Boot): Internal {
 function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   const name = given.toLowerCase();
   if (name === "localhost") return "127.0.0.1";
-  const target = dns[given] ?? dns[name] ?? [...answering].find(([, isOwn]) => isOwn(name))?.[0];
+  const target = dns[given] ?? dns[name] ?? [...nameOwners].find(([, isOwn]) => isOwn(name))?.[0];
   if (typeof target === "string") return addressOf(target);
   if (isNumbered(name) || current()?.hasHost?.(name) === true) return addressOf(name);
   current()?.deny?.("unresolved", name);

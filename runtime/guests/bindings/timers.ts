@@ -45,7 +45,7 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
   const fire = (): void => {
     pending = null;
     current()?.reportDueTimers?.(() => callbacks!.dueTimers(host.clock.monotonicUs()));
-    const nextMs = goingOn(
+    const nextMs = resumingAfterError(
       () => callbacks!.processTimers(nowMs()),
       () => at(0),
     );
@@ -54,13 +54,13 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
     if (nextMs !== 0) schedule(Math.abs(nextMs) - nowMs());
   };
   const scheduleImmediates: () => void = turnsOf(host, immediateInfo, () =>
-    goingOn(() => callbacks!.processImmediate(), scheduleImmediates),
+    resumingAfterError(() => callbacks!.processImmediate(), scheduleImmediates),
   );
   /**
    * Calls `run`. If it throws, `again` schedules the remaining callbacks for a later event, in case the program
    * survives.
    */
-  const goingOn = <T>(run: () => T, again: () => void): T => {
+  const resumingAfterError = <T>(run: () => T, again: () => void): T => {
     try {
       return run();
     } catch (error) {

@@ -58,8 +58,9 @@ export function hiddenNames(source: Source): readonly string[] {
   const { file, text } = source;
   if (!hidden.has(source)) {
     const tested = [...new Set([...text.matchAll(TESTED)].map(([, name]) => name!))];
-    const isWary = tested.includes("document") && (DOM.test(text) || (isInPackages(file) && !VISIBILITY.test(text)));
-    hidden.set(source, isWary ? tested : []);
+    const detectsDom =
+      tested.includes("document") && (DOM.test(text) || (isInPackages(file) && !VISIBILITY.test(text)));
+    hidden.set(source, detectsDom ? tested : []);
   }
   return hidden.get(source)!;
 }

@@ -50,13 +50,11 @@ export function fileJobs(binding: Internal, kUsePromises: unknown, { soon }: Boo
  * Lists a tree recursively. Returns relative paths, or with `hasTypes`: [names, types, entries per folder, folders].
  */
 function listTree(binding: Internal, root: string, encoding: string, hasTypes: boolean): unknown {
-  const [paths, names, types, counts, folders]: [string[], string[], number[], number[], string[]] = [
-    [],
-    [],
-    [],
-    [],
-    [""],
-  ];
+  const paths: string[] = [];
+  const names: string[] = [];
+  const types: number[] = [];
+  const counts: number[] = [];
+  const folders: string[] = [""];
   for (const folder of folders) {
     const [found, kinds]: [string[], number[]] = binding["readdir"](
       folder === "" ? root : `${root}/${folder}`,

@@ -8,7 +8,7 @@ const FRAME = /^(?:created by )?(.+?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.+?:\
 /**
  * Matches functions of Go's runtime that appear in a crash's stack but do not cause it. They are left out of reports.
  */
-const PLUMBING = /^(?:panic$|runtime[./]|internal\/|sync\.|syscall\/js\.)/;
+const RUNTIME_FUNCTIONS = /^(?:panic$|runtime[./]|internal\/|sync\.|syscall\/js\.)/;
 
 const STANDARD =
   /^(?:archive|bufio|bytes|compress|container|context|crypto|database|encoding|errors|expvar|fmt|hash|html|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|slices|sort|strconv|strings|syscall|text|time|unicode|unique|vendor)[./]/;
@@ -19,7 +19,9 @@ const CALLS_MAX = 3;
  * code, or else of a dependency.
  */
 export function goroutineCalls(stack: string): { readonly frames: readonly string[]; readonly place: string } {
-  const all = [...stack.split("\ncreated by ")[0]!.matchAll(FRAME)].filter(([, name]) => !PLUMBING.test(name!));
+  const all = [...stack.split("\ncreated by ")[0]!.matchAll(FRAME)].filter(
+    ([, name]) => !RUNTIME_FUNCTIONS.test(name!),
+  );
   const added = all.filter(([, name]) => !STANDARD.test(name!));
   // Tell dependencies from the program's own code by the "@v" version in their file paths.
   const own = added.filter(([, , place]) => !place!.includes("@v"));
@@ -33,7 +35,9 @@ export function goroutineCalls(stack: string): { readonly frames: readonly strin
 /** Returns the frames in a goroutine's stack that belong to the program or its dependencies, innermost first. */
 export function userFrames(stack: string): { readonly name: string; readonly place: string }[] {
   return [...stack.split("\ncreated by ")[0]!.matchAll(FRAME)].flatMap(([, name = "", place = ""]) =>
-    PLUMBING.test(name) || STANDARD.test(name) || /^(?:seedbed|golang\.org\/x)\//.test(name) ? [] : { name, place },
+    RUNTIME_FUNCTIONS.test(name) || STANDARD.test(name) || /^(?:seedbed|golang\.org\/x)\//.test(name)
+      ? []
+      : { name, place },
   );
 }
 
@@ -46,7 +50,7 @@ export function crashError(text: string): Error {
   const isFakeNet = /^net\.\(\*(?:fakeNetFD|netFD)\)\.accept/m.test(text) && head.includes("deadlock");
   const message = `${said.join(" ")}${isFakeNet ? " No host can reach net.Listen: use simnet.Listen." : ""}`;
   const frames = goroutines
-    .map((goroutine) => [...goroutine.matchAll(FRAME)].filter(([, name]) => !PLUMBING.test(name!)))
+    .map((goroutine) => [...goroutine.matchAll(FRAME)].filter(([, name]) => !RUNTIME_FUNCTIONS.test(name!)))
     .find((found) => found.length > 0);
   const stack = [message, ...(frames ?? []).map(([, name, place]) => `    at ${name} (${place})`)].join("\n");
   return Object.assign(new Error(message), { name: text.startsWith("panic") ? "panic" : "fatal error", stack });

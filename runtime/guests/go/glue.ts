@@ -13,7 +13,7 @@ export type Glue = (...scope: unknown[]) => void;
  * The environment that a simulated host provides to Go's runtime: arguments, clocks, randomness, timers and system
  * calls.
  */
-export type Surroundings = {
+export type GoEnvironment = {
   readonly argv: readonly string[];
   readonly env: { readonly [name: string]: string };
   /** The memory for the WebAssembly module to import. Null if the module defines its own memory. */
@@ -49,8 +49,8 @@ type Imports = { [name: string]: (stackPointer: number) => void };
 /** The members of the class `Go` in wasm_exec.js that have not changed since Go 1.19. */
 type Go = {
   argv: readonly string[];
-  env: Surroundings["env"];
-  exit: Surroundings["onExit"];
+  env: GoEnvironment["env"];
+  exit: GoEnvironment["onExit"];
   mem: DataView;
   importObject: { gojs?: Imports; go?: Imports };
   run(instance: object): Promise<void>;
@@ -71,27 +71,27 @@ export function compileGlue(source: string): Glue {
   return compileFunction(source, SCOPE, { filename: "wasm_exec.js" }) as Glue;
 }
 
-export function instantiate(glue: Glue, compiled: object, around: Surroundings): GoRuntime {
+export function instantiate(glue: Glue, compiled: object, environment: GoEnvironment): GoRuntime {
   const scope: { [name: string]: unknown } = {
     ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder: NameDecoder, Date: UtcDate },
-    ...around.globals,
-    crypto: { getRandomValues: (bytes: Uint8Array) => fill(bytes, around) },
+    ...environment.globals,
+    crypto: { getRandomValues: (bytes: Uint8Array) => fill(bytes, environment) },
     performance: { now: () => 0 },
     console: { log: () => {}, warn: () => {}, error: () => {} },
   };
   const hidden: { [name: string]: unknown } = {
     globalThis: scope,
-    setTimeout: around.setTimeout,
+    setTimeout: environment.setTimeout,
     clearTimeout: (cancel?: () => void) => cancel?.(),
     WebAssembly: { Instance: Object },
   };
   glue(...SCOPE.map((name) => hidden[name] ?? scope[name]));
   const go = new (scope["Go"] as new () => Go)();
-  Object.assign(go, { argv: around.argv, env: around.env, exit: around.onExit });
-  Object.assign((go.importObject.gojs ?? go.importObject.go)!, clockImports(go, around), {
-    "runtime.simKernel": around.systemCall,
+  Object.assign(go, { argv: environment.argv, env: environment.env, exit: environment.onExit });
+  Object.assign((go.importObject.gojs ?? go.importObject.go)!, clockImports(go, environment), {
+    "runtime.simKernel": environment.systemCall,
   });
-  const imports = { ...go.importObject, gojs: { ...go.importObject.gojs, memory: around.memory } };
+  const imports = { ...go.importObject, gojs: { ...go.importObject.gojs, memory: environment.memory } };
   const { exports } = new engine.Instance(compiled, imports);
   // `go.run` is async, and would turn an error at startup into a rejection. So it only prepares the call that `start`
   // makes.
@@ -121,12 +121,12 @@ export function instantiate(glue: Glue, compiled: object, around: Surroundings):
  * Returns replacements for the clocks of wasm_exec.js, which compute with floats and give wall time only in
  * milliseconds.
  */
-function clockImports(go: Go, around: Surroundings): Imports {
+function clockImports(go: Go, environment: GoEnvironment): Imports {
   const store = (address: number, value: number): void => {
     go.mem.setUint32(address, value % WORD, true);
     go.mem.setInt32(address + 4, Math.floor(value / WORD), true);
   };
-  const phaseNs = around.uint32() % 500;
+  const phaseNs = environment.uint32() % 500;
   const fine = new FineClock();
   // Counts reads of the monotonic clock. Each adds only one nanosecond, because Go's scheduler reads that clock
   // constantly.
@@ -135,17 +135,17 @@ function clockImports(go: Go, around: Surroundings): Imports {
   let leadNs = 0;
   return {
     "runtime.nanotime1": (stack) => {
-      around.onReading();
-      store((stack >>> 0) + 8, UPTIME_NS + (around.monotonicUs() + fine.leadUs) * 1000 + readings++);
+      environment.onReading();
+      store((stack >>> 0) + 8, UPTIME_NS + (environment.monotonicUs() + fine.leadUs) * 1000 + readings++);
     },
     "runtime.walltime": (stack) => {
-      const atUs = around.monotonicUs();
+      const atUs = environment.monotonicUs();
       // Each read runs slightly ahead of the host's clock. With bounded clock offsets, that lead must shrink as time
       // passes.
-      if (around.isSynchronized) leadNs = Math.max(phaseNs, leadNs + 1 - (atUs - lastUs) * 1000);
+      if (environment.isSynchronized) leadNs = Math.max(phaseNs, leadNs + 1 - (atUs - lastUs) * 1000);
       else leadNs = phaseNs + (fine.read(atUs) - atUs) * 1000;
       lastUs = atUs;
-      const nowUs = around.wallUs() + Math.floor(leadNs / 1000);
+      const nowUs = environment.wallUs() + Math.floor(leadNs / 1000);
       const seconds = Math.floor(nowUs / 1_000_000);
       store((stack >>> 0) + 8, seconds);
       go.mem.setInt32((stack >>> 0) + 16, (nowUs - seconds * 1_000_000) * 1000 + (leadNs % 1000), true);
@@ -153,7 +153,7 @@ function clockImports(go: Go, around: Surroundings): Imports {
   };
 }
 
-function fill(bytes: Uint8Array, { uint32 }: Surroundings): Uint8Array {
+function fill(bytes: Uint8Array, { uint32 }: GoEnvironment): Uint8Array {
   for (let i = 0; i < bytes.length; i++) bytes[i] = uint32();
   return bytes;
 }

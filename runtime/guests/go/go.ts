@@ -87,10 +87,10 @@ export function go(source: string | URL, options: GoHostOptions = {}): GoPartici
       },
       isScript,
       ...(onDevice && { onDevice, offers }),
-      onExit: (code, lastWords) => {
+      onExit: (code, lastStderr) => {
         const mayEnd = isScript || !(mustRun || (isStarting && host.boot.incarnation === 1));
         const when = isStarting ? "as soon as it had started" : "while it was running";
-        const after = lastWords === "" ? "." : `. Its last output was: ${lastWords.slice(-300)}`;
+        const after = lastStderr === "" ? "." : `. Its last output was: ${lastStderr.slice(-300)}`;
         host.always(mayEnd, "guest-runs", () => `${module.command} exited with status ${code} ${when}${after}`);
       },
     });

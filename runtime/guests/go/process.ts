@@ -36,10 +36,10 @@ export type GoProcessOptions = {
   readonly onDevice?: Sink;
   readonly offers?: Offers | undefined;
   /**
-   * Called before the host exits, if the program ended without a crash or a stop request. `lastWords` is its last
+   * Called before the host exits, if the program ended without a crash or a stop request. `lastStderr` is its last
    * stderr write.
    */
-  readonly onExit?: (code: number, lastWords: string) => void;
+  readonly onExit?: (code: number, lastStderr: string) => void;
 };
 
 /**
@@ -77,7 +77,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const printOut = printer("stdout");
   const printError = printer("stderr");
   const { onStdout = printOut, onStderr = printError } = options;
-  let lastWords: Uint8Array = new Uint8Array();
+  let lastStderr: Uint8Array = new Uint8Array();
   const { uncaught, deny, startGuest } = current()!; // a program starts in an event of its host
   const watch = startGuest?.(options.isScript === true ? "script" : "service") ?? null;
   const readingsMax = watch === null ? READINGS_MAX : READINGS_PER_STEP * watch.stepsMax;
@@ -95,7 +95,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const write = (descriptor: number, bytes: Uint8Array): void => {
     if (bytes.length === 0) return;
     output.push([descriptor === 1 ? onStdout : onStderr, bytes]);
-    if (descriptor !== 1) lastWords = bytes;
+    if (descriptor !== 1) lastStderr = bytes;
   };
   const writeSync = (descriptor: number, view: Uint8Array): void => {
     if (output.length > RUNTIME_WRITES_MAX) return;
@@ -123,7 +123,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
     if (exitCode !== 0 && host.boot.incarnation === 1 && missing?.atUs === host.clock.monotonicUs())
       deny?.("refused", `${missing.path} was not found. ${EMPTY_DISK}`);
     if (exitCode === CRASH_CODE && crash !== null) uncaught(crashError(Buffer.from(crash, "latin1").toString()));
-    else if (!isStopping) options.onExit?.(exitCode, Buffer.from(lastWords).toString().trim());
+    else if (!isStopping) options.onExit?.(exitCode, Buffer.from(lastStderr).toString().trim());
     host.exit(`exit status ${exitCode}`);
     return false;
   };

@@ -27,7 +27,7 @@ const PRINT_STEPS = 20;
 const PAUSE = 0;
 const PAUSE_WITH_STACK = -1;
 
-type Spinner = { readonly goesOn: () => number; seenUs: number; steps: number };
+type Spinner = { readonly nextPauseUs: () => number; seenUs: number; steps: number };
 
 export class Spinning {
   readonly #host: Host;
@@ -71,14 +71,14 @@ export class Spinning {
   pause(entry: number, stack: string, resume: () => void): void {
     if (stack !== "") {
       const ageUs = this.#now() - this.#sinceUs;
-      const goesOn = this.#watch.report({ ...goroutineCalls(stack), isBlocking: false, ageUs });
-      this.#spinners.set(entry, { goesOn, seenUs: this.#now(), steps: RESUMED_STEPS });
+      const nextPauseUs = this.#watch.report({ ...goroutineCalls(stack), isBlocking: false, ageUs });
+      this.#spinners.set(entry, { nextPauseUs, seenUs: this.#now(), steps: RESUMED_STEPS });
       // Allow some more steps. Other goroutines may be part of the loop, but any with a little work left must be able
       // to finish.
       this.#steps = this.#watch.stepsMax - RESUMED_STEPS;
     }
     const spinner = this.#spinners.get(entry)!; // `tick` requests a stack for each new spinner
-    this.#host.timers.after(spinner.goesOn(), () => {
+    this.#host.timers.after(spinner.nextPauseUs(), () => {
       spinner.seenUs = this.#now();
       spinner.steps = RESUMED_STEPS - TURN_STEPS;
       resume();

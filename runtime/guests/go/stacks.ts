@@ -36,7 +36,7 @@ export class Stacks {
    * Handles the system call with which Go passes a stack trace. Returns 1 if this run wants stack traces, and 0
    * otherwise.
    */
-  hear(text: string): number {
+  receive(text: string): number {
     this.#latest = text;
     if (this.#isDumping) throw DUMPED;
     return Number(this.#waiting !== null);

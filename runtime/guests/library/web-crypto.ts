@@ -52,7 +52,7 @@ export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boole
   const makeSubtle = (): Internal => {
     const own = load("internal/crypto/webcrypto")["crypto"].subtle;
     const { sign } = own;
-    withoutChance(own);
+    restrictRandomOperations(own);
     if (hasKeyPairs) seedKeyPairs(own, sign);
     return own;
   };
@@ -87,7 +87,7 @@ function nameOf(algorithm: unknown): string {
  * Makes the boot's SubtleCrypto prototype generate secret keys from the seed, and reject all other randomized
  * operations.
  */
-function withoutChance(subtle: Internal): void {
+function restrictRandomOperations(subtle: Internal): void {
   const prototype: Internal = Object.getPrototypeOf(subtle);
   const refuse = (method: string, at: number, isRandom: (algorithm: Algorithm) => boolean, instead: string): void => {
     const real = prototype[method];

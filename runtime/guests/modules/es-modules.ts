@@ -172,11 +172,11 @@ export class EsModule {
   #publish(namespace: Internal, name: string | Internal, value: unknown): void {
     // Notify importers only of real changes. Otherwise modules that re-export each other would notify each other
     // forever.
-    const isNews =
+    const hasChanged =
       this.#importers.length > 0 && differs(namespace, typeof name === "string" ? { [name]: value } : name);
     if (typeof name === "string") namespace[name] = value;
     else Object.assign(namespace, name);
-    if (isNews) for (const setter of this.#importers) setter(namespace);
+    if (hasChanged) for (const setter of this.#importers) setter(namespace);
   }
 }
 

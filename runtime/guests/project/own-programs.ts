@@ -7,7 +7,7 @@ import { toolRoot } from "../../sources/version.ts";
 
 const TOOL = path.join(toolRoot(), path.sep);
 /** Seedbed's directories whose stack frames are skipped when looking for the scenario that created a guest. */
-const CARRIERS = ["runtime", "servers"].map((folder) => path.join(TOOL, folder, path.sep));
+const SKIPPED_FOLDERS = ["runtime", "servers"].map((folder) => path.join(TOOL, folder, path.sep));
 /** The directories of Seedbed's own server programs that import optional packages. */
 const SERVERS = [
   ...["postgres", "aws"].map((kind) => path.join(TOOL, "servers", kind, "emulator")),
@@ -26,7 +26,9 @@ export function firstBasesOf(entry: string): readonly string[] {
   if (!SERVERS.includes(folder)) return [];
   // Search from the scenario's file, because in a workspace it may be in a different package than the working
   // directory.
-  const caller = callerIn(new Error("where").stack ?? "", (file) => CARRIERS.some((each) => file.startsWith(each)));
+  const caller = callerIn(new Error("where").stack ?? "", (file) =>
+    SKIPPED_FOLDERS.some((each) => file.startsWith(each)),
+  );
   return caller === null || caller.startsWith(TOOL) ? [] : [path.dirname(caller)];
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Internal } from "../internals.ts";
 import { BetterStatement, fromSqlite, type Shared, toSqlite } from "./better-statement.ts";
-import { atOnce, Connection, OPEN, type Owner, type Value } from "./connection.ts";
+import { runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { SqliteFailure } from "./failure.ts";
 import { defineAggregate, defineFunction } from "./values.ts";
 
@@ -87,7 +87,7 @@ function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, 
         statement.finalize();
         throw new RangeError("The supplied SQL string contains more than one statement");
       }),
-    exec: (sql: unknown) => enter(true, () => atOnce(connection.executing(requireString(sql)))),
+    exec: (sql: unknown) => enter(true, () => runWithoutWaiting(connection.executing(requireString(sql)))),
     close: () => connection.isOpen && enter(true, () => connection.close()),
     defaultSafeIntegers: (isOn = true) => void (shared.hasBigInts = isOn),
     unsafeMode: (isOn = true) => void (isUnsafe = isOn),

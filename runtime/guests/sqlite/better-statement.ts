@@ -1,5 +1,5 @@
 /** Emulates the Statement class of better-sqlite3, and its conversions of values. */
-import { atOnce, type Connection, type Value } from "./connection.ts";
+import { runWithoutWaiting, type Connection, type Value } from "./connection.ts";
 import type { Statement } from "./statement.ts";
 import { isInt64 } from "./values.ts";
 
@@ -47,7 +47,7 @@ export class BetterStatement {
     const { connection } = this.#shared;
     return this.#execute(args, true, () => {
       const before = connection.totalChanges;
-      atOnce(this.#statement.stepping());
+      runWithoutWaiting(this.#statement.stepping());
       this.#statement.reset();
       const changes = connection.totalChanges === before ? 0 : connection.changes;
       return { changes, lastInsertRowid: fromSqlite(connection.lastRowId, this.#hasBigInts) };
@@ -56,7 +56,7 @@ export class BetterStatement {
 
   get(...args: unknown[]): unknown {
     return this.#execute(args, false, () => {
-      const row = atOnce(this.#statement.stepping()) ? this.#row() : undefined;
+      const row = runWithoutWaiting(this.#statement.stepping()) ? this.#row() : undefined;
       this.#statement.reset();
       return row;
     });
@@ -65,7 +65,7 @@ export class BetterStatement {
   all(...args: unknown[]): unknown[] {
     return this.#execute(args, false, () => {
       const rows: unknown[] = [];
-      while (atOnce(this.#statement.stepping())) rows.push(this.#row());
+      while (runWithoutWaiting(this.#statement.stepping())) rows.push(this.#row());
       return rows;
     });
   }
@@ -86,7 +86,7 @@ export class BetterStatement {
     const next = (): IteratorResult<unknown> => {
       let hasRow = false;
       try {
-        hasRow = !isDone && shared.enter(false, () => atOnce(this.#statement.stepping()));
+        hasRow = !isDone && shared.enter(false, () => runWithoutWaiting(this.#statement.stepping()));
       } finally {
         if (!hasRow) end();
       }

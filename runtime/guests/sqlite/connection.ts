@@ -181,7 +181,7 @@ export class Connection {
   applyDefaults(sql: string): void {
     if (!this.#isBetterSqlite || this.#hasChosenSyncs) return;
     this.#hasChosenSyncs = /\bpragma\s+(?:main\.)?synchronous\s*[=(]/i.test(sql);
-    if (this.#hasChosenSyncs || !this.owner.vfs.logged.has(this.path) || this.isInTransaction) return;
+    if (this.#hasChosenSyncs || !this.owner.vfs.walDatabases.has(this.path) || this.isInTransaction) return;
     this.quietly("PRAGMA synchronous = 1");
     this.#hasChosenSyncs = true;
   }
@@ -215,7 +215,7 @@ export class Connection {
  * Runs a SQLite generator to completion without waiting for locks, since no connection can release one while the only
  * thread blocks.
  */
-export function atOnce<T>(work: Generator<number, T, boolean>): T {
+export function runWithoutWaiting<T>(work: Generator<number, T, boolean>): T {
   for (;;) {
     const step = work.next(false);
     if (step.done) return step.value;

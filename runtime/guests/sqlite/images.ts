@@ -6,7 +6,7 @@ import { makeStable, readCache, truncateData, writeBytes } from "../../../sim/di
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import type { FileNode } from "../../../sim/disk/names.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
-import { atOnce, Connection, OPEN, type Owner, type Value } from "./connection.ts";
+import { runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { type Databases, sqliteOn } from "./databases.ts";
 import { SqliteFailure } from "./failure.ts";
 import { memoryFiles } from "./files.ts";
@@ -130,7 +130,7 @@ export class ImageReader {
         if (statement?.isReadOnly !== true || connection.prepare(rest).statement !== null)
           throw new SqliteFailure(1, "expected one query that only reads");
         const rows: Value[][] = [];
-        while (rows.length < rowsMax && atOnce(statement.stepping())) rows.push(statement.values);
+        while (rows.length < rowsMax && runWithoutWaiting(statement.stepping())) rows.push(statement.values);
         const { names } = statement;
         statement.finalize();
         return { names, rows };

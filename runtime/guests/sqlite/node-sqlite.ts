@@ -1,6 +1,6 @@
 /** Emulates the module node:sqlite of Node 24. */
 import type { Internal } from "../internals.ts";
-import { atOnce, Connection, OPEN, type Owner, type Value } from "./connection.ts";
+import { runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { SqliteFailure } from "./failure.ts";
 import type { Statement } from "./statement.ts";
 import { defineAggregate, defineFunction, isInt64, type Signature } from "./values.ts";
@@ -68,7 +68,7 @@ export function nodeSqlite(ownerOf: () => Owner): Internal {
     }
 
     exec(sql: string): void {
-      converting(() => atOnce(this.#open.executing(requireSql(sql))));
+      converting(() => runWithoutWaiting(this.#open.executing(requireSql(sql))));
     }
 
     prepare(sql: string, settings: Settings = {}): StatementSync {
@@ -125,7 +125,7 @@ class StatementSync {
 
   run(...args: unknown[]): object {
     const statement = this.#bound(args);
-    converting(() => atOnce(statement.stepping()) && statement.reset());
+    converting(() => runWithoutWaiting(statement.stepping()) && statement.reset());
     const { changes, lastRowId } = statement.connection;
     const numberOf = this.#settings.readBigInts ? BigInt : Number;
     return { changes: numberOf(changes), lastInsertRowid: numberOf(lastRowId) };
@@ -172,7 +172,7 @@ class StatementSync {
   *#rows(statement: Statement): Generator<unknown> {
     const { readBigInts = false, returnArrays } = this.#settings;
     try {
-      while (converting(() => atOnce(this.#live.stepping()))) {
+      while (converting(() => runWithoutWaiting(this.#live.stepping()))) {
         const values = statement.values.map((value) => fromSqlite(value, readBigInts));
         const entries = statement.names.map((name, i) => [name, values[i]]);
         yield returnArrays ? values : Object.setPrototypeOf(Object.fromEntries(entries), null);

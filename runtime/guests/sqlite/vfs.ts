@@ -40,7 +40,7 @@ const PATH_MAX = 512;
 export class Vfs {
   readonly wasm: Wasm = new Wasm();
   /** The paths of the databases that are in WAL mode, according to their headers. */
-  readonly logged: Set<string> = new Set();
+  readonly walDatabases: Set<string> = new Set();
   /**
    * Total time that SQLite has requested to sleep while waiting for a lock. The sleeps return at once, and take no
    * virtual time.
@@ -141,7 +141,7 @@ export class Vfs {
       (at: number, ...args: never[]) =>
         attempt(failure, () => act(this.#open.get(at)!, ...args));
     const noteMode = ({ isMain, path }: Open, bytes: Buffer, offset: bigint): void => {
-      if (isMain && offset === 0n) this.logged[bytes[WAL_AT] === 2 ? "add" : "delete"](path);
+      if (isMain && offset === 0n) this.walDatabases[bytes[WAL_AT] === 2 ? "add" : "delete"](path);
     };
     const close = (at: number): number => {
       const { file } = this.#open.get(at)!;

@@ -57,7 +57,11 @@ export function explain({ verb, message }: GoFailure, folder: string, context?: 
 }
 
 /** Returns the error message for a package version to which Seedbed's source edits do not apply. */
-export function misfit({ ImportPath, Standard, Module }: GoPackage, { version }: Toolchain, reason: string): string {
+export function cannotAdaptMessage(
+  { ImportPath, Standard, Module }: GoPackage,
+  { version }: Toolchain,
+  reason: string,
+): string {
   const next = Standard ? `Set ${GO_VARIABLE} to the bin directory of a tested release` : "Use another version of it";
   const of = Standard ? ` of ${version}` : Module?.Version ? ` ${Module.Version}` : "";
   return `Seedbed cannot adapt the package ${ImportPath}${of} to the simulation: ${reason}.\n${next} (${GO_PAGE}), or update Seedbed.`;
@@ -100,7 +104,8 @@ function diagnose(output: string, { toolchain, packages, isLinux }: Context): st
   const unlinked = packages.find(({ ImportPath }) => output.includes(`relocation target ${ImportPath}.`));
   const culprit = unlinked ?? failed ?? unloaded;
   if (culprit === undefined) return undefined;
-  if (culprit.Standard && isLinux) return misfit(culprit, toolchain, "it does not build with Seedbed's edits");
+  if (culprit.Standard && isLinux)
+    return cannotAdaptMessage(culprit, toolchain, "it does not build with Seedbed's edits");
 
   const isIncomplete = /build constraints exclude|undefined|missing function body|relocation target/.test(output);
   if (!isIncomplete) return undefined;

@@ -7,7 +7,7 @@ import * as path from "node:path";
 import { UsageError } from "../../../command/errors.ts";
 import type { Toolchain } from "../toolchain.ts";
 import { edit, hasEdits, type Sources } from "./edits.ts";
-import { misfit } from "./failures.ts";
+import { cannotAdaptMessage } from "./failures.ts";
 import type { GoPackage } from "./packages.ts";
 
 /** Replacement text for source files, keyed by absolute path. Null hides the file from the build. */
@@ -45,7 +45,8 @@ export function overlayFor(linux: readonly GoPackage[], js: readonly GoPackage[]
     const originals: Sources = new Map(read.map((file) => [file, fs.readFileSync(inFolder(file), "utf8")]));
     const sources = new Map(originals);
     const missing = hasEdits(name) ? edit(name, sources, toolchain.minor) : [];
-    if (missing.length > 0) throw new UsageError(misfit(forLinux, toolchain, `it lacks ${missing.join(", ")}`));
+    if (missing.length > 0)
+      throw new UsageError(cannotAdaptMessage(forLinux, toolchain, `it lacks ${missing.join(", ")}`));
     for (const [file, text] of sources) {
       // Go infers a constraint from a suffix such as _linux. Appending "_" to the base name removes it, and keeps the
       // file order.

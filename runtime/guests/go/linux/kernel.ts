@@ -107,7 +107,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
       const text = Buffer.from(memory.bytes(stack, length)).toString();
       return task.block((finish) => hooks.spinning?.pause(entry, text, () => finish(0)));
     },
-    stack: (text, length) => stacks.hear(Buffer.from(memory.bytes(text, length)).toString()),
+    stack: (text, length) => stacks.receive(Buffer.from(memory.bytes(text, length)).toString()),
     await: (_ticket, waiter) => {
       task.setWaiter(waiter);
       return 0;

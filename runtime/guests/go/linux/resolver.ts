@@ -28,7 +28,7 @@ const NETLINK = {
  * Returns the response to a DNS query (RFC 1035, section 4.1), or null if it is malformed. Hosts have A and PTR
  * records.
  */
-export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
+export function respondToDns(task: Task, query: Uint8Array): Uint8Array | null {
   const labels: string[] = [];
   let at = HEADER_BYTES;
   for (; (query[at] ?? 0) > 0; at += query[at]! + 1)
@@ -55,7 +55,7 @@ export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
  * Returns the response to a netlink request for links, addresses or routes (rtnetlink(7)), and null for other requests.
  * A host has the interfaces lo and eth0, and no gateway.
  */
-export function answerNetlink(hostName: string, query: Uint8Array): Uint8Array | null {
+export function respondToNetlink(hostName: string, query: Uint8Array): Uint8Array | null {
   if (![NETLINK.getLinks, NETLINK.getAddresses, NETLINK.getRoutes].some((type) => type === query[4])) return null;
   const word = (value: number): number[] => [0, 8, 16, 24].map((shift) => (value >>> shift) & 255);
   const attribute = (type: number, bytes: number[]): number[] =>

@@ -145,10 +145,10 @@ export class Task {
    * detection.
    */
   delay(delayUs: number, result = 0): number {
-    const goOn = this.spinning?.suspend();
+    const restoreSteps = this.spinning?.suspend();
     return this.block((finish) =>
       this.host.timers.after(delayUs, () => {
-        goOn?.();
+        restoreSteps?.();
         finish(result);
       }),
     );

@@ -17,7 +17,7 @@ import {
   UNBOUND,
 } from "./endpoints.ts";
 import type { Span } from "./memory.ts";
-import { answerDns, answerNetlink, DNS_PORT, NAME_SERVER } from "./resolver.ts";
+import { respondToDns, respondToNetlink, DNS_PORT, NAME_SERVER } from "./resolver.ts";
 import { Readiness, type Task } from "./task.ts";
 
 /** Bytes that Linux counts against a socket's receive buffer for each datagram, in addition to its payload. */
@@ -58,7 +58,7 @@ export function netlinkSocket(task: Task): Transport {
     ...{ bind: () => 0, connect: () => 0, close: () => 0 },
     receive: (into, how) => inbox.take(task, into, how),
     send: (bytes) => {
-      const response = answerNetlink(task.host.name, bytes);
+      const response = respondToNetlink(task.host.name, bytes);
       if (response === null) return task.decline(`a netlink request of type ${bytes[4]}`, ERRNO.ENOTSUP);
       inbox.add(response, UNBOUND);
       return bytes.length;
@@ -132,7 +132,7 @@ export class UdpSocket implements Transport {
     if (bytes.length > DATAGRAM_BYTES_MAX) return ERRNO.EMSGSIZE;
     if (isBroadcast(to.name) && !this.#options.get(OPTION.broadcast)) return ERRNO.EACCES;
     if (isNameServer(to)) {
-      const response = answerDns(this.#task, bytes);
+      const response = respondToDns(this.#task, bytes);
       if (response !== null) this.#inbox.add(response, to);
       return bytes.length;
     }

@@ -24,13 +24,13 @@ export type TimerGrowth = {
 const TIMEOUT_MS_MAX = 60_000;
 
 /** For each host of the current run, the function that compares the timer counts of its latest boot. */
-const censuses = new Map<string, () => TimerGrowth[]>();
+const growthByHost = new Map<string, () => TimerGrowth[]>();
 
 /**
  * Returns a host's timer counts per callback. Empty if it runs no Node guest, or no client has connected in this boot.
  */
 export function timerGrowthOn(hostName: string): readonly TimerGrowth[] {
-  return censuses.get(hostName)?.() ?? [];
+  return growthByHost.get(hostName)?.() ?? [];
 }
 
 /** For each host of the current run, the module internal/timers of its latest boot. */
@@ -47,7 +47,7 @@ export function timerDurationsOn(hostName: string): readonly number[] {
  * Starts tracking a boot's timers, and counts them when its first client connects. `timers` is the boot's
  * internal/timers.
  */
-export function startCensus(boot: Boot, timers: Internal): void {
+export function trackTimers(boot: Boot, timers: Internal): void {
   reportDurations(timers);
   current()?.listTimersWith?.(() => [...eachTimer(timers)].map((timer) => timer["_idleTimeout"] * 1000));
   timersByHost.set(boot.host.name, timers);
@@ -55,8 +55,8 @@ export function startCensus(boot: Boot, timers: Internal): void {
   boot.beforeAccept = () => {
     boot.beforeAccept = null;
     const first = count(timers);
-    eventHooks().afterBoot.push(() => censuses.delete(boot.host.name));
-    censuses.set(boot.host.name, () => {
+    eventHooks().afterBoot.push(() => growthByHost.delete(boot.host.name));
+    growthByHost.set(boot.host.name, () => {
       const connections = [...boot.waiting].filter(({ isConnected }) => isConnected).length;
       return [...count(timers)].map(([callback, now]) => ({
         callback,

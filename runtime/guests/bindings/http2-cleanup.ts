@@ -7,7 +7,7 @@ import { eventHooks } from "../../engine/event-hooks.ts";
 import { current, perHost } from "../../guards/kit.ts";
 import type { Internal } from "../internals.ts";
 
-export type Remains = {
+export type NativeResources = {
   /** Native HTTP/2 sessions that have not been destroyed yet. */
   readonly sessions: Set<object>;
   /**
@@ -17,16 +17,16 @@ export type Remains = {
   readonly requests: Set<object>;
 };
 
-const remainsOf = perHost((): Remains => {
+const nativeResourcesOf = perHost((): NativeResources => {
   const own = { sessions: new Set<object>(), requests: new Set<object>() };
   eventHooks().afterBoot.push(() => release(own));
   return own;
 });
 
 /** Returns the native HTTP/2 objects of the current boot that must be released when it ends. */
-export const remains = (): Remains => remainsOf(current()!);
+export const nativeResources = (): NativeResources => nativeResourcesOf(current()!);
 
-function release({ sessions, requests }: Remains): void {
+function release({ sessions, requests }: NativeResources): void {
   for (const request of requests) empty(request);
   for (const session of sessions) {
     const streams: Map<number, object> | undefined = hidden(hidden(session, "owner_symbol"), "state")?.["streams"];
