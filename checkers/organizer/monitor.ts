@@ -1,4 +1,7 @@
-/** Checks every view of every device, and that no change is lost which a device has shown as saved. */
+/**
+ * Monitor of the organizer (a notes app that syncs between devices). It checks every view that a device shows, and that
+ * no change is lost once a device has shown it as saved.
+ */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { Counts, Intent, OrganizerRecords, View } from "./record.ts";
 import { checkView, includes } from "./view.ts";
@@ -15,14 +18,17 @@ export class OrganizerMonitor implements Monitor<OrganizerRecords> {
   };
   readonly #isDamaged: (host: string) => boolean;
   readonly #intents: Intent[] = [];
-  /** For each device, what it must have from now on. */
+  /** For each device, the changes that were shown as saved on it, which it must never lose. */
   readonly #owed: Map<string, Counts> = new Map();
   readonly #owedAtBoot: Map<string, ReadonlyMap<string, Counts>> = new Map();
   readonly #latest: Map<string, Counts> = new Map();
-  /** The notes of the first view of each set of changes. */
+  /** The notes (as JSON) of the first view seen for each set of changes. Later views of the same set must match. */
   readonly #firstViews: Map<string, string> = new Map();
 
-  /** A device whose disk `isDamaged` owes nothing, but what it shows must still be right. */
+  /**
+   * `isDamaged` returns true if a device's disk is damaged. Such a device may lose saved changes, but its views must
+   * still be correct.
+   */
   constructor(isDamaged: (host: string) => boolean) {
     this.#isDamaged = isDamaged;
   }
@@ -77,7 +83,7 @@ export class OrganizerMonitor implements Monitor<OrganizerRecords> {
   }
 }
 
-/** Equal for equal sets of changes. */
+/** Returns a string that identifies a set of changes: equal sets give equal strings. */
 export function keyOf(have: Counts): string {
   return [...have]
     .map(([actor, count]) => `${actor}:${count}`)

@@ -1,22 +1,28 @@
-/** What a simulated device of the organizer reports: what its user did, and what its screen shows. */
+/**
+ * Types of the observations that a simulated organizer device publishes: its user's actions, and the contents of its
+ * screen.
+ */
 
-/** A set of changes: for each actor, the number of its first changes. */
+/** A set of changes, as a version vector: for each actor, the set contains that actor's changes 1 to n. */
 export type Counts = ReadonlyMap<string, number>;
 
-/** What one change did to one note. Texts consist of unique words. */
+/**
+ * The intended effect of one change on one note. Every word in a note's text is unique, so edits can be tracked by
+ * word.
+ */
 export type Intent = {
   readonly actor: string;
   readonly sequence: number;
-  /** What the device had before the change. */
+  /** The changes that the device had received or made before this change. */
   readonly seen: Counts;
   readonly note: string;
   readonly isCreation?: boolean;
-  /** A note, "root" or "trash". */
+  /** The note's new parent: the id of a note, "root" or "trash". Absent if the change does not place the note. */
   readonly parent?: string;
   readonly status?: string | number;
   readonly added?: readonly string[];
   readonly removed?: readonly string[];
-  /** What the device had when the user began to edit the text. Default: `seen`. */
+  /** The changes that the device had when the user began to edit the text. Default: `seen`. */
   readonly base?: Counts;
 };
 
@@ -26,18 +32,22 @@ export type ShownNote = {
   readonly text: string;
   readonly status: string | number;
   readonly createdMs: number;
-  /** It is marked as changed after its deletion. */
+  /** True if the note is in the trash and marked as having an edit that the deleting device had not seen. */
   readonly isFlagged: boolean;
 };
 
-/** `notes` are all that can be reached from the root and from the trash, in reading order. */
+/**
+ * A device's state: the changes that it has, and all notes reachable from the root or the trash, in depth-first order.
+ */
 export type View = { readonly have: Counts; readonly notes: readonly ShownNote[] };
 
 export type OrganizerRecords = {
   readonly "organizer-intent": Intent;
   readonly "organizer-view": View;
-  /** The device has told its user that these changes are saved. */
+  /** The device has shown its user that these changes are saved. */
   readonly "organizer-saved": Counts;
-  /** The device has told its user that it is in sync with `peer`, and that the peer has saved these changes. */
+  /**
+   * The device has shown its user that it is in sync with `peer`, and that the peer has saved the changes in `have`.
+   */
   readonly "organizer-synced": { readonly peer: string; readonly have: Counts };
 };

@@ -1,6 +1,6 @@
 /**
- * Checks that a view is a result of exactly the changes that its device claims to have. Of concurrent moves or statuses,
- * any may win. One that a later change has seen must not.
+ * Checks that the notes which a device shows result from exactly the changes that it claims to have. Among concurrent
+ * moves or status changes of a note, any may win. A value that a causally later change has overwritten must not win.
  */
 import type { Violation } from "../monitor.ts";
 import type { Counts, Intent, ShownNote, View } from "./record.ts";
@@ -43,7 +43,7 @@ function checkText({ text }: ShownNote, own: readonly Intent[]): string | null {
 
 function checkWinners(note: ShownNote, own: readonly Intent[], intents: readonly Intent[]): string | null {
   const isMove = ({ parent, isCreation }: Intent): boolean => parent !== undefined && parent !== "trash" && !isCreation;
-  // Only a concurrent move of another note can make a move close a cycle, which cancels it.
+  // A move is cancelled if it would create a cycle, which requires a concurrent move of another note.
   const mayBeCancelled = (move: Intent): boolean =>
     isMove(move) &&
     move.parent !== "root" &&

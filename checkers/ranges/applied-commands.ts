@@ -1,4 +1,7 @@
-/** Every replica reports each command of its range, and again after a restart. This recognizes the first report. */
+/**
+ * Detects the first report of each applied command. Every replica of a range reports each command, and reports it again
+ * when it replays its log after a restart.
+ */
 export class AppliedCommands {
   readonly #latest: Map<number, number> = new Map();
 

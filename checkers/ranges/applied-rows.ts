@@ -1,8 +1,10 @@
-/** What a service's commands did to its rows, as scenarios/ranges/applied.ts reports it. */
+/**
+ * Observations of the rows that each command of a range service changed. scenarios/ranges/applied.ts publishes them.
+ */
 import type { Monitor } from "../monitor.ts";
 import { AppliedCommands } from "./applied-commands.ts";
 
-/** A row of null was deleted. */
+/** One applied command, with its response and the rows that it wrote. In `changes`, a null row is a deletion. */
 export type Applied<Row, Response, Command> = {
   readonly range: number;
   readonly index: number;
@@ -14,7 +16,7 @@ export type Applied<Row, Response, Command> = {
 
 export type AppliedRecords<Record> = { readonly "ranges.applied": Record };
 
-/** Listens to each command once, when the first replica applies it. */
+/** Returns monitor listeners that call `listener` once per command, when the first replica applies that command. */
 export function onceApplied<Record extends { readonly range: number; readonly index: number }>(
   listener: (applied: Record) => void,
 ): Monitor<AppliedRecords<Record>>["listens"] {

@@ -1,13 +1,19 @@
-/** The ranges as their logs define them: each is in the state after the latest step that any replica has applied. */
+/**
+ * Tracks the current state of all ranges for the monitors. A range's state is that after the latest step (split, merge,
+ * lease or membership change) that any of its replicas has applied.
+ */
 import type { DescriptorRecord, LeaseRecord, RangeReplicaRecord, RangeStepRecord } from "./record.ts";
 
 export type RangeFacts = {
   readonly descriptor: DescriptorRecord;
   readonly lease: LeaseRecord;
   readonly floor: number;
-  /** Of the latest step. */
+  /** Raft log index of the latest step applied to the range, or 0 if there was none. */
   readonly index: number;
-  /** While it is frozen: the only range that may take its keys. */
+  /**
+   * The left neighbour that may merge this frozen range, and the generation at which it may do so. Null if the range is
+   * not frozen.
+   */
   readonly frozenFor: { readonly left: number; readonly leftGeneration: number } | null;
 };
 
@@ -16,25 +22,31 @@ const UNHELD: LeaseRecord = { sequence: 0, member: 0, start: 0, expiration: 0 };
 export class RangeLayout {
   /** The ranges that own keys, by id. */
   readonly ranges: Map<number, RangeFacts> = new Map();
-  /** The ranges whose keys a neighbour has taken. */
+  /** The ranges that were merged into their left neighbour, by id. */
   readonly merged: Map<number, RangeFacts> = new Map();
 
   get(id: number): RangeFacts | undefined {
     return this.ranges.get(id) ?? this.merged.get(id);
   }
 
-  /** The range before a step, if no replica has reported that step yet. */
+  /**
+   * Returns the state of the range before the given step. Returns undefined if the step was already reported, or the
+   * range is unknown.
+   */
   before({ descriptor, index }: RangeStepRecord): RangeFacts | undefined {
     const range = this.get(descriptor.id);
     return range !== undefined && index > range.index ? range : undefined;
   }
 
-  /** Only the cluster's first ranges are unknown when a replica of them is founded. */
+  /**
+   * Registers one of the cluster's initial ranges when its first replica is created. All other ranges are already known
+   * from the split that created them.
+   */
   found({ kind, descriptor }: RangeReplicaRecord): void {
     if (kind === "founded" && this.get(descriptor.id) === undefined) this.#add(descriptor, 0);
   }
 
-  /** Returns whether the step is new. */
+  /** Updates the layout with a step. Returns false if the step was already applied, or its range is unknown. */
   apply(step: RangeStepRecord): boolean {
     const before = this.before(step);
     if (before === undefined) return false;

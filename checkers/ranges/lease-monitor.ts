@@ -1,6 +1,7 @@
 /**
- * Only the owner of a key serves it, under a lease that overlaps no other: neither in timestamps, nor in the true order
- * in which requests are served. A tenure's floor is above everything that earlier tenures served of its keys.
+ * Checks range leases. Only the range that owns a key may serve it, under a lease that overlaps no other lease, either
+ * in timestamps or in real time. The timestamp floor of each lease period must be at least every timestamp that earlier
+ * periods served for the same keys.
  */
 import type { Monitor } from "../monitor.ts";
 import { AppliedCommands } from "./applied-commands.ts";
@@ -10,13 +11,19 @@ import { Findings, isOverlapping, isWithin, type RangeRecords, showSpan } from "
 
 type Served = RangeReadRecord | RangeWriteRecord;
 
-/** `latest` is the highest timestamp that it has served, or -1. */
+/**
+ * A period in which one node serves a range under one lease and generation. `latest` is the highest timestamp served in
+ * the period, or -1 if there is none.
+ */
 type Tenure = RangeTenureRecord & { readonly boot: number; latest: number; readonly successors: Tenure[] };
 
 const nameOf = ({ range, generation, lease }: Served | Tenure): string => `${range}/${generation}/${lease}`;
 const show = ({ host, range, lease }: Served | Tenure): string => `${host} (range ${range}, lease ${lease})`;
 
-/** For one key, generations order its owners, and sequences order the leases of one owner. */
+/**
+ * True if lease period `a` precedes `b`. For a given key, the generation orders the ranges that own it, and the lease
+ * sequence number orders the leases of one range.
+ */
 const isEarlier = (a: RangeTenureRecord, b: RangeTenureRecord): boolean =>
   a.generation < b.generation || (a.generation === b.generation && a.lease < b.lease);
 
@@ -31,11 +38,11 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
   readonly #layout: RangeLayout;
   readonly #fastestClock: (timeUs: number) => number;
   readonly #tenures: Map<string, Tenure> = new Map();
-  /** By range and sequence: the holder's node, and the lease's latest end. */
+  /** The holder and the latest expiration of each lease, keyed by "range/sequence". */
   readonly #leases: Map<string, { readonly node: string | undefined; readonly end: number }> = new Map();
   readonly #writes: AppliedCommands = new AppliedCommands();
 
-  /** `fastestClock` returns the highest wall time that any host may have at a true time. */
+  /** `fastestClock` returns the highest wall-clock time that any host may read at the given simulation time. */
   constructor(layout: RangeLayout, fastestClock: (timeUs: number) => number) {
     super();
     this.#fastestClock = fastestClock;
@@ -68,7 +75,8 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
 
   #open(record: RangeTenureRecord, boot: number): void {
     const tenure: Tenure = { ...record, boot, latest: -1, successors: [] };
-    // After a step that was refused, a tenure follows another on the same lease and generation.
+    // A node may start serving again with the same lease and generation after a refused split or merge, but only within
+    // the same boot.
     const isResumed = (this.#tenures.get(nameOf(tenure))?.boot ?? boot) !== boot;
     this.require(
       !isResumed && this.#leases.get(`${record.range}/${record.lease}`)?.node === record.host,

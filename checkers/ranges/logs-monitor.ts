@@ -1,4 +1,4 @@
-/** An entry of a log stays in its tail or in its archive until a client has trimmed it. */
+/** Checks the log collection: each entry must stay in its log's tail or archive until a client trims it. */
 import { ordinalOf, ROW_OVERHEAD_BYTES } from "../../systems/ranges/collections/data.ts";
 import {
   ARCHIVE,
@@ -44,7 +44,10 @@ export class LogsMonitor extends Findings implements Monitor<AppliedRecords<Reco
   }
 }
 
-/** Returns what is wrong with the rows of logs whose background work should be over, or null. */
+/**
+ * Checks the stored rows of all logs after archiving and cleanup should have finished. Returns a description of the
+ * first problem, or null.
+ */
 export function untidy(rows: ReadonlyMap<string, LogRow>, tailBytes: number): string | null {
   for (const [key, row] of rows) {
     const stem = stemOf(key);

@@ -37,7 +37,7 @@ function step(log: Bounds, operation: Operation): readonly Bounds[] {
   const { first, next } = log;
   if (f === "append") return isPending || output === next ? [{ first, next: next + 1 }] : [];
   if (f !== "trim") return isPending || isPageOf(log, operation) ? [log] : [];
-  // Only the result shows what a trim asked for.
+  // The offset that a trim requested is recorded only in its result, so a pending trim may have used any offset.
   if (isPending) return Array.from({ length: next - first + 1 }, (_, i) => ({ first: first + i, next }));
   const trim = output as { readonly before: number; readonly first: number };
   return trim.first === Math.max(first, Math.min(trim.before, next)) ? [{ first: trim.first, next }] : [];
@@ -61,8 +61,9 @@ export function checkLogOffsets(history: readonly HistoryEvent[], budget: Budget
 }
 
 /**
- * The appends and reads as sends and polls, with the same indexes. Each subscription and each other read is a process
- * of its own. A client's process numbers differ by multiples of `clients`.
+ * Converts a history of log operations for the `kafka` checker: appends become sends, reads become polls, and event
+ * indexes are kept. Each subscription, and each read outside one, gets its own process. `clients` is the number of
+ * clients: the process numbers of one client differ by multiples of it.
  */
 export function asKafkaHistory(history: readonly HistoryEvent[], clients: number): HistoryEvent[] {
   const events: HistoryEvent[] = [];

@@ -1,4 +1,7 @@
-/** Only complete objects become visible, and only the chunks of a replaced or expired version are collected. */
+/**
+ * Checks the object collection: an object becomes visible only with all its chunks, and garbage collection deletes only
+ * the chunks of replaced versions and abandoned uploads.
+ */
 import {
   chunkKey,
   type ObjectCommand,
@@ -21,7 +24,7 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
   readonly listens: Monitor<AppliedRecords<Record>>["listens"] = onceApplied((record: Record) => this.#apply(record));
   readonly #options: Required<ObjectServiceOptions>;
   readonly #lives: Map<string, Life> = new Map();
-  /** The visible version of each object, by the key of its head. */
+  /** The visible version of each object, by the key of the object's head (metadata) row. */
   readonly #visible: Map<string, Version> = new Map();
   readonly #chunks: Set<string> = new Set();
 
@@ -74,7 +77,10 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
   }
 }
 
-/** Returns what is wrong with the rows of a store that should have collected everything, or null. */
+/**
+ * Checks the rows of the object collection after garbage collection should have finished. Returns a description of the
+ * first problem, or null.
+ */
 export function uncollected(rows: ReadonlyMap<string, ObjectRow>): string | null {
   const needed = new Set<string>();
   for (const [key, row] of rows) {

@@ -1,4 +1,7 @@
-/** However often a request is sent, and to whichever ranges, one log entry applies it. */
+/**
+ * Checks that at most one Raft log entry applies each request, even if the request is retried or reaches several
+ * ranges.
+ */
 import type { Monitor } from "../monitor.ts";
 import { Findings, type RangeRecords } from "./records.ts";
 

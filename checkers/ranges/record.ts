@@ -1,23 +1,31 @@
 /**
- * What the nodes of `seedbed/ranges` observe. Keys are whole keys, as byte strings; an `end` of null is no bound.
- * Timestamps are microseconds on hybrid clocks.
+ * Types of the observations that the nodes of `seedbed/ranges` publish. Keys are byte strings that include the
+ * service's prefix byte. An `end` of null means no upper bound. Timestamps are microseconds on hybrid logical clocks.
  */
 
 export type SpanRecord = { readonly start: string; readonly end: string | null };
 
-/** `id` is the member's id in the range's Raft group. `store` names the node's disk: a wiped node has another. */
+/**
+ * A member of a range's Raft group. `id` is its id in that group. `store` identifies the node's disk, and changes when
+ * the disk is wiped.
+ */
 export type MemberRecord = { readonly id: number; readonly node: string; readonly store: number };
 
 export type DescriptorRecord = SpanRecord & {
   readonly id: number;
-  /** Grows with each split, merge and thaw. For any one key it also grows from one owner to the next. */
+  /**
+   * Increases with each split, merge and thaw (aborted merge) of the range. It also increases whenever a key passes to
+   * another range.
+   */
   readonly generation: number;
-  /** Like `generation`, but also grows when the members change. */
+  /** Version of the descriptor. It increases whenever `generation` does, and also when the members change. */
   readonly revision: number;
   readonly members: readonly MemberRecord[];
 };
 
-/** `member` is 0 while nobody holds it: in a new range, and after a release. */
+/**
+ * The lease of a range. `member` is the holder's id, or 0 if there is no holder: in a new range, and after a release.
+ */
 export type LeaseRecord = {
   readonly sequence: number;
   readonly member: number;
@@ -26,24 +34,43 @@ export type LeaseRecord = {
 };
 
 export type RangeStep =
-  /** `acquire` starts after the last expiration. `release` ends the last lease at the `start` of the empty one. */
+  /**
+   * A lease change. An acquired lease starts after the previous lease's expiration. `release` ends the lease early, and
+   * leaves a lease without a holder whose `start` is the time of the release.
+   */
   | { readonly kind: "acquire" | "extend" | "release" }
-  /** The range has given its upper keys to `right`, whose floor is the same as its own. */
+  /** The range has split off its upper keys as the new range `right`, which inherits its timestamp floor. */
   | { readonly kind: "split"; readonly right: DescriptorRecord }
-  /** The group of `right` has answered, so this range drops its copy of that group's first state. */
+  /**
+   * After a split, the Raft group of the new range `right` has responded, so the parent range drops its copy of that
+   * group's initial state.
+   */
   | { readonly kind: "founded"; readonly right: number }
-  /** The range serves nothing until it thaws. Only `left`, at `leftGeneration`, may take its keys. */
+  /**
+   * The range is frozen for a merge, and serves no requests unless it thaws. Only the range `left`, at
+   * `leftGeneration`, may take over its keys.
+   */
   | { readonly kind: "freeze"; readonly left: number; readonly leftGeneration: number }
-  /** The range has taken the keys of the frozen `right`, which ends here: its log has no step for that. */
+  /**
+   * The range has taken over the keys of its frozen neighbour `right`. That ends `right`, whose own log records no step
+   * for the merge.
+   */
   | { readonly kind: "merge"; readonly right: DescriptorRecord }
-  /** The left neighbour has left that generation without merging. */
+  /**
+   * The merge is aborted and the range unfrozen, because its left neighbour moved to a later generation without
+   * merging.
+   */
   | { readonly kind: "thaw" }
-  /** Member ids, or 0. A second `begin-change` before the end gives up the member that the first one added. */
+  /**
+   * A membership change starts or ends. `add` and `remove` are member ids, or 0 for none. A second `begin-change`
+   * before the end abandons the member that the first was adding.
+   */
   | { readonly kind: "begin-change" | "end-change"; readonly add: number; readonly remove: number };
 
 /**
- * "ranges.step": a replica has applied a command that changes the range itself. Every replica reports it, and again
- * after a restart, with the same `descriptor.id` and `index`. The other fields are the state after the step.
+ * The observation "ranges.step": a replica has applied a command that changes the range's bounds, lease or members.
+ * Every replica reports the step, and again after a restart, with the same `descriptor.id` and `index`. `descriptor`,
+ * `lease` and `floor` are the state after the step.
  */
 export type RangeStepRecord = RangeStep & {
   readonly host: string;
@@ -53,76 +80,82 @@ export type RangeStepRecord = RangeStep & {
   readonly floor: number;
 };
 
-/** The tenure in which something was served. `lease` is its sequence. */
+/** Identifies the lease period in which a request was served. `lease` is the lease's sequence number. */
 type Served = { readonly host: string; readonly range: number; readonly generation: number; readonly lease: number };
 
-/** "ranges.tenure": a leaseholder starts or stops serving. */
+/** The observation "ranges.tenure": a leaseholder starts (`isOpen`) or stops serving its range. */
 export type RangeTenureRecord = Served & SpanRecord & { readonly isOpen: boolean; readonly floor: number };
 
-/** "ranges.read": a leaseholder has served a read, from its state after the entry `index`. */
+/** The observation "ranges.read": a leaseholder has served a read, from its state after the log entry `index`. */
 export type RangeReadRecord = Served & {
   readonly index: number;
   readonly spans: readonly SpanRecord[];
   readonly timestamp: number;
 };
 
-/** "ranges.write": a replica has applied a service's command. It is reported as often as a step is. */
+/**
+ * The observation "ranges.write": a replica has applied a service's command. Every replica reports the write, and again
+ * after a restart.
+ */
 export type RangeWriteRecord = Served & {
   readonly index: number;
-  /** The rows that it put or deleted. */
+  /** The keys of the rows that the command wrote or deleted. */
   readonly keys: readonly string[];
   readonly timestamp: number;
-  /** The id of the request, if the command must be applied only once. */
+  /** The id of the request if the command must be applied at most once, otherwise null. */
   readonly request: string | null;
 };
 
 /**
- * "ranges.replica": a node's durable record of one replica has changed.
+ * The observation "ranges.replica": a node has created, lost or destroyed a replica.
  *
- * - `founded`: it was created with its group's first state, at the cluster's first boot or after a split.
- * - `invited`: it was created empty, at a leader's request.
- * - `damaged`: its files cannot be trusted, so it stays out of its group.
- * - `removed`, `retired`: it was destroyed, because it is no member any more, or because its range was merged.
+ * - `founded`: the replica was created from its range's initial state, at the cluster's first boot or after a split.
+ * - `invited`: the replica was created empty, at another member's request.
+ * - `damaged`: the replica's files cannot be trusted, so it stays out of its Raft group.
+ * - `removed`, `retired`: the replica was destroyed, because it is no longer a member, or because its range was merged.
  */
 export type RangeReplicaRecord = {
   readonly kind: "founded" | "invited" | "damaged" | "removed" | "retired";
   readonly host: string;
   readonly store: number;
   readonly member: number;
-  /** The latest that the replica knows. */
+  /** The latest descriptor of the range that the replica knows. */
   readonly descriptor: DescriptorRecord;
 };
 
-/** "ranges.state": a replica has applied any command, or restored a snapshot. Call `checksum` at once or not at all. */
+/**
+ * The observation "ranges.state": a replica has applied a command or restored a snapshot. `checksum` reads the live
+ * state, so call it synchronously or not at all.
+ */
 export type RangeStateRecord = {
   readonly host: string;
   readonly range: number;
-  /** Of the last command that the state includes. */
+  /** Raft log index of the last command that the state includes. */
   readonly index: number;
-  /** Of the whole replicated state. Each call encodes that state. */
+  /** Returns a checksum of the whole replicated state. Each call encodes that state again. */
   checksum(): number;
-  /** The live state, which later commands change. */
+  /** The replica's state itself, not a copy: later commands mutate it. */
   readonly state?: object;
 };
 
-/** A replica as its node sees it. */
+/** The status of one replica, as reported by the node that hosts it. */
 export type ReplicaView = {
   readonly range: number;
   readonly member: number;
-  /** The label of its nested host, and its folder on the node's disk. */
+  /** The label of the nested host in which the replica runs. `folder` is the replica's directory on the node's disk. */
   readonly label: string;
   readonly folder: string;
-  /** Null while it has no state: it waits for its first snapshot, or is damaged. */
+  /** The replicated state. Null if the replica is waiting for its first snapshot, or is damaged. */
   readonly state: {
     readonly descriptor: DescriptorRecord;
     readonly lease: LeaseRecord;
-    /** What the range has begun and not finished. */
+    /** The split, merge or membership change that is in progress, or null. */
     readonly underWay: "split" | "merge" | "change" | null;
     readonly index: number;
-    /** The size of its rows. */
+    /** Total size of the range's rows, in bytes. */
     readonly bytes: number;
     checksum(): number;
-    /** Whole keys in order, each with its service's row. */
+    /** Returns the range's [key, row] pairs in key order. Keys include the service's prefix byte. */
     rows(): readonly (readonly [string, unknown])[];
   } | null;
   readonly isLeader: boolean;
@@ -131,7 +164,10 @@ export type ReplicaView = {
   readonly learners: readonly number[];
 };
 
-/** "ranges.node": a node has booted. `inspect` changes nothing, and is valid until that boot ends. */
+/**
+ * The observation "ranges.node": a node has booted. `inspect` lists its replicas without side effects, and is valid
+ * until that boot ends.
+ */
 export type RangeNodeRecord = {
   readonly host: string;
   readonly store: number;

@@ -1,4 +1,4 @@
-/** What the monitors of the range store share. */
+/** Observation types and helpers shared by the monitors of the range store. */
 import type { Violation } from "../monitor.ts";
 import type {
   RangeNodeRecord,
@@ -11,14 +11,20 @@ import type {
   SpanRecord,
 } from "./record.ts";
 
-/** An operator's request about a whole key. `node` is the one that shall get a replica or the lease, or that leaves. */
+/**
+ * An operator's administrative request. `key` includes the service's prefix byte. `node` is the node that is to receive
+ * a replica or the lease, or to leave the cluster.
+ */
 export type RequestRecord = {
   readonly kind: "split" | "merge" | "move" | "lease" | "leave";
   readonly key: string;
   readonly node?: string;
 };
 
-/** The first two come from the operator, and the others from the nodes. */
+/**
+ * The range store's observations, by name. The operator publishes "ranges.request" and "ranges.answer", and the nodes
+ * publish the rest.
+ */
 export type RangeRecords = {
   readonly "ranges.request": RequestRecord;
   readonly "ranges.answer": { readonly request: RequestRecord; readonly isGranted: boolean };
@@ -26,14 +32,17 @@ export type RangeRecords = {
   readonly "ranges.replica": RangeReplicaRecord;
   readonly "ranges.step": RangeStepRecord;
   readonly "ranges.state": RangeStateRecord;
-  /** A replica begins to write a snapshot to this side of the engine. */
+  /**
+   * A replica starts to write a received snapshot to the storage engine. `side` is the one of the range's two storage
+   * areas that it writes to.
+   */
   readonly "ranges.receiving": { readonly range: number; readonly side: number };
   readonly "ranges.tenure": RangeTenureRecord;
   readonly "ranges.read": RangeReadRecord;
   readonly "ranges.write": RangeWriteRecord;
 };
 
-/** Counts what a monitor has checked, and keeps what it has found. */
+/** Base class of the range monitors. It counts the conditions checked and collects the violations. */
 export class Findings {
   readonly violations: Violation[] = [];
   #count = 0;

@@ -1,10 +1,16 @@
-/** The replicas of a range are equal. A replica is given up only for a cause, and never comes back. */
+/**
+ * Checks that all replicas of a range have the same state, that a replica is destroyed or marked damaged only for a
+ * valid reason, and that a destroyed replica is never created again.
+ */
 import type { Monitor } from "../monitor.ts";
 import type { RangeLayout } from "./layout.ts";
 import type { RangeReplicaRecord, RangeStateRecord } from "./record.ts";
 import { Findings, type RangeRecords } from "./records.ts";
 
-/** A checksum encodes the whole state, so only some states are compared. A difference lasts until the next one. */
+/**
+ * Replica states are compared only at log indexes that are multiples of this, because a checksum encodes the whole
+ * state. A divergence persists until the next comparison.
+ */
 const COMPARED_EVERY = 8;
 
 export class ReplicaMonitor extends Findings implements Monitor<RangeRecords> {
@@ -18,7 +24,7 @@ export class ReplicaMonitor extends Findings implements Monitor<RangeRecords> {
   readonly #states: Map<string, { readonly host: string; readonly checksum: number }> = new Map();
   readonly #destroyed: Set<string> = new Set();
 
-  /** `isDamaged`: whether a fault has done lasting damage to a host's disk. */
+  /** `isDamaged` returns true if a fault has permanently damaged a host's disk. */
   constructor(layout: RangeLayout, isDamaged: (host: string) => boolean) {
     super();
     this.#layout = layout;

@@ -1,10 +1,16 @@
-/** A request that the store grants has taken effect, and ranges change only on request or by an enabled policy. */
+/**
+ * Checks that each granted administrative request took effect, and that ranges split, merge or move only on request or
+ * through an enabled policy.
+ */
 import type { Monitor } from "../monitor.ts";
 import type { RangeFacts, RangeLayout } from "./layout.ts";
 import type { RangeStepRecord } from "./record.ts";
 import { Findings, isWithin, type RangeRecords, type RequestRecord } from "./records.ts";
 
-/** What the store may do without a request. Only `repairs`, which need faults, justify giving up a move. */
+/**
+ * The kinds of change that the range store may make without an operator's request. Only `repairs`, which follow faults,
+ * justify abandoning a replica move.
+ */
 export type Automatic = { readonly [policy in "splits" | "merges" | "moves" | "repairs"]: boolean };
 
 export class RequestMonitor extends Findings implements Monitor<RangeRecords> {
@@ -28,7 +34,7 @@ export class RequestMonitor extends Findings implements Monitor<RangeRecords> {
   readonly #layout: RangeLayout;
   readonly #automatic: Automatic;
   readonly #asked: Set<string> = new Set();
-  /** The open requests whose goal has not been true since they were sent. */
+  /** The unanswered requests whose intended result has not held at any time since they were sent. */
   readonly #unmet: Set<RequestRecord> = new Set();
   /** The ranges whose members are changing. */
   readonly #changing: Set<number> = new Set();

@@ -1,4 +1,7 @@
-/** Linearizability of keys that are also scanned. A scan counts as a read of every key that it covers. */
+/**
+ * Checks linearizability of a key-value history that includes scans. A scan counts as a separate read of every key that
+ * it covers.
+ */
 import type { Budget } from "../budget.ts";
 import { type HistoryEvent, type Operation, pairOperations, show } from "../history.ts";
 import { checkLinearizability } from "../linearizability/check.ts";

@@ -1,4 +1,7 @@
-/** Every key has exactly one range at all times: keys change their owner only in a split, or in a prepared merge. */
+/**
+ * Checks that every key belongs to exactly one range at all times. Keys may pass to another range only in a split, or
+ * in a merge for which the right range was frozen.
+ */
 import type { Monitor } from "../monitor.ts";
 import type { RangeFacts, RangeLayout } from "./layout.ts";
 import type { RangeReplicaRecord, RangeStepRecord } from "./record.ts";
@@ -12,7 +15,10 @@ export class TilingMonitor extends Findings implements Monitor<RangeRecords> {
   };
   readonly #layout: RangeLayout;
 
-  /** The caller applies each record to the layout, after this monitor has seen it. */
+  /**
+   * This monitor only reads `layout`. The caller must apply each observation to the layout after the monitor has seen
+   * it.
+   */
   constructor(layout: RangeLayout) {
     super();
     this.#layout = layout;

@@ -1,4 +1,7 @@
-/** A simulated device, and the client that asks its user to act. The reply comes when the action is saved. */
+/**
+ * A simulated device of the organizer, and the client that triggers user actions on it. The device replies once the
+ * action is saved.
+ */
 import type { Client, Outcome } from "../../run/scenario.ts";
 import { DiskError, type Host } from "../../sim/host.ts";
 import { removeTree } from "../../systems/kit/folders.ts";
@@ -16,9 +19,9 @@ import { type Action, notesOf, User } from "./user.ts";
 export type DeviceOptions = SyncOptions & { readonly memtableBytes: number };
 
 export type DeviceRecords = {
-  /** `isSettled`: everything is saved, and every link is in sync. */
+  /** The device's current set of changes. `isSettled` is true if all are saved and every link to a peer is in sync. */
   readonly "organizer-state": { readonly have: ReadonlyMap<string, number>; readonly isSettled: boolean };
-  /** A link to a configured peer has ended, for this reason. */
+  /** The connection to a configured peer has closed. The value is the reason. */
   readonly "organizer-dropped": string;
 };
 
@@ -68,7 +71,10 @@ export async function runDevice(host: Host, { memtableBytes, ...options }: Devic
   });
 }
 
-/** The owner of a damaged directory removes it, and gets the notes back from the other devices. */
+/**
+ * Opens the device's notebook. After a storage error it exits the process and returns null. A corrupt directory is
+ * removed first, as its owner would do, so that the notes are restored from other devices.
+ */
 async function load(host: Host, memtableBytes: number): Promise<Notebook | null> {
   try {
     const store = await openLsm(host, DIRECTORY, { ...STORE_OPTIONS, memtableBytes });
@@ -84,7 +90,7 @@ async function load(host: Host, memtableBytes: number): Promise<Notebook | null>
   }
 }
 
-/** Returns a function that reports what the screen would show now. */
+/** Returns a function that publishes the device's current notes, save status and sync status as observations. */
 function reporter(host: Host, { log, outline }: Notebook, sync: Sync): () => void {
   let shownCount = -1;
   let savedCount = -1;
@@ -118,7 +124,10 @@ function reporter(host: Host, { log, outline }: Notebook, sync: Sync): () => voi
   };
 }
 
-/** True if a note is not where its latest move has put it. */
+/**
+ * True if some note is not at the place that its latest move or deletion specified, which means that the move was
+ * cancelled.
+ */
 function hasCancelledMove({ entries, outline }: ChangeLog): boolean {
   const latest = new Map<string, Change>();
   for (const { change } of entries) {
@@ -131,7 +140,7 @@ function hasCancelledMove({ entries, outline }: ChangeLog): boolean {
   return [...latest].some(([note, { edits }]) => !edits.includes(outline.placeOf(note)));
 }
 
-/** An operation's `f` is the action, and its value the device. */
+/** Returns a client that triggers user actions. An operation's `f` names the action, and its value names the device. */
 export function userClient(host: Host): Client {
   let lastId = 0;
   let finish = (): void => {};

@@ -1,4 +1,7 @@
-/** A device with a bug: it sends one change that must be refused, in a message with a correct checksum. */
+/**
+ * Simulates a buggy peer device. It sends one change that the receiver must reject, in a message with a correct
+ * checksum.
+ */
 import type { Outcome } from "../../run/scenario.ts";
 import { type Address, type Host, NetError } from "../../sim/host.ts";
 import { streamFrame } from "../../systems/kit/frame.ts";

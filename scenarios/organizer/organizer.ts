@@ -1,4 +1,4 @@
-/** Three devices of the organizer, each with one user. See scenarios/README.md. */
+/** Scenarios in which three devices, each with one user, edit and sync notes. See scenarios/README.md. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
@@ -58,7 +58,7 @@ function organizerScenario(name: string, kinds: readonly FaultKind[], operations
       const thinkUsMax = Math.floor((2 * settings.chaosUs) / operationsPerUser);
       const operations = Array.from({ length: operationsPerUser * clients.length }, (_, i): PlannedOperation => {
         const process = i % clients.length;
-        // Quick actions overlap those of other devices even without a fault.
+        // Some actions follow within one network latency, so that devices edit concurrently even without a fault.
         const afterUs = random.below(random.chance(300_000) ? settings.latencyUs : thinkUsMax);
         return { process, afterUs, f: random.pick([...ACTIONS, GARBLE]), value: nodes[process % nodes.length]! };
       });
@@ -71,7 +71,8 @@ function organizerScenario(name: string, kinds: readonly FaultKind[], operations
     faults: {
       kinds: [...kinds, ...CONNECTION_KINDS],
       lastingHarmMax: () => 1,
-      // Each boot writes under a new name, and a device gets what it lacks from any other.
+      // A device needs no quarantine after undetectable disk damage: each boot uses a new actor name, and any peer
+      // supplies the missing changes.
       selfQuarantined: UNDETECTABLE_KINDS,
       intensityPerMille: 2_000,
       points: { disk: ["write", "sync", "rename"], mark: ["organizer.partial-batch"] },

@@ -1,4 +1,4 @@
-/** The organizer's observations in explanations. */
+/** Formats the organizer's observations as sentences for the explanation of a failure. */
 import type { Intent, OrganizerRecords } from "../../checkers/organizer/record.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { DeviceRecords } from "./device.ts";

@@ -1,6 +1,6 @@
 /**
- * The user of one device. An action picks among the notes that the device has at that moment, checks its effect there,
- * and reports it as an intent.
+ * The simulated user of one organizer device. Each action picks among the notes that the device has at that moment,
+ * checks its local effect, and publishes its intended effect for the monitor.
  */
 import type { Counts, Intent, ShownNote } from "../../checkers/organizer/record.ts";
 import type { Host } from "../../sim/host.ts";
@@ -31,12 +31,12 @@ export const ACTIONS = [
 ] as const;
 export type Action = (typeof ACTIONS)[number];
 
-/** What a change has written, besides words. */
+/** The notes that one change modified, and the field that it wrote. Used to undo the change. */
 type Touch = { readonly notes: readonly string[]; readonly field: "parent" | "status" | "text" };
 type Draft = { readonly note: Note; readonly text: string; readonly version: number; readonly base: Counts };
 
 const UNDOABLE = ["add", "retype", "retype", "move", "status", "remove", "restore"] as const;
-/** Most actions go to the oldest notes, so that devices conflict. */
+/** Most actions pick among this many of the oldest notes, so that the edits of different devices conflict. */
 const POPULAR_COUNT = 4;
 
 export function notesOf(outline: Outline): ShownNote[] {
@@ -54,9 +54,9 @@ export class User {
   readonly #outline: Outline;
   #wordCount = 0;
   #draft: Draft | null = null;
-  /** The changes of the current action. */
+  /** The changes made so far by the current user action. */
   #touches: Touch[] = [];
-  /** The words of the current action. */
+  /** The unique words generated so far by the current user action. */
   #fresh: string[] = [];
 
   constructor(host: Host, notebook: Notebook) {
@@ -118,7 +118,10 @@ export class User {
     this.#expect(isRight && added.length === depths.length && this.#childrenAre(target, expected(tops)), "add");
   }
 
-  /** Saves the draft that an earlier action began, so that other edits can arrive in between, and begins the next. */
+  /**
+   * Edits and saves the draft that an earlier action opened, then opens a draft of `next`. Remote edits can thus arrive
+   * while a draft is open.
+   */
   #edit(next: Note): void {
     const { random } = this.#host;
     if (this.#draft !== null) {
@@ -135,14 +138,17 @@ export class User {
     this.#draft = { note: next, text: next.text, version: next.ops.length, base: new Map(this.#notebook.log.have) };
   }
 
-  /** Replaces the words of the current action with a new one. */
+  /** Edits the note's text: removes the words that the current user action added, and appends a new word. */
   #retype(note: Note): void {
     const text = textOf([...wordsOf(note.text).filter((word) => !this.#fresh.includes(word)), this.#word()]);
     this.#change("text", () => this.#notebook.edit(note.id, text), note.id);
     this.#expect(note.text === text, "edit");
   }
 
-  /** Moves one of the two oldest notes into the other, or out of it. Two devices that do so can form a cycle. */
+  /**
+   * Moves one of the two oldest notes under the other, or back to the root. Concurrent moves of this kind on two
+   * devices can form a cycle.
+   */
   #nest(): void {
     const [a, b = a] = this.#oldestFirst(ROOT) as [Note, Note?];
     const [note, other] = this.#host.random.chance(500_000) ? [a, b] : [b, a];
@@ -162,7 +168,7 @@ export class User {
     }
   }
 
-  /** Each of these calls must be refused with a reason, and change nothing. */
+  /** Makes invalid calls to the notebook, and checks that each throws an error with a message and changes nothing. */
   #misuse(): void {
     const notebook = this.#notebook;
     const id = this.#pick(ROOT)?.id ?? "unknown";
@@ -202,7 +208,10 @@ export class User {
     this.#expect(shown() === before, "undo");
   }
 
-  /** Runs one call, and reports its intents. A call that names no notes returns those that it has created. */
+  /**
+   * Runs one notebook call, publishes its intended effects, and returns the ids of the affected notes. `named` lists
+   * those ids. If it is omitted, the call must return the ids of the notes that it created.
+   */
   #change(
     field: Touch["field"],
     call: () => unknown,
@@ -249,7 +258,10 @@ export class User {
     return { parent, after: random.pick([null, undefined, ...this.#outline.childrenOf(parent).map(({ id }) => id)]) };
   }
 
-  /** Returns what the children will be once some notes are put at the target. `moved` leaves its old place. */
+  /**
+   * Returns a function that predicts the children of the target's parent after the given notes are inserted at the
+   * target. `moved` is a note to omit from its old position, or null.
+   */
   #siblingsAround({ parent, after }: Target, moved: string | null): (ids: readonly string[]) => string[] {
     const siblings = this.#outline.childrenOf(parent).map(({ id }) => id);
     const index = after === undefined ? siblings.length : siblings.indexOf(after ?? "") + 1;

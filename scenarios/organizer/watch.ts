@@ -1,4 +1,7 @@
-/** Connects the organizer's monitor, and checks that devices converge and keep healthy links. */
+/**
+ * Sets up the organizer's monitor, and checks that devices converge and that no connection drops before the first
+ * fault.
+ */
 import { keyOf, OrganizerMonitor } from "../../checkers/organizer/monitor.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
@@ -9,7 +12,7 @@ import type { DeviceRecords } from "./device.ts";
 const CONVERGED_WITHIN_US = 10_000_000;
 
 export function watchDevices(control: Control, nodes: readonly string[], options: WatchOptions): Watch {
-  // A failed sync is reported to the device, so it excuses nothing.
+  // A failed fsync does not count as damage: the device sees the error, so it must not lose saved changes.
   const isDamaged = (host: string): boolean =>
     control.host(host).disk.lastingHarm.some(({ kind }) => kind !== "disk-failed-sync");
   const states = new Map<string, DeviceRecords["organizer-state"]>();

@@ -1,4 +1,7 @@
-/** Shows monitors what a service's commands do to its rows, without relying on the service to report it. */
+/**
+ * Wraps a range service so that the row changes of each command are published for monitors, without relying on the
+ * service to report them.
+ */
 import type { Bytes } from "../../systems/kit/byte-string.ts";
 import type { AnyService, Rows } from "../../systems/ranges/service.ts";
 

@@ -1,4 +1,7 @@
-/** Without faults, every operation succeeds, and so does every kind of administrative request once it is repeated. */
+/**
+ * The scenario `ranges-calm`, which injects no faults. Every operation must succeed, and every kind of administrative
+ * request must succeed if it is retried.
+ */
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check, Client, Outcome, PlannedOperation, Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
@@ -12,7 +15,9 @@ import { failedProbes } from "./probes.ts";
 import { type RangesContext, routerOptions } from "./settings.ts";
 
 const KV = kvVariant(listed("ranges-calm"));
-/** No row is behind it, so that no policy splits or merges here first. */
+/**
+ * The key that administrative requests target. No row follows it, so no automatic split or merge can get there first.
+ */
 const LAST_KEY = wholeKey(PREFIXES.kv, "z");
 
 const COMPLETE: Check = {

@@ -1,4 +1,7 @@
-/** The range store as a scenario: the nodes, operator, faults and monitors that `ranges*` and `txn*` share. */
+/**
+ * Builds a scenario for the range store, with the nodes, operator, faults and monitors that all `ranges*` and `txn*`
+ * scenarios share.
+ */
 import { FAULT_KINDS, type FaultKind } from "../../nemesis/kinds/registry.ts";
 import {
   type Check,
@@ -36,28 +39,34 @@ import { RANGES_STATES, RANGES_TARGETS, watchRanges } from "./watch.ts";
 export type RangesVariant<Own extends SettingsSpec = NoSettings> = Listing & {
   readonly settings?: Own;
   readonly services: (context: RangesContext<Own>) => readonly AnyService[];
-  /** Whole keys at which the first ranges are divided, and at which the operator splits. */
+  /**
+   * Returns the candidate keys, including their service prefix, for the initial range boundaries and the operator's
+   * splits.
+   */
   readonly splitKeys: (context: RangesContext<Own>) => readonly Bytes[];
-  /** Starts what else runs on a node, once its replicas have recovered. */
+  /** Starts additional tasks on a node. Called once the node's replicas have recovered. */
   readonly onNodeStart?: (host: Host, router: Router, context: RangesContext<Own>) => void;
   readonly client: (host: Host, router: Router, context: RangesContext<Own>) => Client;
   readonly operations: (random: Random, context: RangesContext<Own>) => readonly PlannedOperation[];
   readonly livenessOperations: (process: number, context: RangesContext<Own>) => readonly PlannedOperation[];
   readonly finalOperations: (context: RangesContext<Own>) => readonly PlannedOperation[];
   readonly checks: readonly Check[];
-  /** What is watched besides the ranges and their Raft groups. */
+  /**
+   * Returns the variant's own monitors and liveness conditions, which are added to those of the ranges and their Raft
+   * groups.
+   */
   readonly watch?: (control: Control, context: RangesContext<Own>, options: WatchOptions) => Watch;
-  /** Default: all. */
+  /** The kinds of fault to inject. Default: all. */
   readonly kinds?: readonly FaultKind[];
-  /** The marks of the services that may trigger a fault. */
+  /** Names of `host.mark` points in the variant's services at which a fault may be triggered. */
   readonly marks?: readonly string[];
   readonly killsClients?: boolean;
   readonly intensityPerMille?: number;
   readonly plan?: (random: Random, context: RangesContext<Own>) => unknown;
-  /** What is validated besides the ranges and their Raft groups. */
+  /** A specification to validate runs against, in addition to those of the ranges and their Raft groups. */
   readonly specification?: Specification;
   readonly operationsMin?: number;
-  /** Default: those of the ranges. */
+  /** Formats observations for the explanation of a failure. Default: `rangeSentences`. */
   readonly sentences?: Scenario["sentences"];
 };
 
@@ -85,9 +94,9 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     finalOperations: variant.finalOperations,
     faults: {
       kinds,
-      // Any two nodes may hold the majority of a range.
+      // Permanently damage at most one node, because any two nodes may hold a majority of some range's replicas.
       lastingHarmMax: () => 1,
-      // A node with an empty disk is a new store, and has no vote in any group.
+      // A wiped node needs no quarantine: it rejoins as a new store, without a vote in any Raft group.
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1500,
       killsClients: variant.killsClients ?? false,
@@ -149,7 +158,10 @@ function nodeProgram(name: string, context: RangesContext, variant: RangesVarian
   };
 }
 
-/** A client whose operations may reject with RangesError. Any other error fails the run. */
+/**
+ * Returns a client that converts a RangesError from `invoke` into an `info` (if ambiguous) or `fail` outcome. The code
+ * "invalid", and any other error, fails the run.
+ */
 export function collectionClient(host: Host, invoke: Client["invoke"]): Client {
   return {
     invoke: (operation) =>

@@ -1,4 +1,7 @@
-/** The settings for the range store's engine. It is tiny, so that saves, flushes, compactions and misses are common. */
+/**
+ * Scenario settings for the range store's storage engine. The sizes are tiny, so that saves, flushes, compactions and
+ * cache misses are frequent.
+ */
 import type { EngineOptions } from "../../systems/ranges/options.ts";
 
 export const ENGINE_SETTINGS = {

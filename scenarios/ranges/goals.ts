@@ -1,17 +1,23 @@
-/** What routing and the split policy must achieve in a calm cluster. Each goal is tried until it is reached. */
+/**
+ * Goals that request routing and load-based splitting must reach in a cluster without faults. The client retries each
+ * goal until it returns true.
+ */
 import type { Host } from "../../sim/host.ts";
 import { kvCollection, openRouter, PREFIXES, type Router } from "../../systems/ranges/index.ts";
 import { type RangesContext, routerOptions } from "./settings.ts";
 import { namesOf } from "./workload.ts";
 
-/** No workload uses them. */
+/** Keys that are read repeatedly to cause a load-based split. No other workload uses these keys. */
 const HOT_KEYS = namesOf("y", 4);
 
 type Goal = () => Promise<boolean>;
 
 export function goalsOf(host: Host, router: Router, context: RangesContext): Record<"direct" | "hot", Goal> {
   return {
-    /** Once a client has read some keys, it reads each of them again with a single message. */
+    /**
+     * Reads some keys twice, and returns true if the second pass needed only one message per key, thanks to cached
+     * routes.
+     */
     direct: async () => {
       let sent = 0;
       const open: Host["net"]["open"] = (options) => {
@@ -32,7 +38,10 @@ export function goalsOf(host: Host, router: Router, context: RangesContext): Rec
       const twice = readAll().then(readAll);
       return (await twice.finally(() => counted.close())) === keys.length;
     },
-    /** The attempts follow each other at more than the load at which a range splits. */
+    /**
+     * Reads the hot keys, and returns true once they span several ranges. Retries of this goal generate enough load to
+     * trigger a split.
+     */
     hot: async () => {
       if (context.settings.splitRequestsPerSecond === 0) return true;
       await Promise.all(HOT_KEYS.map((key) => kvCollection(router).get(key)));

@@ -1,4 +1,4 @@
-/** The key-value collection, while its ranges split, merge and move. */
+/** Scenarios that test the key-value collection while its ranges split, merge and move. */
 import { checkScannedKeys } from "../../checkers/ranges/scans.ts";
 import {
   type Check,
@@ -79,10 +79,13 @@ const { specification: _specification, ...brief } = rangesScenario({
   },
 });
 
-/** It is in the default campaign, so it is short and has no specification. */
+/** A short range scenario for the default campaign. To stay cheap, it is not validated against a specification. */
 export const rangesBrief: Scenario = scenario(brief);
 
-/** Stored values are padded with spaces to `valueBytes`. The history has them without. */
+/**
+ * Returns a client of the key-value collection. It pads stored values with spaces to `valueBytes`, and records them in
+ * the history without the padding.
+ */
 export function kvClient(host: Host, router: Router, valueBytes: number = 0): Client {
   const kv = kvCollection(router);
   const padded = (value: string | null): string | null => value?.padEnd(valueBytes) ?? null;
@@ -124,7 +127,7 @@ export function kvOperations(
     const key = random.chance(300_000) ? hot : random.pick(keys);
     const before = latest.get(key) ?? null;
     if (f !== "get") latest.set(key, f === "delete" ? null : unique);
-    // A comparison expects what the workload wrote last: often right, and often overtaken.
+    // A `cas` expects the last value planned for its key. That value is often current, and often already overwritten.
     return { key, value: f === "cas" ? [before, unique] : f === "put" ? unique : null };
   });
 }

@@ -1,4 +1,7 @@
-/** The log collection: appends, reads, trims, and subscribers that fall behind, while a log spreads over ranges. */
+/**
+ * The scenario for the log collection: appends, reads, trims and lagging subscribers, while each log is split across
+ * ranges.
+ */
 import { LogsMonitor, untidy } from "../../checkers/ranges/logs-monitor.ts";
 import { asKafkaHistory, checkLogOffsets } from "../../checkers/ranges/logs.ts";
 import { satisfies } from "../../run/named-checks.ts";
@@ -81,11 +84,14 @@ export const rangesLogs: Scenario = rangesScenario({
   },
 });
 
-/** checkers/ranges/logs.ts describes the operations. */
+/** Returns a client of the log collection. checkers/ranges/logs.ts describes its operations. */
 function logClient(host: Host, router: Router, { settings }: Context): Client {
   const logs = logCollection(router, { waitUs: Math.floor(settings.attemptUs / 2) });
   const pairsOf = (entries: readonly LogEntry[]) => entries.map(({ offset, value }) => [offset, bytesOfArray(value)]);
-  /** Some client has polled every entry below `at`, so trimming those hides no loss from the checker. */
+  /**
+   * This client's subscription to each log, with its next offset `at`. Some client has polled every entry below `at`,
+   * so trimming up to there cannot hide a lost entry from the checker.
+   */
   const readers = new Map<string, { readonly subscription: Subscription; at: number }>();
   const readerOf = (name: string, at = 0) => {
     if (!readers.has(name) || at > 0) readers.set(name, { subscription: logs.subscribe(name, at), at });

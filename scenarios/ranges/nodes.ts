@@ -5,7 +5,7 @@ import { listenTo } from "../../run/monitors.ts";
 import type { Control } from "../../sim/control.ts";
 import type { AnyService } from "../../systems/ranges/service.ts";
 
-/** The nodes that are up and that the others can hear. */
+/** Returns the range nodes that are running and not quarantined. */
 export type LiveNodes = () => readonly RangeNodeRecord[];
 
 export function inspectNodes(control: Control): LiveNodes {
@@ -20,13 +20,19 @@ export function inspectNodes(control: Control): LiveNodes {
       .map(([, { node }]) => node);
 }
 
-/** The whole key at which a range must start to hold this one. */
+/**
+ * Returns the key at which a range really starts if it is split at `key`, because a service may keep related rows
+ * together. Both keys include the service's prefix byte.
+ */
 export function boundaryOf(services: readonly AnyService[], key: string): string {
   const service = services.find(({ prefix }) => prefix === key.charCodeAt(0));
   return key[0] + (service?.boundaryOf?.(key.slice(1)) ?? key.slice(1));
 }
 
-/** A service's rows by its own keys, from the leaders of the ranges. */
+/**
+ * Returns all rows of the service with this prefix, read from the leader of each range. The keys are without the
+ * prefix.
+ */
 export function rowsOf<Row>(nodes: LiveNodes, prefix: number): Map<string, Row> {
   const rows = new Map<string, Row>();
   for (const { state, isLeader } of nodes().flatMap((node) => node.inspect()))

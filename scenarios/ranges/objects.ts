@@ -1,4 +1,4 @@
-/** The object collection, with clients that crash, stall and give up in the middle of their uploads. */
+/** The scenario for the object collection, with clients that crash, stall or give up in the middle of an upload. */
 import { ObjectsMonitor, uncollected } from "../../checkers/ranges/objects-monitor.ts";
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { linearizableAs } from "../../run/checks.ts";
@@ -71,7 +71,10 @@ export const rangesObjects: Scenario = rangesScenario({
 
 function objectClient(host: Host, router: Router, { settings }: Context): Client {
   const objects = objectCollection(router, { chunkBytes: settings.chunkBytes });
-  /** In two pieces, with a pause around the upload's deadline before or after the second; or without a commit. */
+  /**
+   * Uploads an object in two writes. Before or after the second write, it either gives up without committing, or sleeps
+   * until about the upload's deadline.
+   */
   const putSlowly = async (name: string, value: string): Promise<Outcome> => {
     const upload = await objects.upload(name);
     const steps = [() => upload.write(value.slice(0, 5)), () => upload.write(value.slice(5)), () => upload.commit()];

@@ -1,4 +1,7 @@
-/** The operator requests splits, merges, moves and lease transfers, and lets nodes leave and return, during chaos. */
+/**
+ * A simulated operator. During the chaos phase it requests splits, merges, replica moves and lease transfers, and makes
+ * a node leave and rejoin the cluster.
+ */
 import type { RangeRecords, RequestRecord } from "../../checkers/ranges/records.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import { EPOCH_US } from "../../sim/control.ts";
@@ -11,14 +14,17 @@ import type { AnyService } from "../../systems/ranges/service.ts";
 import { boundaryOf } from "./nodes.ts";
 import { type RangesContext, routerOptions } from "./settings.ts";
 
-/** In a race, a range is merged while its left neighbour splits or merges. */
+/** The operator's actions. "race" merges a range while its left neighbour splits or merges. */
 const TURNS = ["split", "merge", "race", "move", "lease", "leave"] as const;
 type Turn = (typeof TURNS)[number];
 
-/** It keeps runs cheap: each range has three Raft members. */
+/**
+ * The operator stops splitting at this number of ranges. Each range runs three Raft members, so more would make runs
+ * slow.
+ */
 const RANGES_MAX = 7;
 
-/** Runs on a client's host, with a router of its own. */
+/** Starts the simulated operator as a background task on a client's host, with its own router. */
 export function operate(
   host: Host,
   context: RangesContext,
@@ -29,7 +35,8 @@ export function operate(
   if (settings.operatorEveryUs === 0) return;
   const random = new Random(String(settings.operatorDraw), `operator/${host.boot.incarnation}`);
   const admin = adminOf(openRouter(host, routerOptions(context)));
-  // A run leaves out some kinds, so that the others follow each other closely.
+  // Weight the actions at random. Some get weight zero in a run, so that the remaining actions occur in quick
+  // succession.
   const turns = TURNS.flatMap((turn) => new Array<Turn>(random.below(4)).fill(turn));
   const leaver = random.pick(nodes);
   let isLeaving = false;
@@ -56,7 +63,8 @@ export function operate(
       return observeRequest(host, { kind: "move", key, node }, admin.move(key, holder, node));
     }
     const canSplit = splitKeys.length > 0 && ranges.length < RANGES_MAX;
-    // The first two ranges have no neighbour to merge into.
+    // Split instead of merging if there are fewer than three ranges, because the first two ranges cannot be merged into
+    // a left neighbour.
     if (canSplit && (turn === "split" || ranges.length < 3)) return split(random.pick(splitKeys));
     if (turn !== "race" || ranges.length < 3) return merge(key);
     const right = random.between(2, ranges.length - 1);
@@ -79,7 +87,10 @@ export function operate(
   });
 }
 
-/** Reports a request that has just been sent, and its answer, to the monitors. */
+/**
+ * Publishes an administrative request that was just sent, and later its result, for the monitors. Resolves to true if
+ * the request was granted.
+ */
 export async function observeRequest(host: Host, request: RequestRecord, answer: Promise<boolean>): Promise<boolean> {
   host.observe("ranges.request", () => request);
   const isGranted = await answer;

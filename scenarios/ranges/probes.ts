@@ -1,4 +1,7 @@
-/** Calls at and beyond the documented limits, and misuse of the interfaces. Each must end as documented. */
+/**
+ * Probes of the range store's API: calls at and beyond the documented limits, and invalid calls. Each must return or
+ * throw as documented.
+ */
 import type { Host } from "../../sim/host.ts";
 import { UINT } from "../../systems/kit/shape.ts";
 import { KV_PROTOCOL } from "../../systems/ranges/collections/kv-service.ts";
@@ -24,13 +27,18 @@ import {
 import { contains } from "../../systems/ranges/keys.ts";
 import { METADATA } from "../../systems/ranges/protocols.ts";
 
-/** A call, and its result as JSON, the code of its RangesError, or the name of another error. */
+/**
+ * An API call with its expected outcome: the result as JSON, the code of a RangesError, or the name of another error.
+ */
 type Probe = readonly [expected: string, call: () => unknown];
 
-/** No workload uses it. */
+/** The key, object name and log name that the probes use. No workload uses this name. */
 const NAME = "probe";
 
-/** Needs a quiet cluster with all three collections. Returns the calls that ended otherwise. */
+/**
+ * Runs all probes, and returns a message for each one with an unexpected outcome. Requires an idle cluster that serves
+ * the key-value, object and log collections.
+ */
 export async function failedProbes(host: Host, router: Router, options: RouterOptions): Promise<string[]> {
   const groups = { kv: kvProbes, objects: objectProbes, logs: logProbes, admin: adminProbes, options: optionProbes };
   const failed = Object.entries(groups).map(async ([group, probesOf]) => {
@@ -148,7 +156,8 @@ function logProbes(router: Router): Probe[] {
 function adminProbes(router: Router): Probe[] {
   const admin = adminOf(router);
   const key = wholeKey(PREFIXES.kv, "");
-  // Its revision is outdated, so the metadata range ignores a descriptor that it accepts.
+  // The descriptor built here is valid but has an outdated revision, so publishing it does not change the metadata
+  // range.
   const member = { id: 1, node: "n1", store: 1 };
   const sound = { id: 1, start: "", end: null, generation: 0, revision: 0, members: [member] };
   const publish = (fields: object) => async () =>

@@ -1,4 +1,7 @@
-/** The storage of `serve ranges` and `serve sql`: large rows, many deletions, and crashes within each path of several steps. */
+/**
+ * The scenario `ranges-recovery`, which tests the storage that `serve ranges` and `serve sql` use. It has large rows,
+ * many deletions, and crashes in the middle of each multi-step disk operation.
+ */
 import type { Scenario, Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { collectionServices } from "../../systems/ranges/collections/index.ts";
@@ -13,7 +16,10 @@ import { RANGES_SETTINGS as USUAL } from "./settings.ts";
 import { SETTLED_US_MAX } from "./settled.ts";
 import { orphanIn } from "./stored-monitor.ts";
 
-/** A receiver buffers the first 2 KiB of a snapshot, so a few rows must exceed that. */
+/**
+ * Size of each stored value. A replica buffers the first 2 KiB of an incoming snapshot, so a few rows together must
+ * exceed that.
+ */
 const VALUE_BYTES = 500;
 const MARKS = ["unrecorded", "invited", "removed", "retired"].map((step) => `ranges.replica-${step}`);
 const PATHS = {
@@ -45,7 +51,8 @@ export const rangesRecovery: Scenario = rangesScenario({
     beginsInMemory: { ...USUAL.beginsInMemory, truePerMillion: 350_000 },
     hasStoreChecks: { ...USUAL.hasStoreChecks, truePerMillion: 1_000_000 },
   },
-  // Transactions, objects and logs have pending rows, which the engine indexes. Here, those of every other client are.
+  // Treat the values written by every second client as pending rows (rows that need background work). This exercises
+  // the engine's index of such rows, which transactions, objects and logs rely on.
   services: () =>
     collectionServices().map((service) =>
       service.prefix === PREFIXES.kv

@@ -1,4 +1,4 @@
-/** The range store's observations in explanations. */
+/** Formats the range store's observations as sentences for the explanation of a failure. */
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import type { DescriptorRecord, RangeStepRecord, SpanRecord } from "../../checkers/ranges/record.ts";
 import { type RangeRecords, showSpan } from "../../checkers/ranges/records.ts";
@@ -9,23 +9,29 @@ import { PREFIXES } from "../../systems/ranges/keys.ts";
 
 type Records = RangeRecords & { readonly "nested/raft.state": Nested<RaftRecords["raft.state"]> };
 
-/** A hybrid timestamp in milliseconds since the start of the run. */
+/** Formats a hybrid-clock timestamp as "@" and the milliseconds since the start of the run. */
 export function at(timestamp: number): string {
   return `@${(Math.max(0, timestamp - EPOCH_US) / 1000).toFixed(3)}`;
 }
 
-/** The key of a span that has only one, or else the span. */
+/** Formats a span of keys. A span that contains a single key is shown as that key. */
 export function spanText(span: SpanRecord): string {
   return span.end === `${span.start}\0` ? JSON.stringify(span.start) : showSpan(span);
 }
 
-/** Returns a test for whether a host applies a log entry for the first time, and does not replay it after a restart. */
+/**
+ * Returns a predicate that is true the first time a host applies a given log entry, and false when the host replays the
+ * entry after a restart.
+ */
 export function firstApplications(): (host: string, range: number, index: number) => boolean {
   const seen = new Set<string>();
   return (...place) => seen.size < seen.add(place.join(" ")).size;
 }
 
-/** `hasRows`: also reads and writes, which a service with its own sentences describes better. */
+/**
+ * Returns the formatters for the range store's observations. Pass `hasRows` false to omit reads, writes and lease
+ * extensions, for a service that describes its own requests.
+ */
 export function rangeSentences(hasRows = true): Sentences<Records> {
   const isNewStep = firstApplications();
   const isNewWrite = firstApplications();
@@ -75,7 +81,7 @@ export function rangeSentences(hasRows = true): Sentences<Records> {
   };
 }
 
-/** Without the byte that names its service. */
+/** Formats a key as a quoted string, without its service prefix byte. */
 function keyText(key: string): string {
   return JSON.stringify(key.slice(1));
 }

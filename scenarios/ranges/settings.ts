@@ -1,4 +1,4 @@
-/** The settings of every scenario on the range store, and the nodes' options that follow from them. */
+/** The settings shared by all scenarios of the range store, and the node and router options derived from them. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import type { NoSettings, SettingsSpec } from "../../run/settings.ts";
 import type { RangeLimits, RangeNodeOptions, RouterOptions } from "../../systems/ranges/options.ts";
@@ -7,7 +7,10 @@ import { GROUP_SETTINGS } from "../raft/groups.ts";
 import { STORE_CHECKS_SETTING } from "../raft/settings.ts";
 import { ENGINE_SETTINGS } from "./engine.ts";
 
-/** Small limits make splits, merges, snapshots and expired leases common. */
+/**
+ * The range store's own scenario settings. The limits are small, so that splits, merges, snapshots and lease expiries
+ * are frequent.
+ */
 const OWN_SETTINGS = {
   nodes: { kind: "choice", of: [3, 4, 4, 5], about: "nodes; each range has replicas on three" },
   founders: { kind: "choice", of: [3, 5], about: "nodes that found the cluster, at most; the others join later" },
@@ -99,7 +102,10 @@ export const RANGES_SETTINGS: typeof OWN_SETTINGS &
   pace: PACE_SETTING,
 };
 
-/** `Own` are the settings that a scenario adds, or declares again with other ranges. */
+/**
+ * The context of a range store scenario. `Own` holds the settings that the scenario adds, or redeclares with other
+ * bounds.
+ */
 export type RangesContext<Own extends SettingsSpec = NoSettings> = ScenarioContext<typeof RANGES_SETTINGS> &
   ScenarioContext<Own>;
 

@@ -1,4 +1,7 @@
-/** What must come true after healing, without new operations: the ranges are at rest, whole, balanced and tidy. */
+/**
+ * The liveness condition `ranges-settled`. After healing, and without new operations, every range must finish its
+ * changes and be fully replicated, the cluster must be balanced, and no obsolete replica or file may remain.
+ */
 import type { RangeLayout } from "../../checkers/ranges/layout.ts";
 import type { DescriptorRecord, RangeNodeRecord, ReplicaView } from "../../checkers/ranges/record.ts";
 import type { RangeRecords } from "../../checkers/ranges/records.ts";
@@ -18,7 +21,7 @@ type Watched = { readonly layout: RangeLayout; readonly services: readonly AnySe
 type Replica = ReplicaView & { readonly host: string };
 type MetadataRow = { readonly descriptor?: DescriptorRecord; readonly store?: number; readonly isLeaving?: boolean };
 
-/** The cluster at one instant. */
+/** A snapshot of the whole cluster, against which the liveness conditions are evaluated. */
 type View = {
   readonly control: Control;
   readonly context: RangesContext;
@@ -27,15 +30,21 @@ type View = {
   readonly nodes: readonly RangeNodeRecord[];
   readonly replicas: readonly Replica[];
   readonly metadata: ReadonlyMap<string, MetadataRow>;
-  /** The metadata range's log never stops growing, so its replicas must reach the index that it had at first. */
+  /**
+   * The log index that all replicas of the metadata range must reach. That log never stops growing, so the goal is
+   * fixed at the leader's index when it is first checked.
+   */
   readonly metadataGoal: { index?: number };
-  /** By host and boot: the tenures that have begun and not ended. */
+  /** The number of lease periods that have started and not ended, keyed by "host incarnation". */
   readonly tenures: ReadonlyMap<string, number>;
-  /** The live nodes that are not leaving. */
+  /** The names of the running nodes that are not leaving the cluster. */
   readonly usable: readonly string[];
 };
 
-/** Each returns what is missing, and relies on those before it. The costly ones come last. */
+/**
+ * The conditions for a settled cluster. Each returns a description of the problem or undefined, and assumes that the
+ * earlier conditions hold. The expensive checks come last.
+ */
 const CONDITIONS: readonly ((view: View) => string | undefined)[] = [
   (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, unrest(range, view))),
   (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, misplacement(range, view))),

@@ -1,14 +1,14 @@
-/** Keys and spans as the values of tla/specs/ranges/Keys.tla. */
+/** Converts keys and spans to the values that tla/specs/ranges/Keys.tla uses. */
 import type { SpanRecord } from "../../checkers/ranges/record.ts";
 import { arrayOfBytes, type Bytes } from "../../systems/kit/byte-string.ts";
 
 export type KeyValue = readonly number[];
 export type SpanValue = { readonly start: KeyValue; readonly end: KeyValue };
 
-/** `Last` of the module. */
+/** The value `Last` of Keys.tla, which sorts after every key. */
 const LAST: KeyValue = [256];
 
-/** Null is the end of the key space. */
+/** Converts a key to a TLA+ sequence of bytes. Null means the end of the key space. */
 export function keyValue(key: Bytes | null): KeyValue {
   return key === null ? LAST : [...arrayOfBytes(key)];
 }

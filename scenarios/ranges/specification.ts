@@ -1,6 +1,7 @@
 /**
- * How a run is read as a behaviour of tla/specs/ranges/Ranges.tla. A command becomes a step when the first replica
- * applies it. The descriptors are compared with those that the replicas report; the other variables are ghosts.
+ * Maps a run to a behaviour of tla/specs/ranges/Ranges.tla. A command becomes a step when the first replica applies it.
+ * The specification's `descriptors` are compared with those that the replicas report. Its other variables are ghost
+ * variables, which are computed but not observed.
  */
 import { AppliedCommands } from "../../checkers/ranges/applied-commands.ts";
 import type {
@@ -28,7 +29,10 @@ type Records = {
 const LEASE_ACTIONS = ["Acquire", "Extend", "Release", "Read", "Write"];
 const RESHAPING_ACTIONS = ["Create", "Split", "Found", "DropChild", "Freeze", "Merge", "Thaw", "Retire"];
 
-/** `splitsOf` returns the nodes' `initialSplits`, in ascending order. */
+/**
+ * Returns the TLA+ specification against which runs of the range store are validated. `splitsOf` must return the nodes'
+ * `initialSplits`, in ascending order.
+ */
 export function rangesSpecification(splitsOf: (context: ScenarioContext) => readonly Bytes[]): Specification {
   return {
     folder: "ranges",

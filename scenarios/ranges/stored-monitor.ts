@@ -1,6 +1,7 @@
 /**
- * Compares each node's files with the state that the first replica to apply an entry had in memory. When Raft reports a
- * snapshot, the durable files must hold exactly those rows. The engine may keep nothing that no replica owns.
+ * Checks each node's files against the in-memory state of the first replica that applied the same log entry. When Raft
+ * reports a snapshot, the durable files must hold exactly the rows of that state. The storage engine must keep no data
+ * that belongs to no replica.
  */
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { RangeNodeRecord, RangeReplicaRecord, RangeStateRecord } from "../../checkers/ranges/record.ts";
@@ -61,13 +62,13 @@ export class RangesStoredMonitor extends DiskFindings implements Monitor<Records
     },
   };
   readonly #services: Services;
-  /** By range and index. */
+  /** The first state reported at each log index, keyed by "range/index". */
   readonly #states = new Map<string, State>();
   readonly #loaded = new WeakSet<object>();
   readonly #checked = new Map<string, number>();
   readonly #stores = new Map<string, number>();
 
-  /** `services` includes that of the metadata. */
+  /** `services` must include the metadata service. */
   constructor(control: Control, services: readonly AnyService[]) {
     super(control);
     this.#services = new Map(services.map((service) => [service.prefix, service]));
@@ -77,7 +78,10 @@ export class RangesStoredMonitor extends DiskFindings implements Monitor<Records
     return hasEngine(this.control.host(host).disk.durableFiles());
   }
 
-  /** Keeps the first state at each index, and compares each state that was loaded or received with it. */
+  /**
+   * Records the first state reported at each log index. A state that a replica has just loaded from disk or received as
+   * a snapshot is compared with that record.
+   */
   #compare({ host, range, index, state }: RangeStateRecord): void {
     if (this.control.quarantined.has(host)) return;
     const live = state as RangeState;
@@ -109,7 +113,7 @@ export class RangesStoredMonitor extends DiskFindings implements Monitor<Records
     if (head === undefined || position !== index) return `its durable state is at entry ${position}`;
     if (stored.registry.holdings.every(({ joined, member }) => joined.id !== range || member !== head.member))
       return `its durable registry does not list member ${head.member}`;
-    // Raft's own entries give no state.
+    // Raft's internal entries produce no state report, so use the nearest earlier index that has a state.
     let expected: State | undefined;
     for (let at = index; expected === undefined && at > 0; at--) expected = this.#states.get(`${range}/${at}`);
     if (expected === undefined) return "no replica has had that state";
@@ -150,7 +154,10 @@ export class RangesStoredMonitor extends DiskFindings implements Monitor<Records
   }
 }
 
-/** Describes data in the engine that no replica owns, or returns null. A replica that is receiving owns both its sides. */
+/**
+ * Looks for data in a node's storage engine that belongs to no replica, and returns a description or null. With
+ * `isReceiving`, a replica may have rows in both of its storage areas, because a snapshot may be arriving.
+ */
 export function orphanIn(
   files: readonly FileCopy[],
   { isReceiving }: { readonly isReceiving: boolean },
@@ -191,7 +198,10 @@ function leftoverIn(stored: Stored, space: Space): string | null {
   return count === 0 ? null : `side ${space.side} still has ${count} entries`;
 }
 
-/** It does not use `frontOf`: a field that snapshots lose must not be lost here too. */
+/**
+ * Copies a range's rows and encodes the rest of its state. This avoids the production function `frontOf` on purpose: if
+ * that omitted a field from snapshots, the comparison would miss it too.
+ */
 function copyOf(state: RangeState): State {
   const items = [...(state.rows.copy ?? state.rows).items];
   const { horizon, all: results } = state.results;

@@ -1,4 +1,6 @@
-/** Watches the range store from inside: its monitors, fault targets and triggers, and what must settle after healing. */
+/**
+ * Sets up the range store's monitors, fault targets, fault triggers, and the conditions that must hold after healing.
+ */
 import { RangeLayout } from "../../checkers/ranges/layout.ts";
 import { LeaseMonitor } from "../../checkers/ranges/lease-monitor.ts";
 import { OnceMonitor } from "../../checkers/ranges/once-monitor.ts";
@@ -19,16 +21,21 @@ import { type RangesContext, rangeLimits } from "./settings.ts";
 import { settledRanges } from "./settled.ts";
 import { RangesStoredMonitor } from "./stored-monitor.ts";
 
-/** `leaseholder` is the node that served the latest read outside the metadata range. */
+/**
+ * The names that a fault may target. `leaseholder` is the node that served the latest read outside the metadata range.
+ */
 export const RANGES_TARGETS: readonly string[] = [...RAFT_TARGETS, "metadata-leader", "leaseholder"];
 
-/** A trigger fires on the node that applies such a step first, or whose replica changes in this way. */
+/**
+ * The state changes that can trigger a fault. The trigger fires on the first node that applies the named step, or on
+ * the node whose replica is created or destroyed.
+ */
 export const RANGES_STATES: readonly string[] = [
   ...["acquire", "release", "split", "founded", "freeze", "merge", "begin-change", "end-change"],
   ...["replica-founded", "replica-invited", "replica-removed", "replica-retired"],
 ].map((state) => `range-${state}`);
 
-/** No workload writes this much. */
+/** A split threshold that no workload reaches, so it disables splitting by size. */
 const NEVER_SPLIT_BYTES = 1_000_000;
 const REACHED = ["split", "merge", "thaw", "release", "end-change"];
 
@@ -52,7 +59,7 @@ export function watchRanges(
       splits: settings.splitBytes < NEVER_SPLIT_BYTES || settings.splitRequestsPerSecond > 0,
       merges: settings.mergePerMille > 0,
       moves: settings.isBalancing,
-      // Healing to a core keeps a node down, even in a run without faults.
+      // `healing=core` leaves a minority of nodes down, so repairs can occur even in a run without faults.
       repairs: (settings.hasFaults && hasFaultKinds) || settings.healing === "core",
     }),
     new OnceMonitor(),
@@ -67,7 +74,7 @@ export function watchRanges(
     steps.set(state, (steps.get(state) ?? 0) + 1);
     control.world.point("state", `range-${state}`, control.host(host).incarnation);
   };
-  // After the monitors, which compare each step with the layout before it.
+  // Update the layout only after the monitors have run, because they compare each step with the previous layout.
   listenTo<RangeRecords>(control, {
     "ranges.step": (step) => void (layout.apply(step) && point(step.kind, step.host)),
     "ranges.replica": (replica) => {

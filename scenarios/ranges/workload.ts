@@ -1,11 +1,11 @@
-/** What the workloads of the three collections share. */
+/** Helpers shared by the workloads of the key-value, object and log collections. */
 import type { Budget } from "../../checkers/budget.ts";
 import type { PlannedOperation, RunData } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
 import { type PaceOptions, paced } from "../pace.ts";
 import type { RangesContext } from "./settings.ts";
 
-/** More than the chaos phase has room for. */
+/** Number of operations planned per client, which is more than fit in the chaos phase. */
 const OPERATIONS_PER_PROCESS = 200;
 
 type Mix = { readonly weights: { readonly [f: string]: number }; readonly asRead: PaceOptions["asRead"] };
@@ -18,7 +18,10 @@ export function budgetOf({ stepsMax }: RunData): Budget {
   return { stepsMax, bytesMax: 200_000_000 };
 }
 
-/** A run multiplies each weight by 1 to 3. `fill` gives an operation its key and argument. */
+/**
+ * Generates the operations of all clients. Each run multiplies the weight of each kind of operation by a random factor
+ * from 1 to 3. `fill` supplies an operation's key and value.
+ */
 export function plannedOperations(
   random: Random,
   { settings, clients }: RangesContext,

@@ -1,4 +1,7 @@
-/** Transfers between accounts. An account with its opening balance has no row, so rows come and go under the scans. */
+/**
+ * The bank workload: transfers between accounts must preserve the total. An account at its opening balance has no row,
+ * so rows are created and deleted during scans.
+ */
 import { satisfies } from "../../run/named-checks.ts";
 import type { Check, Outcome, Scenario } from "../../run/scenario.ts";
 import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
@@ -21,7 +24,10 @@ async function audit(performing: Performing): Promise<Outcome> {
   return { type: "ok", value: Object.fromEntries(accounts.map((account, i) => [account, balanceOf(values[i]!)])) };
 }
 
-/** Only read committed needs `update`. The stronger levels must protect a plain read and write. */
+/**
+ * Moves an amount between two accounts. It uses the atomic `update` only under read committed: the stronger isolation
+ * levels must protect a plain read followed by a write.
+ */
 async function transfer({ from, to, amount }: Transfer, { txn, pause }: Performing): Promise<Outcome> {
   const change = async (account: string, next: (balance: number) => number): Promise<unknown> => {
     if (txn.isolation === "read-committed") return txn.update(account, (value) => stored(next(balanceOf(value))));

@@ -1,4 +1,7 @@
-/** What the scenarios of transactions share: the range store with its operator and faults, the clients, and the monitor. */
+/**
+ * The common part of the transaction scenarios: the range store with its operator and faults, the clients, and the
+ * monitors.
+ */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Check, Client, Outcome, PlannedOperation, Scenario, Watch } from "../../run/scenario.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
@@ -21,7 +24,7 @@ import { COMMIT_SPECIFICATION } from "./specification.ts";
 import { ALL_PATHS, watchTransactions } from "./watch.ts";
 import { watchLocks } from "./watch-locks.ts";
 
-/** What one attempt of an operation has at hand. `pause` is the application's think time. */
+/** The context passed to one attempt of a workload's transaction. `pause` sleeps for the application's think time. */
 export type Performing = {
   readonly txn: Operations;
   readonly host: Host;
@@ -34,29 +37,38 @@ type Planned = Pick<PlannedOperation, "f" | "value">;
 export type TxnVariant = Listing & {
   readonly kinds?: RangesVariant["kinds"];
   readonly watch?: RangesVariant<typeof TXN_SETTINGS>["watch"];
-  /** Settings that it declares with other ranges. */
+  /** Scenario settings that this variant redeclares with other bounds or choices. */
   readonly settings?: SettingsSpec;
-  /** The paths of the protocol that a campaign must reach. Default: all. */
+  /** The cases of the commit protocol (keys of `PATHS` in watch.ts) that a campaign must reach. Default: all. */
   readonly paths?: readonly string[];
-  /** The levels at which the checks hold. Default: all. */
+  /** The isolation levels to test, which are those at which the variant's checks hold. Default: all. */
   readonly isolations?: readonly IsolationSetting[];
   /** Returns a function that draws the next operation. `turn` counts the operations of one client. */
   readonly workload: (random: Random, context: TxnContext) => (turn: number, process: number) => Planned;
-  /** Its keys depend on the turn. The clients then share one schedule, so that a slow one is not left on old keys. */
+  /**
+   * True if the keys that an operation uses depend on its position in the workload. The clients then take operations
+   * from one shared queue, so that a slow client does not lag behind on old keys.
+   */
   readonly hasMovingKeys?: boolean;
   readonly asRead: PaceOptions["asRead"];
-  /** The outcome if the transaction commits. */
+  /** Runs one operation inside a transaction, and returns the outcome to record if the transaction commits. */
   readonly perform: (operation: Planned, performing: Performing) => Promise<Outcome>;
   readonly finalRead: (context: TxnContext) => Planned;
   readonly checks: readonly Check[];
   readonly sometimes?: (history: readonly HistoryEvent[], context: TxnContext) => { readonly [name: string]: boolean };
 };
 
-/** Writes two keys with the values that they have. It may be repeated, and the checks do not see it. */
+/**
+ * The name of the liveness operation, which rewrites two keys with their current values. It is idempotent, and is
+ * removed from the history before the checks.
+ */
 const PROBE = "probe";
-/** More than the chaos phase has room for. */
+/** Number of transactions planned per client, which is more than fit in the chaos phase. */
 const TURNS = 200;
-/** Think times that outlast a lease, a split or the retention time. */
+/**
+ * Probability and maximum length of a rare long pause within a transaction, which can outlast a lease, a split or the
+ * retention of old versions.
+ */
 const LONG_PAUSE = { perMillion: 15_000, usMax: 500_000 };
 
 export function txnScenario(variant: TxnVariant): Scenario {
@@ -68,7 +80,8 @@ export function txnScenario(variant: TxnVariant): Scenario {
     specification: COMMIT_SPECIFICATION,
     settings: { ...TXN_SETTINGS, isolation, ...variant.settings } as typeof TXN_SETTINGS,
     services: (context) => [transactionService(serviceLimits(context))],
-    // The first of them separates a key from the records that it anchors.
+    // The first split key lies just after a workload key, to try to separate that key from the transaction records
+    // anchored at it.
     splitKeys: (context) =>
       keysOf(context).map((key, i) => wholeKey(PREFIXES.transactions, i === 0 ? `${key}\0` : key)),
     client: (host, router, context) => clientOf(host, router, context, variant),
@@ -123,7 +136,8 @@ function operationsOf(random: Random, context: TxnContext, variant: TxnVariant):
 function clientOf(host: Host, router: Router, context: TxnContext, variant: TxnVariant): Client {
   const { pauseUsMax } = context.settings;
   const isolation = isolationOf(context, host.name);
-  // The checks expect a client's timestamps to rise over its restarts too.
+  // After a restart, wait until the clock has passed the timestamps of earlier boots: the checks expect each client's
+  // timestamps to increase.
   const ready = host.boot.incarnation > 1 ? router.clock.outwaitEarlierBoots() : null;
   const pause = async (): Promise<void> => {
     const usMax = host.random.chance(LONG_PAUSE.perMillion) ? LONG_PAUSE.usMax : pauseUsMax;
@@ -144,7 +158,8 @@ function clientOf(host: Host, router: Router, context: TxnContext, variant: TxnV
       try {
         if (operation.f === PROBE && host.name === context.clients[0]) await tryOddInput(host, router);
         if (!isLocker(context, host.name)) return await client.run(body, { isolation });
-        // A session keeps its router, which may be cut off.
+        // Replace the session from time to time, and always after the chaos phase: it keeps the router that it was
+        // created with, which an injected fault may have disconnected.
         if (session === null || routed === router || host.random.chance(400_000)) {
           session?.close();
           session = client.session();

@@ -1,4 +1,7 @@
-/** The workload of `txn-append`, with and without locks, on a cluster that has no faults and never changes. */
+/**
+ * The scenario `txn-calm`: the workload of `txn-append`, with and without locks, on a cluster without faults, splits or
+ * moves. A transaction may fail only through contention.
+ */
 import { PromptnessMonitor } from "../../checkers/transactions/promptness-monitor.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -14,7 +17,10 @@ const AMPLE = { splitBytes: 1_000_000, requestsMax: 1_024, timeoutUs: 5_000_000,
 const TIMES = { heartbeatUs: 100_000, retentionUs: 500_000, electionTimeoutUsMin: 150_000, chaosUs: 2_000_000 };
 const FIXED = Object.entries({ ...STILL, ...AMPLE, ...TIMES, isSteady: true, mishapsPerMille: 0 });
 const ABOUT = "fixed, so that nothing but contention disturbs a transaction";
-/** Even a client that is alone may then outlast its snapshot or its record's deadline. */
+/**
+ * A transaction slower than this may fail even without contention, because its snapshot or its transaction record can
+ * expire.
+ */
 const SLOW_US = 250_000;
 const CAUSES: readonly unknown[] = ["conflict", "aborted", "too-old", "deadlock", "lock-lost"];
 

@@ -1,4 +1,7 @@
-/** What each isolation level promises of a history, and the anomalies that the weaker ones must be seen to allow. */
+/**
+ * Checks of the guarantees of each isolation level, and detection of the anomalies that the weaker levels should
+ * exhibit in a campaign.
+ */
 import { type HistoryEvent, type Operation, type PlainJson, pairOperations } from "../../checkers/history.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { satisfies } from "../../run/named-checks.ts";
@@ -7,7 +10,10 @@ import type { IsolationSetting, TxnContext } from "./settings.ts";
 
 type Model = "list-append" | "rw-register";
 
-/** A client's timestamps rise, so each level holds with its session guarantees. */
+/**
+ * The consistency model to check for each isolation setting. Each client's timestamps increase, so the strong-session
+ * variant of each level must hold.
+ */
 const LEVELS: { readonly [Setting in IsolationSetting]: string } = {
   serializable: "strong-session-serializable",
   snapshot: "strong-session-snapshot-isolation",
@@ -27,17 +33,20 @@ function checkWith(
   return satisfies(model, model === "rw-register" ? { ...options, "initial-values": "nil" } : options).check(run);
 }
 
-/** The history has no anomaly that the run's isolation level forbids. */
+/** Returns a check that the history has no anomaly that the run's isolation level forbids. */
 export function isolated(model: Model): Check {
   const levelOf = ({ settings }: RunData): string => {
     const level = LEVELS[settings["isolation"] as IsolationSetting];
-    // For registers, the checker cannot decide read committed with sessions.
+    // The `rw-register` checker cannot decide strong-session read committed, so check plain read committed.
     return model === "rw-register" && level === LEVELS["read-committed"] ? "read-committed" : level;
   };
   return { name: model, check: (run) => checkWith(model, { "consistency-models": levelOf(run) }, run) };
 }
 
-/** Appends use `update`, so only registers can lose an update. */
+/**
+ * Returns a function that reports which permitted anomalies (write skew, lost update) a history shows. Lost updates are
+ * expected only for registers, because appends use the atomic `update`.
+ */
 export function allowedAnomalies(
   model: Model,
 ): (history: readonly HistoryEvent[], context: TxnContext) => { readonly [name: string]: boolean } {
@@ -52,7 +61,7 @@ export function allowedAnomalies(
 
 type Micro = readonly [f: string, key: string, value: PlainJson];
 
-/** At every level, a transaction sees all appends that had completed when it began. */
+/** Checks that, at every isolation level, a transaction sees all appends that completed before it began. */
 export const seesCompletedAppends: Check = {
   name: "sees-completed-appends",
   check: ({ history }) => {

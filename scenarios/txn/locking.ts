@@ -1,6 +1,7 @@
 /**
- * Runs a workload's transactions in a session, as a SQL front end would: it locks what it writes, and gives up if the
- * key has changed after its snapshot. In between it takes locks that it does not need, in every way there is.
+ * Runs a workload's transactions in a locking session, as a SQL front end would. A transaction locks the keys that it
+ * writes and, except under read committed, fails if a key changed after its snapshot. Between steps it takes unneeded
+ * locks, to exercise every lock mode and wait option.
  */
 import type { WantedLock } from "../../checkers/transactions/record.ts";
 import type { Host } from "../../sim/host.ts";
@@ -15,7 +16,10 @@ const ENDINGS = ["wait", "wait", "wait", "nowait", "skip", "timeout", "cancel"] 
 const GIVE_UP_US_MAX = 60_000;
 const CANCELLED = "cancelled";
 
-/** As `db.run`, with one attempt. Some transactions run under a lock of the session. */
+/**
+ * Runs `body` in a locking transaction and commits it, without retries. Some transactions first take a session-level
+ * lock.
+ */
 export async function runLocking<T>(
   host: Host,
   context: TxnContext,
@@ -40,16 +44,19 @@ export async function runLocking<T>(
 
 class LockingOperations implements Operations {
   readonly isolation: Isolation;
-  /** The locks that it has taken and not given up. */
+  /** The locks that this transaction relies on at commit. They are published for the lock monitor. */
   readonly wanted: WantedLock[] = [];
   readonly #host: Host;
   readonly #settings: TxnContext["settings"];
-  /** Those of the workload, and next to some of them one that has no row. */
+  /** The keys that may be locked at random: the workload's keys, and two neighbouring keys that have no row. */
   readonly #keys: readonly string[];
   readonly #txn: LockingTransaction;
-  /** `put` cannot wait, so its lock is taken before the next step. */
+  /**
+   * Writes whose keys are not locked yet. `put` and `delete` are synchronous, so their locks are taken before the next
+   * step.
+   */
   readonly #unlocked = new Map<string, string | null>();
-  /** A session takes one step at a time. */
+  /** The latest queued step. Steps are chained, because a session runs one at a time. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(host: Host, context: TxnContext, txn: LockingTransaction) {
@@ -130,7 +137,9 @@ class LockingOperations implements Operations {
     return locked!;
   }
 
-  /** It has no effect that the workload's checks may see. */
+  /**
+   * Takes, inspects or releases unneeded locks at random, with no effect on the data that the workload's checks see.
+   */
   async #detour(): Promise<void> {
     const txn = this.#txn;
     const { random } = this.#host;
@@ -154,7 +163,10 @@ class LockingOperations implements Operations {
     txn.rollbackTo(savepoint);
   }
 
-  /** Null if the call has failed in a way that the transaction survives. */
+  /**
+   * Runs a lock call with a random wait policy, timeout or cancellation. Returns null if the call fails in a way that
+   * leaves the transaction usable.
+   */
   async #trying<T>(call: (waiting: Waiting) => Promise<T>): Promise<T | null> {
     const host = this.#host;
     const ending = host.random.pick(ENDINGS);

@@ -1,4 +1,7 @@
-/** Transactions of reads, writes and appends, as the checkers `list-append`, `rw-register` and `long-fork` take them. */
+/**
+ * Workloads whose transactions are lists of reads, writes and appends, in the format of the checkers `list-append`,
+ * `rw-register` and `long-fork`.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome, Scenario } from "../../run/scenario.ts";
@@ -14,7 +17,10 @@ type Micro = readonly [f: "r" | "w" | "append", key: string, value: PlainJson];
 
 const read = (key: string): Micro => ["r", key, null];
 
-/** Values are stored as JSON. A run of reads in ascending order may become a scan. */
+/**
+ * Executes the reads, writes and appends of one transaction. Values are stored as JSON. Consecutive reads of ascending
+ * keys may be executed as one scan.
+ */
 async function perform({ value }: { readonly value: PlainJson }, performing: Performing): Promise<Outcome> {
   const { txn, pause } = performing;
   const planned = value as unknown as readonly Micro[];
@@ -41,7 +47,10 @@ const SHARED = {
   finalRead: (context) => ({ f: "txn", value: keysOf(context).map(read) }),
 } satisfies Partial<TxnVariant>;
 
-/** One to four steps: a write, a read, a read and a write of one key, or reads of neighbouring keys. */
+/**
+ * Returns a workload whose transactions have one to four steps. Each step is a write, a read, a read and write of one
+ * key, or reads of adjacent keys.
+ */
 function drawing(f: "w" | "append"): TxnVariant["workload"] {
   return (random: Random, context: TxnContext) => {
     const keys = keysOf(context);
@@ -81,7 +90,8 @@ export const txn: Scenario = txnScenario({
 export const txnAppend: Scenario = txnScenario({
   ...listed("txn-append"),
   ...APPENDING,
-  // A late copy of an append meets the first one's version, and fails.
+  // This workload cannot reach "late-intent": a delayed duplicate of an append conflicts with the version that the
+  // original committed.
   paths: ALL_PATHS.filter((path) => path !== "late-intent"),
   sometimes: allowedAnomalies("list-append"),
 });
@@ -101,7 +111,10 @@ export const txnRegister: Scenario = txnScenario({
   sometimes: allowedAnomalies("rw-register"),
 });
 
-/** The keys of a group are spread over the ranges. Each is written at most once, and a read has all of them. */
+/**
+ * The long-fork scenario. Keys form groups that span the ranges. Each key is written at most once, and each read covers
+ * a whole group.
+ */
 export const txnLongFork: Scenario = txnScenario({
   ...listed("txn-long-fork"),
   ...SHARED,

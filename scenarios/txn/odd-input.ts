@@ -1,9 +1,12 @@
-/** Calls at and beyond the limits of the client, within a transaction that must stay usable and then writes nothing. */
+/**
+ * Tests the transaction client with calls at and beyond its limits. The transaction must stay usable after each
+ * rejected call, and is finally rolled back.
+ */
 import type { Host } from "../../sim/host.ts";
 import type { Router } from "../../systems/ranges/service.ts";
 import { TRANSACTION_LIMITS, TransactionUsageError, transactionClient } from "../../systems/transactions/index.ts";
 
-/** Outside the keys of every workload. */
+/** A key prefix that no workload uses. */
 const PREFIX = "x\xff";
 
 export async function tryOddInput(host: Host, router: Router): Promise<void> {

@@ -1,4 +1,7 @@
-/** Each client inserts a row for a name, into one of several tables, if scans of all tables find none for that name. */
+/**
+ * The scenario for phantom reads. Each client scans several tables for a name, and inserts a row with that name into
+ * one table only if it finds none.
+ */
 import { satisfies } from "../../run/named-checks.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { txnScenario } from "./base.ts";

@@ -1,9 +1,9 @@
-/** The ways in which a transaction can read several keys. */
+/** Reads several keys in a transaction, with a randomly chosen access pattern. */
 import type { Performing } from "./base.ts";
 
 /**
- * Returns the values of ascending keys, by single reads, concurrent reads, or scans in either direction. With
- * `isAtomic`, it uses one scan, which sees one snapshot even under read committed.
+ * Returns the values of `keys`, which must be in ascending order, using sequential reads, concurrent reads, or scans in
+ * either direction. With `isAtomic` it uses one scan, which sees a single snapshot even under read committed.
  */
 export async function readKeys(
   { txn, host, pause }: Performing,

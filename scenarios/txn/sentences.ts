@@ -1,4 +1,4 @@
-/** The observations of transactions and their locks in explanations. */
+/** Formats the observations of transactions and locks as sentences for the explanation of a failure. */
 import type { CoordinatorRecord, LockRecords, ServedRecord, TxnRecords } from "../../checkers/transactions/record.ts";
 import type { TxnStep, WriteRecord } from "../../checkers/transactions/record.ts";
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
@@ -8,7 +8,7 @@ const VALUE_MAX = 24;
 
 export function txnSentences(): Sentences<TxnRecords & LockRecords> {
   const isNew = firstApplications();
-  /** The key of each lock, by session and number. */
+  /** The key that each granted lock is on, keyed by session id and lock number. */
   const locked = new Map<string, string>();
   return {
     ...rangeSentences(false),
@@ -146,7 +146,7 @@ function stepSentence(step: TxnStep): Sentence {
   }
 }
 
-/** The random part of an id, after its timestamp. */
+/** Shortens a transaction or session id to its random part, which follows the timestamp. */
 function short(id: string): string {
   return id.slice(id.indexOf(".") + 1);
 }
@@ -163,7 +163,7 @@ function keysOf(writes: readonly WriteRecord[]): string[] {
   return writes.map(({ key }) => quoted(key));
 }
 
-/** The end of a long value, where a list has its latest items. */
+/** Formats a value. A long value is cut to its end, where a list has its latest items. */
 function valueText(value: string | null): string {
   return value === null ? "null" : quoted(value.length > VALUE_MAX ? `…${value.slice(-VALUE_MAX)}` : value);
 }

@@ -1,6 +1,7 @@
 /**
- * How a run is read as a behaviour of tla/specs/ranges/Commit.tla. A command becomes steps when the first replica applies
- * it. All variables are ghosts, so the actions' guards and the invariants do the checking.
+ * Maps a run to a behaviour of tla/specs/ranges/Commit.tla. A command becomes steps when the first replica applies it.
+ * All variables are ghost variables, which are not observed, so only the actions' guards and the invariants check the
+ * run.
  */
 import { AppliedCommands } from "../../checkers/ranges/applied-commands.ts";
 import type {
@@ -42,7 +43,8 @@ export const COMMIT_SPECIFICATION: Specification = {
         if (record.kind === "begin") isolations.set(record.txn, levelOf(record));
         const step = coordinatorStep(record, isolations.get(record.txn)!);
         if (step?.event === "Begin") begun.add(record.txn);
-        // A session's transaction may be rolled back before it takes its snapshot.
+        // Skip transactions without a `Begin` step: a locking transaction may be rolled back before it takes its
+        // snapshot.
         if (step !== null && begun.has(record.txn)) tell(step);
       },
       "txn.served": (record) => {
@@ -68,12 +70,18 @@ function keysOf(writes: readonly WriteRecord[]): PlainValue {
   return new Set(writes.map(({ key }) => keyValue(key)));
 }
 
-/** With locks, the application decides whether the first committer wins, so the commit does not depend on the snapshot. */
+/**
+ * Returns the isolation level with which the specification models a transaction. Snapshot isolation with locks counts
+ * as read committed, because the application, not the commit, enforces first-committer-wins.
+ */
 function levelOf({ isolation, isLocking }: Extract<CoordinatorRecord, { kind: "begin" }>): IsolationRecord {
   return isLocking && isolation === "snapshot" ? "read-committed" : isolation;
 }
 
-/** Under read committed each read has a snapshot of its own, on which the commit does not depend. */
+/**
+ * Maps a coordinator's observation to an action of the specification, or null if there is none. Snapshots are ignored
+ * under read committed, where each read has its own and the commit depends on none.
+ */
 function coordinatorStep(record: CoordinatorRecord, isolation: IsolationRecord): Observation | null {
   const { txn } = record;
   const hasSnapshot = isolation !== "read-committed";

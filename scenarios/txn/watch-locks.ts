@@ -1,11 +1,17 @@
-/** Watches locks from inside: the monitor, that none remains after healing, and the paths that a campaign must reach. */
+/**
+ * Sets up the lock monitor, the condition that no lock remains after healing, and the locking cases that a campaign
+ * must reach.
+ */
 import { LockMonitor } from "../../checkers/transactions/lock-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { PREFIXES, wholeKey } from "../../systems/ranges/keys.ts";
 
-/** For the last releases to be repeated, and for the sessions of dead clients to expire. */
+/**
+ * Time allowed after healing for all locks to be released. It covers retries of releases, and the expiry of dead
+ * clients' sessions.
+ */
 const RELEASED_WITHIN_US = 10_000_000;
 
 const PATHS: { readonly [path: string]: string } = {
@@ -20,7 +26,10 @@ const PATHS: { readonly [path: string]: string } = {
   "session-lost": "a session is told that one of its own locks is lost",
 };
 
-/** `hosts` are the nodes and the clients. Most paths need faults, so a calm scenario requires none. */
+/**
+ * Returns the lock monitor and its conditions. `hosts` lists both nodes and clients. With `isCalm` (no faults), the
+ * campaign need not reach any locking case, since most need faults.
+ */
 export function watchLocks(control: Control, hosts: readonly string[], options: WatchOptions, isCalm: boolean): Watch {
   const monitor = new LockMonitor(wholeKey(PREFIXES.transactions, ""));
   const count = (path: string): number => monitor.paths.get(path) ?? 0;

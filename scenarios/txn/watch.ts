@@ -1,4 +1,7 @@
-/** Watches transactions from inside: the monitor, the clean-up after healing, and the paths that a campaign must reach. */
+/**
+ * Sets up the transaction monitor, the condition that cleanup finishes after healing, and the protocol cases that a
+ * campaign must reach.
+ */
 import { TransactionMonitor } from "../../checkers/transactions/monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
@@ -7,7 +10,10 @@ import { PREFIXES } from "../../systems/ranges/keys.ts";
 import type { Row } from "../../systems/transactions/rows.ts";
 import { inspectNodes, type LiveNodes, rowsOf } from "../ranges/nodes.ts";
 
-/** For the ranges to recover, and then for an expiry, the retention time and three sweeps. */
+/**
+ * Time allowed after healing for transaction cleanup: recovery of the ranges, then a transaction's expiry, the
+ * retention time and three sweeps.
+ */
 const CLEAN_WITHIN_US = 10_000_000;
 
 const PATHS: { readonly [path: string]: string } = {
@@ -26,7 +32,10 @@ const PATHS: { readonly [path: string]: string } = {
 };
 
 export const ALL_PATHS: readonly string[] = Object.keys(PATHS);
-/** Writers that wait for locks seldom meet each other's intents. */
+/**
+ * The protocol cases that the locking scenarios must reach. Two are left out, because writers that wait for locks
+ * seldom encounter each other's write intents.
+ */
 export const LOCKING_PATHS: readonly string[] = ALL_PATHS.filter((path) => path !== "wound" && path !== "late-intent");
 
 export function watchTransactions(
@@ -58,7 +67,10 @@ export function watchTransactions(
   };
 }
 
-/** The steps that the monitor has seen must also have changed the rows: each holds one value, and nothing else. */
+/**
+ * Checks that cleanup really changed the stored rows: each must hold exactly one value, and no intent or transaction
+ * record. Returns a description of the first row that does not, or null.
+ */
 function untidyRow(nodes: LiveNodes): string | null {
   for (const [key, { history, intent, record }] of rowsOf<Row>(nodes, PREFIXES.transactions)) {
     const isTidy = intent === null && record === null && history?.older === null && history.value !== null;

@@ -1,7 +1,7 @@
 /**
- * A device's changes in the order in which it got them, which is a causal order, and their outline. Each change is one
- * entry of an LSM tree, which adds the checksums. A change is visible at once, and saved when its sync has completed.
- * After a disk error the log refuses all changes until it is opened again.
+ * A device's durable log of changes, in arrival order (which is a causal order), and the outline of notes that results
+ * from them. Each change is one entry of an LSM tree, which provides the checksums. A change is visible at once, and
+ * counts as saved when its fsync completes. After a disk error, the log rejects all changes until it is reopened.
  */
 import { DecodeError } from "../kit/decode-error.ts";
 import { VersionError } from "../kit/sealed.ts";
@@ -11,10 +11,13 @@ import { StorageError, type Store, type Write } from "../storage/store.ts";
 import { CHANGE, type Change } from "./change.ts";
 import { Outline } from "./outline.ts";
 
-/** A change with its bytes. */
+/** A decoded change together with its encoding. */
 export type Entry = { readonly change: Change; readonly bytes: Uint8Array };
 
-/** The log is read once, from start to end, so it needs large blocks and neither cache nor filters. */
+/**
+ * Options for the LSM store of the change log. The log is read only once, sequentially, so it uses large blocks and no
+ * cache or Bloom filters.
+ */
 export const STORE_OPTIONS: LsmOptions = { blockBytes: 65_536, cacheBytes: 0, bloomBitsPerKey: 0, paranoid: true };
 
 const PREFIX = "change/";
@@ -23,9 +26,12 @@ const READ_COUNT = 4_096;
 export class ChangeLog {
   readonly outline: Outline = new Outline();
   readonly entries: Entry[] = [];
-  /** For each actor, the number of its changes here. Invariant: they have no gaps. */
+  /**
+   * The version vector of the log: for each actor, the number of its changes. Invariant: each actor's sequence numbers
+   * have no gaps.
+   */
   readonly have: Map<string, number> = new Map();
-  /** Called after each change, each completed save, and a failure. */
+  /** Callbacks that run after each appended change, each completed save, and a disk error. */
   readonly listeners: Set<() => void> = new Set();
   readonly #store: Store;
   #savedCount = 0;
@@ -36,7 +42,7 @@ export class ChangeLog {
     this.#store = store;
   }
 
-  /** Rejects with StorageError. */
+  /** Reads and applies all changes in the store. Rejects with StorageError. */
   static async load(store: Store): Promise<ChangeLog> {
     const log = new ChangeLog(store);
     const entries: Entry[] = [];
@@ -61,7 +67,7 @@ export class ChangeLog {
     return this.#savedCount === this.entries.length;
   }
 
-  /** The disk error that has stopped the log. */
+  /** The disk error after which the log rejects all changes, or null if there was none. */
   get failure(): StorageError | null {
     return this.#failure;
   }
@@ -73,7 +79,10 @@ export class ChangeLog {
     if (this.#savedCount < count) throw this.#failure;
   }
 
-  /** Applies the changes that are new, and starts to save them. Throws DecodeError or `failure`, without effect. */
+  /**
+   * Applies those of the offered changes that the log lacks, and starts to save them. Throws DecodeError for an invalid
+   * change, or the log's earlier disk error, and then changes nothing.
+   */
   append(offered: readonly Entry[]): void {
     if (this.#failure !== null) throw this.#failure;
     const entries = this.#newAmong(offered);

@@ -1,4 +1,7 @@
-/** A change: the unit that a device saves and sends. Its bytes are the same on disk and on the wire. */
+/**
+ * Types and encoding of a change, the unit of edits that a device saves and sends. The encoding is the same on disk and
+ * on the wire.
+ */
 import { decodeOp, encodeOp } from "../crdt/crdt.ts";
 import { fugueText } from "../crdt/lists/lists.ts";
 import type { OriginOp } from "../crdt/lists/origin-run.ts";
@@ -9,12 +12,17 @@ import type { Position } from "./position.ts";
 export type NoteId = string;
 export type TextOp = OriginOp<string>;
 
-/** For a completed task, the time of completion in milliseconds since 1970, or 0 if that is unknown. */
+/**
+ * The status of a note: "note" for a plain note, "open" for an open task, or a number for a completed task. The number
+ * is the completion time in milliseconds since 1970, or 0 if unknown.
+ */
 export type Status = "note" | "open" | number;
 
 type Placing = { readonly note: NoteId; readonly parent: NoteId; readonly position: Position };
 
-/** An edit that decides where a note is. For a deletion, `parent` and `position` are where the note was. */
+/**
+ * An edit that sets a note's place in the tree. For a deletion, `parent` and `position` give the note's previous place.
+ */
 export type TreeEdit =
   | ({ readonly kind: "create"; readonly text: string; readonly status: Status; readonly createdMs: number } & Placing)
   | ({ readonly kind: "move" } & Placing)
@@ -26,11 +34,16 @@ export type Edit =
   | { readonly kind: "status"; readonly note: NoteId; readonly status: Status };
 
 export type Change = {
-  /** One boot of one device. A copied or restored directory therefore never reuses a name. */
+  /**
+   * The author of the change: a random name for one boot of one device, so that a copied or restored directory never
+   * reuses a name.
+   */
   readonly actor: string;
-  /** Counts the actor's changes from 1. */
+  /** The change's number among those of its actor, starting at 1. */
   readonly sequence: number;
-  /** The Lamport time of the first edit; each further edit takes the next. No order depends on a wall clock. */
+  /**
+   * The Lamport time of the first edit. Each further edit has the next time. Ordering never depends on a wall clock.
+   */
   readonly time: number;
   readonly edits: readonly Edit[];
 };
@@ -39,7 +52,7 @@ export const FORMAT_VERSION = 1;
 export const CHANGE_BYTES_MAX = 15_000_000;
 export const ID_ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 export const ID_LENGTH = 10;
-/** The source of a regular expression that matches an id. */
+/** The source of a regular expression that matches a note id. */
 export const ID_PATTERN = "[0-9a-hjkmnp-tv-z]{10}";
 
 const ID = new RegExp(`^${ID_PATTERN}$`);
@@ -75,7 +88,10 @@ export const CHANGE: Shape<Change> = withVersion(
   struct<Change>({ actor: TEXT, sequence: UINT, time: UINT, edits: listOf(EDIT) }),
 );
 
-/** The actor of a change's text. Each change has its own, so an edit can be based on any earlier version of a text. */
+/**
+ * Returns the CRDT actor name for the text operations of a change. Each change has its own name, so that an edit can be
+ * based on any earlier version of a text.
+ */
 export function writerOf({ actor, sequence }: Pick<Change, "actor" | "sequence">): string {
   return `${actor}.${sequence}`;
 }

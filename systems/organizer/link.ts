@@ -1,7 +1,8 @@
 /**
- * One connection between two devices. The protocol is symmetric: each side reports what it has, and then sends the rest
- * of its log in order, one batch at a time. A batch is acknowledged once it is saved. Nothing outlives the connection, so
- * a device that was restored from a backup simply gets again what it lacks.
+ * The sync protocol on one connection between two devices. It is symmetric: each side sends its version vector, and
+ * then the changes that the other lacks, in log order and one batch at a time. A batch is acknowledged once it is
+ * saved. No sync state outlives the connection, so a device restored from a backup simply receives the missing changes
+ * again.
  */
 import type { Connection, ConnectionHandlers, Host, Timer } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -31,11 +32,11 @@ export const MESSAGE: Shape<Message> = withVersion(
 );
 
 export type LinkOptions = {
-  /** The interval of pings. A link ends after six intervals of silence. */
+  /** The interval between pings. The connection is closed after six intervals without a message from the peer. */
   readonly pingUs: number;
-  /** A batch ends with the change that reaches this size. */
+  /** Target size of a batch of changes. The change that reaches this size is the last of its batch. */
   readonly batchBytes: number;
-  /** Called when `isSynced` may have changed. */
+  /** Called when the connection's sync status (`isSynced`) may have changed. */
   readonly onProgress: () => void;
   readonly onEnd: (reason: string) => void;
 };
@@ -51,9 +52,12 @@ export class Link {
   readonly #log: ChangeLog;
   readonly #options: LinkOptions;
   readonly #frames: StreamFrames = new StreamFrames();
-  /** What the peer is known to have; null before its hello. */
+  /** The version vector of the changes that the peer is known to have. Null until its "hello" message arrives. */
   #theirs: Map<string, number> | null = null;
-  /** The number of entries of the log that were sent or skipped; -1 before the first batch. */
+  /**
+   * The number of log entries already sent to the peer, or skipped because the peer has them. -1 before the first
+   * batch.
+   */
   #offered = -1;
   #isWaiting = false;
   #isSaving = false;
@@ -76,12 +80,18 @@ export class Link {
     this.#send({ kind: "hello", have: [...log.have].map(([actor, count]) => ({ actor, count })) });
   }
 
-  /** True if the peer has saved all changes of this device, and this device all that the peer has offered. */
+  /**
+   * True if the peer has saved all changes of this device, and this device has received and saved all that the peer had
+   * to send.
+   */
   get isSynced(): boolean {
     return this.#offered === this.#log.entries.length && !this.#isWaiting && this.#hasAllOfPeer && !this.#isSaving;
   }
 
-  /** Sends the next batch, if one is due. */
+  /**
+   * Sends the next batch of changes, if the peer's "hello" has arrived, the previous batch is acknowledged, and unsent
+   * entries remain.
+   */
   offer(): void {
     const { entries } = this.#log;
     if (this.#theirs === null || this.#isWaiting || this.#offered === entries.length) return;

@@ -1,4 +1,4 @@
-/** What a user can do to the notes. Each call is one change: it is applied, saved and sent whole or not at all. */
+/** The editing operations on notes. Each call makes one change, which is applied, saved and synced atomically. */
 import type { Host } from "../../sim/host.ts";
 import { encode } from "../kit/shape.ts";
 import type { Store } from "../storage/store.ts";
@@ -21,23 +21,34 @@ import { opsToward } from "./text.ts";
 
 export type NotebookHost = Pick<Host, "random" | "clock">;
 
-/** A note to add. A list of them is in reading order, and each is at most one level deeper than the one before. */
+/**
+ * A note to add. A list of new notes is in depth-first order, and each note is at most one level deeper than the
+ * previous.
+ */
 export type NewNote = {
   readonly text: string;
-  /** Default: 0. */
+  /** Nesting level below the target's parent. Default: 0. */
   readonly depth?: number;
-  /** Default: "note". */
+  /** Whether this is a plain note, an open task or a completed task. Default: "note". */
   readonly status?: Status;
-  /** Default: now. */
+  /** Creation time, in milliseconds since 1970. Default: now. */
   readonly createdMs?: number;
-  /** The id by which other notes of the list link to this one. Those links get the new id. */
+  /**
+   * The id that other notes in the same list use to link to this note. The note gets a new id, and those links are
+   * rewritten.
+   */
   readonly id?: NoteId;
 };
 
-/** A place among the children of `parent`: after a sibling, first if `after` is null, and otherwise last. */
+/**
+ * A place among the children of `parent`: after the sibling `after`, first if `after` is null, or last if it is
+ * omitted.
+ */
 export type Target = { readonly parent: NoteId; readonly after?: NoteId | null | undefined };
 
-/** A call was refused, and changed nothing. The message is written for the user. */
+/**
+ * Thrown when a notebook call is rejected, in which case nothing has changed. The message is meant for the end user.
+ */
 export class NotebookError extends Error {
   constructor(message: string) {
     super(message);
@@ -52,7 +63,10 @@ const UNDO_COUNT_MAX = 1_000;
 const SALT_MAX = 2_000_000;
 const LINK = new RegExp(`\\[\\[(${ID_PATTERN})\\]\\]`, "g");
 
-/** Calls throw NotebookError for a bad argument, and StorageError once the disk has failed. */
+/**
+ * Edits the notes of one device. Methods throw NotebookError for an invalid argument, and StorageError once the disk
+ * has failed.
+ */
 export class Notebook {
   readonly log: ChangeLog;
   readonly outline: Outline;
@@ -60,7 +74,10 @@ export class Notebook {
   readonly #actor: string;
   readonly #salt: number;
   #positionCount = 0;
-  /** Each returns the edits that reverse one call, given the outline as it is then. */
+  /**
+   * The undo stack. Each `edits` function computes the edits that reverse one call, from the outline at the time of the
+   * undo.
+   */
   readonly #undos: { readonly note: NoteId; readonly edits: () => Edit[] }[] = [];
 
   private constructor(host: NotebookHost, log: ChangeLog) {
@@ -71,7 +88,7 @@ export class Notebook {
     this.#salt = host.random.between(1, SALT_MAX);
   }
 
-  /** Reads the notes of a store, which the caller closes. Rejects with StorageError. */
+  /** Loads the notes from a store. The caller must close the store. Rejects with StorageError. */
   static async load(host: NotebookHost, store: Store): Promise<Notebook> {
     return new Notebook(host, await ChangeLog.load(store));
   }
@@ -83,7 +100,7 @@ export class Notebook {
     const depthMax = DEPTH_MAX - this.outline.lineageOf(target.parent).length;
     const ids = notes.map(() => this.#randomName(ID_LENGTH));
     const renamed = new Map(notes.map(({ id }, i) => [id, ids[i]!]));
-    /** The latest note at each depth. */
+    /** The most recently added note at each depth: the ancestors and previous sibling of the next note. */
     const path: { readonly note: NoteId; readonly position: Position }[] = [];
     const edits = notes.map(({ text: given, depth = 0, status = "note", createdMs = this.nowMs() }, i): Edit => {
       if (!Number.isInteger(depth) || depth < 0 || depth > path.length) refuse(`Note ${i + 1} has no parent.`);
@@ -100,12 +117,16 @@ export class Notebook {
     return ids;
   }
 
-  /** `version` is `ops.length` of the note when the user began to edit. What has arrived since then is kept. */
+  /**
+   * Replaces a note's text. `version` is the note's `ops.length` when the user began to edit, and edits that arrived
+   * since then are merged in. Default: the current version.
+   */
   edit(id: NoteId, text: string, version?: number): void {
     const note = this.#note(id);
     const before = note.text;
     checkLength(text, before.length);
-    // Where the text is the same again, later edits have been undone, and their replacements are the base.
+    // If the text still equals the result of this edit, any later edits were undone by new operations, so base the undo
+    // on the current version.
     const undo = (): Edit[] => this.#rewriting(note, before, note.text === after.text ? undefined : after.version);
     this.#commit(this.#rewriting(note, text, version), undo);
     const after = { text: note.text, version: note.ops.length };
@@ -128,18 +149,24 @@ export class Notebook {
     this.#commit([{ kind: "move", note: id, parent, position }], this.#returnOf(id));
   }
 
-  /** Moves a note with its subtree to the trash. For a note in the trash, this accepts the changes since its deletion. */
+  /**
+   * Moves a note and its subtree to the trash. For a note already in the trash, this confirms the deletion and clears
+   * its "changed after deletion" mark.
+   */
   remove(id: NoteId): void {
     this.#commit([this.#deletion(this.#note(id).id)], this.#returnOf(id));
   }
 
-  /** Moves a deleted note back to where it was, or to the top level if that place is deleted too. */
+  /** Moves a deleted note back to its previous place, or to the top level if its parent is deleted too. */
   restore(id: NoteId): void {
     if (this.outline.isPresent(this.#note(id).id)) refuse("This note is not deleted.");
     this.#commit([this.#moveBack(this.outline.placeOf(id), true)], this.#returnOf(id));
   }
 
-  /** Reverses the latest call of this boot that is not yet undone, and returns its note; null if there is none. */
+  /**
+   * Reverses the latest call on this notebook that is not yet undone. Returns the id of the affected note, or null if
+   * there is nothing to undo.
+   */
   undo(): NoteId | null {
     const last = this.#undos.at(-1);
     if (last === undefined) return null;
@@ -148,7 +175,7 @@ export class Notebook {
     return last.note;
   }
 
-  /** The wall clock, for dates. */
+  /** Returns the wall-clock time in milliseconds since 1970, for creation and completion dates. */
   nowMs(): number {
     return Math.max(0, Math.floor(this.#host.clock.wallUs() / 1_000));
   }
@@ -177,7 +204,7 @@ export class Notebook {
     return { kind: "delete", note, parent, position, stamp: this.outline.stampOf(note) };
   }
 
-  /** The undo of a change of place. */
+  /** Returns an undo function that puts a note back in its current place. */
   #returnOf(id: NoteId): () => Edit[] {
     const place = this.outline.placeOf(id);
     if (place.kind === "delete") return () => [{ ...place, stamp: this.outline.stampOf(id) }];
@@ -192,7 +219,10 @@ export class Notebook {
     return { kind: "move", note, parent: ROOT, position: last };
   }
 
-  /** The positions on both sides of a target. A sibling that has moved away counts as not given. */
+  /**
+   * Returns the positions of the siblings before and after a target, or undefined at either end. If `after` is no
+   * longer a child of the parent, the target is the end of the list.
+   */
   #gapAt({ parent, after }: Target): [Position | undefined, Position | undefined] {
     const siblings = this.outline.childrenOf(parent === ROOT ? ROOT : this.#note(parent).id);
     const index = after === null ? 0 : siblings.findIndex(({ id }) => id === after) + 1 || siblings.length;
@@ -213,12 +243,15 @@ export class Notebook {
   }
 }
 
-/** The ids that a text links to, as `[[id]]`. */
+/** Returns the ids of the notes that a text links to with `[[id]]`. */
 export function linksOf(text: string): NoteId[] {
   return text.includes("[[") ? [...text.matchAll(LINK)].map((match) => match[1]!) : [];
 }
 
-/** A merge can exceed the limit. Such a text can still be shortened. */
+/**
+ * Throws NotebookError if a text is too long. Merging edits can push a text over the limit, so an edit that does not
+ * lengthen such a text is allowed.
+ */
 function checkLength(text: string, lengthBefore: number): void {
   if (text.length > Math.max(TEXT_LENGTH_MAX, lengthBefore))
     refuse(

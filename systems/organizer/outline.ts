@@ -1,6 +1,7 @@
 /**
- * The notes that a set of changes yields: a movable tree, with a Fugue text and a last-writer-wins status for each note.
- * Devices that have applied the same changes, in any causal order, have the same outline.
+ * The tree of notes that results from a set of changes. It is a movable-tree CRDT in which each note has a Fugue text
+ * and a last-writer-wins status. Devices that have applied the same changes, in any causal order, have the same
+ * outline.
  */
 import { type LwwRegister, lwwRegister } from "../crdt/types/lww-register.ts";
 import { type MoveOp, type MoveTree, moveTree, TREE_ROOT, TREE_TRASH } from "../crdt/types/move-tree.ts";
@@ -24,13 +25,13 @@ export const ROOT: NoteId = TREE_ROOT;
 /** The parent of deleted notes, which keep their subtrees. */
 export const TRASH: NoteId = TREE_TRASH;
 
-/** A live view of one note. */
+/** A read-only view of one note, which reflects later changes. */
 export type Note = {
   readonly id: NoteId;
   readonly createdMs: number;
   readonly text: string;
   readonly status: Status;
-  /** The operations that made the text, in the order of their arrival. An edit names its base by their number. */
+  /** The CRDT operations that produced the text, in arrival order. Their count serves as the text's version number. */
   readonly ops: readonly TextOp[];
 };
 
@@ -47,7 +48,7 @@ class NoteState implements Note {
   readonly createdMs: number;
   readonly ops: TextOp[] = [];
   readonly register: LwwRegister<StatusEdit> = REGISTER.create();
-  /** The sum of the hashes of the edits of its text and status. */
+  /** A fingerprint of the edits to this note's text and status: the sum of their hashes. */
   stamp = 0;
   merged: string | null = null;
 
@@ -61,7 +62,7 @@ class NoteState implements Note {
   }
 
   get status(): Status {
-    return REGISTER.read(this.register)!.status; // its creation wrote one
+    return REGISTER.read(this.register)!.status; // Creating a note always writes a status.
   }
 }
 
@@ -72,17 +73,17 @@ export class Outline {
   #nextTime = 1;
   #all: readonly Visit[] | null = null;
 
-  /** Above the time of every edit so far. */
+  /** The next Lamport time, which is greater than the time of every edit applied so far. */
   get nextTime(): number {
     return this.#nextTime;
   }
 
-  /** The same as `walk()`, but kept until the next change of the tree. */
+  /** All notes outside the trash in depth-first order, like `walk()`, but cached until the tree changes. */
   get all(): readonly Visit[] {
     return (this.#all ??= this.walk());
   }
 
-  /** Deleted notes are included. */
+  /** Returns the note with this id, even if it is in the trash. */
   get(id: NoteId): Note | undefined {
     return this.#notes.get(id);
   }
@@ -91,17 +92,17 @@ export class Outline {
     return TREE.parentOf(this.#tree, id);
   }
 
-  /** The edit that put an existing note where it is. */
+  /** Returns the edit that put a note in its current place. The note must exist. */
   placeOf(id: NoteId): TreeEdit {
     return TREE.metaOf(this.#tree, id)!;
   }
 
-  /** True for ROOT and for the notes below it. */
+  /** True for ROOT and its descendants, and false for a deleted or unknown note. */
   isPresent(id: NoteId): boolean {
     return TREE.isPresent(this.#tree, id);
   }
 
-  /** The note and its ancestors, upwards, without ROOT or TRASH. */
+  /** Returns the ids of a note and its ancestors, nearest first, without ROOT or TRASH. */
   lineageOf(id: NoteId): NoteId[] {
     const lineage: NoteId[] = [];
     for (let at = id; this.#notes.has(at); at = this.parentOf(at)!) lineage.push(at);
@@ -121,7 +122,10 @@ export class Outline {
     return children;
   }
 
-  /** The notes below `top` in reading order, from depth 0. It enters only those for which `isEntered` is true. */
+  /**
+   * Returns the descendants of `top` in depth-first order, with its children at depth 0. It skips the children of a
+   * note for which `isEntered` returns false.
+   */
   walk(top: NoteId = ROOT, isEntered: (note: Note) => boolean = () => true): Visit[] {
     const visits: Visit[] = [];
     const stack = [{ notes: this.childrenOf(top), next: 0 }];
@@ -138,7 +142,7 @@ export class Outline {
     return visits;
   }
 
-  /** A fingerprint of the edits of a note and its subtree. */
+  /** Returns a fingerprint of all edits to a note and its subtree. A deletion records it, to detect later edits. */
   stampOf(id: NoteId): number {
     const notes = [this.#notes.get(id)!, ...this.walk(id).map(({ note }) => note as NoteState)];
     return notes.reduce((sum, { stamp }) => (sum + stamp) % STAMP_MODULUS, 0);
@@ -150,7 +154,10 @@ export class Outline {
     return place.kind === "delete" && place.stamp !== this.stampOf(id);
   }
 
-  /** False if the changes refer to a note that neither the outline nor an earlier edit has. */
+  /**
+   * Returns false if the changes refer to a note that is neither in the outline nor created by an earlier edit among
+   * them.
+   */
   canApply(changes: readonly Change[]): boolean {
     const created = new Set<NoteId>();
     const exists = (id: NoteId): boolean => this.#notes.has(id) || created.has(id);
@@ -164,7 +171,7 @@ export class Outline {
     return true;
   }
 
-  /** Applies new changes that are in causal order. */
+  /** Applies changes, which must be new to the outline and in causal order. */
   apply(changes: readonly Change[]): void {
     const moves: MoveOp<TreeEdit>[] = [];
     for (const change of changes) {
@@ -200,7 +207,10 @@ export class Outline {
     note.ops.push({ kind: "insert", dot, left: null, right: null, stamp: 0, content: edit.text });
   }
 
-  /** A late move undoes and redoes all later ones. Merging the moves as one delta does that once, not for each. */
+  /**
+   * Applies moves to the tree. A move that arrives out of order makes the CRDT undo and redo all later moves, so such a
+   * batch is merged as one delta, which does that only once.
+   */
   #move(moves: MoveOp<TreeEdit>[]): void {
     moves.sort((a, b) => a.time - b.time || compareText(a.actor, b.actor));
     const isLate = moves[0]!.time <= TREE.trimming!.timeOf(this.#tree);
@@ -218,14 +228,17 @@ export class Outline {
   }
 }
 
-/** Plain times would cancel out: a note that leaves a subtree can have the same sum as the edits that arrive. */
+/**
+ * Hashes the identity of an edit for a subtree's fingerprint. Sums of plain Lamport times would collide: a note that
+ * leaves the subtree could cancel out the edits that arrive.
+ */
 function hashOf(actor: string, time: number): number {
   let hash = time;
   for (let i = 0; i < actor.length; i++) hash = Math.imul(hash ^ (hash >>> 15) ^ actor.charCodeAt(i), 0x2c1b3c6d);
   return hash >>> 0;
 }
 
-/** The tree and the register hold the winning edit as their value. */
+/** Returns the codec with which the tree and register CRDTs store a whole edit as their value. */
 function editCodec<E extends Edit>(): ValueCodec<E> {
   const read = EDIT.read as ValueCodec<E>["read"];
   return { name: "edit", tag: 0, isImmutable: true, keyOf: JSON.stringify, write: EDIT.write, read };

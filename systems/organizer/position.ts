@@ -1,8 +1,14 @@
-/** The order of siblings. A new position fits between any two others, so placing a note never moves its neighbours. */
+/**
+ * Fractional positions that order sibling notes. A new position fits between any two others, so placing a note never
+ * moves its neighbours.
+ */
 
-/** Compared element by element. */
+/** A note's sort key among its siblings. Positions are compared lexicographically. */
 export type Position = readonly number[];
-/** Makes a position unique: a positive random number for each boot, and a count of that boot's positions. */
+/**
+ * The suffix that makes a position unique: a positive random number chosen at each boot, and a counter of the positions
+ * created in that boot.
+ */
 export type Ending = readonly [salt: number, count: number];
 
 export function comparePositions(a: Position, b: Position): number {
@@ -11,8 +17,9 @@ export function comparePositions(a: Position, b: Position): number {
 }
 
 /**
- * A position after `low` and before `high`; undefined stands for an end of the list. A run of appended notes starts at
- * a distance of the salt, so that the runs of two devices do not interleave.
+ * Returns a position between `low` and `high`, where undefined means the start or end of the list. A device's first
+ * appended note is placed a random gap (its salt) after the last note, so that notes which two devices append
+ * concurrently do not interleave.
  */
 export function positionBetween(low: Position | undefined, high: Position | undefined, ending: Ending): Position {
   const [salt] = ending;

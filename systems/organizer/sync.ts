@@ -1,4 +1,7 @@
-/** Keeps a device's links: it accepts connections, and connects to its peers again whenever a link has ended. */
+/**
+ * Manages a device's sync connections: it accepts incoming connections, and reconnects to each configured peer whenever
+ * a connection ends.
+ */
 import { type Address, type Connection, type Host, type Listener, NetError } from "../../sim/host.ts";
 import type { ChangeLog } from "./change-log.ts";
 import { Link, type LinkHost, SILENT_PINGS_MAX } from "./link.ts";
@@ -8,15 +11,21 @@ export type SyncHost = LinkHost & Pick<Host, "net">;
 export type SyncOptions = {
   /** The port on which to accept other devices. Default: none. */
   readonly port?: number | undefined;
-  /** The devices to connect to. One side of a pair is enough, and changes are passed on to third devices. */
+  /**
+   * The devices to connect to. Only one device of a pair needs to list the other, and changes are relayed to third
+   * devices.
+   */
   readonly peers?: readonly Address[];
-  /** The interval of pings and of attempts to connect. Default: 5 s. */
+  /** The interval between pings, and between attempts to connect. Default: 5 s. */
   readonly pingUs?: number;
-  /** Default: 256 KiB. */
+  /** Target size of a batch of changes. Default: 256 KiB. */
   readonly batchBytes?: number;
 };
 
-/** A configured peer. `problem` is why the last attempt or link ended, until a new link exists. */
+/**
+ * The state of a configured peer. `problem` is the reason why the last connection failed or ended, and is null while
+ * connected or before any failure.
+ */
 export type PeerState = { readonly address: Address; link: Link | null; problem: string | null };
 
 const ACCEPTED_COUNT_MAX = 64;
@@ -24,7 +33,7 @@ const ACCEPTED_COUNT_MAX = 64;
 export class Sync {
   readonly links: Set<Link> = new Set();
   readonly peers: readonly PeerState[];
-  /** Called when a link or a peer's state may have changed. */
+  /** Callbacks that run when the state of a connection or a peer may have changed. */
   readonly listeners: Set<() => void> = new Set();
   readonly #host: SyncHost;
   readonly #log: ChangeLog;
@@ -33,7 +42,7 @@ export class Sync {
   readonly #listener: Listener | null;
   #isClosed = false;
 
-  /** Throws NetError if the port is taken. */
+  /** Starts listening and connecting to the peers. Throws NetError if the port is in use. */
   constructor(host: SyncHost, log: ChangeLog, options: SyncOptions) {
     const { port, peers = [], pingUs = 5_000_000, batchBytes = 262_144 } = options;
     this.#host = host;

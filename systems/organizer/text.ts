@@ -1,13 +1,22 @@
-/** The text of a note as operations on a Fugue list. The list itself is built only to merge or to edit. */
+/**
+ * Represents a note's text as operations on a Fugue list (a text CRDT). The list itself is built only to merge
+ * operations or to make an edit.
+ */
 import { fugueText } from "../crdt/lists/lists.ts";
 import type { OriginList } from "../crdt/lists/origin-list.ts";
 import type { TextOp } from "./change.ts";
 
 type Splice = { readonly position: number; count: number; text: string };
 
-/** A tag, a word or one other character, with the space before it. Concurrent edits of a word then keep both whole. */
+/**
+ * Matches the unit in which texts are diffed: a tag, a word or one other character, with the whitespace before it.
+ * Concurrent edits of one word thus keep both versions whole.
+ */
 const TOKEN = /\s*(?:#\S+|[\w\u00c0-\u052f]+|\S)|\s+/gu;
-/** Beyond this size of the table of common subsequences, the whole differing middle is replaced. */
+/**
+ * Maximum size of the longest-common-subsequence table of a diff. Beyond it, everything between the common prefix and
+ * suffix is replaced.
+ */
 const CELLS_MAX = 250_000;
 
 export function textOf(ops: readonly TextOp[]): string {
@@ -15,7 +24,10 @@ export function textOf(ops: readonly TextOp[]): string {
   return ops.length === 1 && first?.kind === "insert" ? first.content : listOf(ops).read();
 }
 
-/** The operations that turn the text of `base` into `text`. They also apply after operations that `base` lacks. */
+/**
+ * Returns the operations that turn the text produced by `base` into `text`. They stay valid on a list that has
+ * operations which `base` lacks.
+ */
 export function opsToward(base: readonly TextOp[], text: string, writer: string): TextOp[] {
   const list = listOf(base);
   const ops: TextOp[] = [];
@@ -36,7 +48,10 @@ function listOf(ops: readonly TextOp[]): OriginList<string> {
   return list;
 }
 
-/** In ascending order of their positions in `before`. */
+/**
+ * Diffs two texts, and returns the replacements that turn `before` into `after`, in ascending order of position in
+ * `before`.
+ */
 function splicesOf(before: string, after: string): Splice[] {
   const [old, fresh]: string[][] = [before.match(TOKEN) ?? [], after.match(TOKEN) ?? []];
   let start = 0;
@@ -69,7 +84,9 @@ function splicesOf(before: string, after: string): Splice[] {
   return splices;
 }
 
-/** At [i][j], the length of the longest common subsequence of `a` from i and `b` from j. */
+/**
+ * Returns a table whose entry [i][j] is the length of the longest common subsequence of `a.slice(i)` and `b.slice(j)`.
+ */
 function commonLengths(a: readonly string[], b: readonly string[]): Uint16Array[] {
   const rows = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1));
   for (let i = a.length - 1; i >= 0; i--) {

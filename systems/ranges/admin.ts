@@ -1,25 +1,45 @@
-/** An operator's requests. Keys are whole keys; see `wholeKey`. Each call rejects with RangesError. */
+/**
+ * The administrative API of the range store. Keys include their service's prefix byte (see `wholeKey`). A call that
+ * fails rejects with RangesError.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { CONTROL, type ControlRequest, METADATA, type NodeStatus } from "./protocols.ts";
 import type { Router } from "./service.ts";
 
-/** A result of false means that the range refuses for now, for example because another change is under way. */
+/**
+ * Administrative operations on ranges and nodes. A result of false means that the range refuses for now, for example
+ * because another change is in progress.
+ */
 export type Admin = {
-  /** Makes the key the start of a range; or the first key of its group, if its service keeps rows together. */
+  /**
+   * Splits a range so that a new range starts at `key`. If the key's service keeps a group of rows together, the split
+   * is at the first key of that group.
+   */
   split(key: Bytes): Promise<boolean>;
-  /** Merges the range that starts at the key into its left neighbour. True once no range starts there. */
+  /**
+   * Merges the range that starts at `key` into its left neighbour. Resolves to true once no range starts at that key.
+   */
   merge(key: Bytes): Promise<boolean>;
   /** Moves a replica of the key's range from one node to another. True once the move has begun. */
   move(key: Bytes, from: string, to: string): Promise<boolean>;
-  /** True once the member on that node holds the lease of the key's range. */
+  /** Transfers the lease of the key's range to the node `to`. Resolves to true once that node holds the lease. */
   transferLease(key: Bytes, to: string): Promise<boolean>;
-  /** The descriptors in the metadata range, in the order of their keys. They may lag behind the ranges. */
+  /**
+   * Returns the descriptors of all ranges in key order, as stored in the metadata range. They may be slightly out of
+   * date.
+   */
   ranges(): Promise<readonly Descriptor[]>;
-  /** The nodes that vote in the key's range. A descriptor also lists a member that is still receiving its copy. */
+  /**
+   * Returns the nodes that are Raft voters of the key's range. Unlike a descriptor, this omits a member that is still
+   * receiving its copy of the range.
+   */
   voters(key: Bytes): Promise<readonly string[]>;
   nodes(): Promise<readonly NodeStatus[]>;
-  /** A leaving node gives up its replicas, as far as other nodes can take them, and gets no new ones. */
+  /**
+   * Marks a node as leaving the cluster, or clears that mark. A leaving node gets no new replicas, and its replicas
+   * move away as far as other nodes can take them.
+   */
   setLeaving(node: string, isLeaving: boolean): Promise<void>;
 };
 
@@ -53,7 +73,8 @@ export function adminOf(router: Pick<Router, "send">): Admin {
 async function listRanges(router: Pick<Router, "send">): Promise<Descriptor[]> {
   const all: Descriptor[] = [];
   for (;;) {
-    // Each page starts with the last descriptor of the page before, or with what has replaced it.
+    // Pages overlap: each starts with the last descriptor of the previous page, or with the descriptor that has
+    // replaced it.
     const key = all.at(-1)?.start ?? "";
     const { response } = await router.send(METADATA, "", { kind: "look-up", key, limit: PAGE_COUNT });
     const page = response.kind === "ranges" ? response.descriptors : [];

@@ -1,4 +1,4 @@
-/** The commands in a range's log. */
+/** Types and encoding of the commands in a range's Raft log. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { BLOB, BYTES, nullable, type Shape, struct, UINT, union } from "../kit/shape.ts";
@@ -6,7 +6,10 @@ import { NODE_NAME, type Place } from "./descriptor.ts";
 import type { Call } from "./service.ts";
 import { versioned } from "./version.ts";
 
-/** The key of `call` is a whole key. */
+/**
+ * A service's command, encoded in `body`. `call` identifies the request if it must be applied at most once, and its key
+ * includes the service's prefix byte.
+ */
 export type Write = {
   readonly kind: "write";
   readonly service: number;
@@ -14,7 +17,10 @@ export type Write = {
   readonly body: Uint8Array;
 };
 
-/** A step of the range itself. Results that were issued up to `horizon` expire. */
+/**
+ * A command that changes the range itself: its lease, bounds or members. With `horizon`, it also expires the stored
+ * results of requests issued up to that time.
+ */
 export type Step =
   | { readonly kind: "acquire"; readonly member: number; readonly expiration: Timestamp; readonly horizon: Timestamp }
   | { readonly kind: "extend"; readonly expiration: Timestamp; readonly horizon: Timestamp }
@@ -28,7 +34,10 @@ export type Step =
   | { readonly kind: "abort-change" }
   | { readonly kind: "end-change" };
 
-/** It takes effect only if the range still has this lease sequence and this generation. */
+/**
+ * An entry of a range's Raft log. It takes effect only if the range still has this lease sequence number and this
+ * generation when it is applied.
+ */
 export type Command = {
   readonly lease: number;
   readonly generation: number;

@@ -1,4 +1,4 @@
-/** What all replicas of a node share. */
+/** The configuration and components shared by all replicas on a node. */
 import type { RangeReadRecord, RangeStateRecord, RangeWriteRecord } from "../../checkers/ranges/record.ts";
 import type { Channel, Host } from "../../sim/host.ts";
 import type { HybridClock } from "../kit/hybrid-clock.ts";
@@ -15,7 +15,7 @@ import type { Wire } from "./wire.ts";
 export type NodeContext = {
   readonly host: Host;
   readonly name: string;
-  /** It is its whole cluster: see sole.ts. */
+  /** True if this node is a single-node embedded cluster (see sole.ts). */
   readonly isSole: boolean;
   readonly hasEarlyElections: boolean;
   readonly limits: RangeLimits;
@@ -30,8 +30,8 @@ export type NodeContext = {
   readonly reads: Channel<RangeReadRecord>;
   readonly writes: Channel<RangeWriteRecord>;
   readonly states: Channel<RangeStateRecord>;
-  /** Set before the first replica starts. Null: all rows are in memory. */
+  /** The node's storage engine, set before the first replica starts. Null if all rows are kept in memory. */
   engine: Engine | null;
-  /** The answer to this node's last report. */
+  /** The status of the cluster's nodes, from the metadata range's response to this node's latest report. */
   nodes: readonly NodeStatus[];
 };

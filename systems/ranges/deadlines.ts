@@ -1,4 +1,4 @@
-/** Timeouts that are nearly always cancelled. They share one timer of the host, which a cancellation leaves running. */
+/** Timeouts that are nearly always cancelled. They share one host timer, which is left running on a cancellation. */
 import type { Host, Timer } from "../../sim/host.ts";
 
 type Deadline = { readonly dueUs: number; readonly callback: () => void };

@@ -1,19 +1,22 @@
-/** A range's descriptor: its bounds and its members. The range's own log decides it; every other copy is a hint. */
+/**
+ * A range's descriptor, which gives its bounds and members. The range's own Raft log is authoritative, and every other
+ * copy may be stale.
+ */
 import type { DescriptorRecord, MemberRecord } from "../../checkers/ranges/record.ts";
 import { bytesUpTo, listOf, nullable, type Shape, struct, UINT } from "../kit/shape.ts";
 import { contains, PREFIXES, WHOLE_KEY, wholeKey } from "./keys.ts";
 
 export type Descriptor = DescriptorRecord;
 export type Member = MemberRecord;
-/** One disk of a node. */
+/** Where a replica lives: a node's name, and the id of that node's store (its disk). */
 export type Place = Omit<Member, "id">;
 
 export const METADATA_RANGE = 1;
-/** The end of the metadata range, which never splits or merges. */
+/** The first key after the metadata range. That range never splits or merges. */
 export const DATA_START: string = wholeKey(PREFIXES.metadata + 1, "");
-/** A range's id names its Raft group, in 32 bits. */
+/** Maximum range id. The id also identifies the range's Raft group, where it must fit in 32 bits. */
 export const RANGE_ID_MAX = 0xffff_ffff;
-/** Raft's member ids have 16 bits. */
+/** Maximum member id, because Raft's member ids have 16 bits. */
 export const MEMBER_ID_MAX = 65_535;
 
 export const NODE_NAME: Shape<string> = bytesUpTo(260);
@@ -48,14 +51,15 @@ export function memberOf({ members }: Descriptor, id: number): Member | undefine
   return members.find((member) => member.id === id);
 }
 
-/** The members of a new range, which has its own Raft ids. */
+/** Returns the initial members of a new range, with Raft ids numbered from 1. */
 export function foundersOf(places: readonly Place[]): Member[] {
   return places.map(({ node, store }, i) => ({ id: i + 1, node, store }));
 }
 
 /**
- * What `other` proves about a replica that was a member in `joined`. A range keeps its first key for life, so a later
- * owner of that key shows that the range was merged.
+ * Determines from a newer descriptor `other` whether a replica that is listed in `joined` is obsolete. Returns
+ * "removed" if it is no longer a member, "retired" if its range was merged, or null. A range never changes its first
+ * key, so another range owning that key proves a merge.
  */
 export function fateOf(joined: Descriptor, member: number, other: Descriptor): "removed" | "retired" | null {
   if (other.revision <= joined.revision) return null;

@@ -1,4 +1,7 @@
-/** What a node does with each message on its socket. */
+/**
+ * Dispatches each message that a node receives: Raft messages, client requests, and messages that create or remove
+ * replicas.
+ */
 import type { Address } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { NodeContext } from "./context.ts";
@@ -15,10 +18,11 @@ export function dispatch(context: NodeContext, store: Store, message: WireMessag
   if (message.kind === "raft") {
     const replica = store.replicas.get(message.envelope.cluster);
     replica?.receive(message.envelope.message, from);
-    // At once rather than at the next tick, since the right half of a split serves nothing until it is founded.
+    // After a split, create the new range's replica now rather than at the next tick, since its keys are unavailable
+    // until then.
     if (replica?.state?.child != null) void store.found(replica.state.child);
   } else if (message.kind === "request") {
-    // A request in bytes gets its response in bytes.
+    // The cast is safe: a request with an encoded body always gets a reply with an encoded body.
     dispatchRequest(context, store, message, (reply) => context.wire.send(from, reply as Reply));
   } else if (message.kind === "invite") {
     const { descriptor, member } = message;
@@ -37,13 +41,18 @@ export function dispatchRequest(
   if (answer !== null) respond(replyTo(request, answer));
 }
 
-/** The tenure that serves a service's key in this range now, if there is one. */
+/**
+ * Returns the request dispatcher of the given range if this node is serving that range and it contains the key.
+ * Otherwise returns null.
+ */
 export function officeOf({ services }: NodeContext, { replicas }: Store, range: number, key: Bytes): Office | null {
   const office = replicas.get(range)?.leader?.holder.office;
   return office && services.has(key.charCodeAt(0)) && contains(office.descriptor, key) ? office : null;
 }
 
-/** Null if a tenure has taken the request. */
+/**
+ * Passes a request to the leaseholder on this node and returns null, or else returns the refusal or redirect to send.
+ */
 function serve(context: NodeContext, store: Store, request: RequestMessage<Body>, respond: Respond): Answer | null {
   const reason = flawOf(context, request);
   if (reason !== null) return { kind: "refusal", code: "invalid", reason };
@@ -77,7 +86,10 @@ function flawOf(
   return key.charCodeAt(0) === service ? null : "The key belongs to another service.";
 }
 
-/** The replica whose bounds hold the key now. Of several, all but the most recent lag behind a split or a merge. */
+/**
+ * Returns the local replica whose range contains the request's key. If several do, it picks the newest descriptor,
+ * because the others lag behind a split or merge.
+ */
 function replicaFor({ replicas }: Store, { range, key }: RequestMessage<Body>): Replica | undefined {
   const revisionOf = (replica: Replica | undefined): number =>
     replica?.state != null && contains(replica.state.descriptor, key) ? replica.state.descriptor.revision : 0;

@@ -1,13 +1,15 @@
-/** Why a request to the store has no response. */
+/** The errors of requests to the range store. */
 
 /**
- * - `invalid`: it is malformed or exceeds a limit. It has no effect.
- * - `unavailable`: no range was found for it in time. It has no effect.
- * - `ambiguous`: it was sent and not answered in time. It may take effect, also later, but at most once.
+ * The reason why a request failed:
+ * - `invalid`: the request is malformed or exceeds a limit. It had no effect.
+ * - `unavailable`: no range was found for the request in time. It had no effect.
+ * - `ambiguous`: the request was sent, but no response arrived in time. It may take effect, even later, but at most
+ *   once.
  */
 export type RangesErrorCode = "invalid" | "unavailable" | "ambiguous";
 
-/** Ends the message of a request without a response. */
+/** Appended to the error message of a request that was sent but got no response. */
 export const MAY_TAKE_EFFECT = " The request may still take effect.";
 
 export class RangesError extends Error {
@@ -19,10 +21,13 @@ export class RangesError extends Error {
   }
 }
 
-/** A tenure cannot serve a call, usually because it has ended. A handler lets it pass: the router then tries again. */
+/**
+ * Thrown when a leaseholder cannot serve a call now, usually because its lease period has ended. A handler should let
+ * the error propagate, so that the router retries.
+ */
 export class RetryError extends Error {
   constructor(message: string) {
-    // It is frequent and always caught, and a stack is expensive.
+    // Skip the stack trace, which is expensive: this error is frequent and always caught.
     const limit = Error.stackTraceLimit;
     Error.stackTraceLimit = 0;
     super(message);
@@ -31,7 +36,9 @@ export class RetryError extends Error {
   }
 }
 
-/** For background work, which is tried again later: throws any error but these two. */
+/**
+ * Swallows RangesError and RetryError, and rethrows any other error. For background work that is retried later anyway.
+ */
 export function ignoreExpected(error: unknown): undefined {
   if (error instanceof RangesError || error instanceof RetryError) return undefined;
   throw error;

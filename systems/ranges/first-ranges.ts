@@ -1,4 +1,4 @@
-/** The ranges with which a cluster starts. Every founder derives the same ones from its options. */
+/** Builds the initial ranges of a new cluster. Every founding node derives the same ranges from its options. */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { NodeContext } from "./context.ts";
 import { DATA_START, type Descriptor, foundersOf, METADATA_RANGE } from "./descriptor.ts";

@@ -1,19 +1,28 @@
-/** The invariants that state.ts and registry.ts state at their fields. They are checked in production too. */
+/**
+ * Checks the invariants that are documented on the fields of a range's state (state.ts), and handles violations. The
+ * checks also run in production.
+ */
 import type { Host } from "../../sim/host.ts";
 import { memberOf } from "./descriptor.ts";
 import { contains } from "./keys.ts";
 import type { RangeState } from "./state.ts";
 
-/** What a step is compared with. The step replaces these fields, and never changes them in place. */
+/**
+ * The fields of a range's state before a step, for comparison afterwards. A step replaces these fields and never
+ * mutates them, so no deep copy is needed.
+ */
 export type Before = Pick<RangeState, "descriptor" | "lease" | "floor" | "nextMember">;
 
-/** Ends the boot, so that nothing more is written or sent. */
+/** Reports a broken invariant and exits the node, so that nothing more is written or sent. */
 export function breakInvariant(host: Host, error: string): void {
   host.always(false, "ranges-invariant", () => ({ error }));
   host.exit(`The range store is broken: ${error}`);
 }
 
-/** What is wrong with the state after a step, if anything. It looks at two rows. */
+/**
+ * Checks the invariants of a range's state after a step. Returns a description of the first violation, or null. Of the
+ * rows, it checks only the first and the last.
+ */
 export function flawOfStep(before: Before, after: RangeState): string | null {
   return flawOfLease(before, after) ?? flawOfBounds(before, after) ?? flawOfMembers(before, after);
 }
@@ -37,7 +46,8 @@ function flawOfBounds({ descriptor: old }: Before, { descriptor, rows, next, chi
   if (descriptor !== old && revision <= old.revision) return "its descriptor has changed without a new revision";
   if ((end === null) !== (next === 0) || (child !== null && child.descriptor.start !== end))
     return "it does not end where its right neighbour starts";
-  // In an engine these two are costly to find, and only a step that moves the bounds can leave them outside.
+  // With a storage engine, finding the first and last rows is costly. Check them only if the step moved the range's
+  // bounds.
   if (rows.scanPending !== undefined && end === old.end) return null;
   const { first, last } = rows;
   return [first, last].every((key) => key === undefined || contains(descriptor, key))

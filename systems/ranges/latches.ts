@@ -1,11 +1,16 @@
-/** Orders the reads and writes of one tenure: each waits for the lease, and for earlier ones that it conflicts with. */
+/**
+ * Latches order the reads and writes of one lease period. Each operation waits until the lease is valid, and for
+ * earlier operations whose key spans conflict with its own.
+ */
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { overlaps, type Span } from "./keys.ts";
 
 export type Claim = {
   readonly spans: readonly Span[];
   readonly isWrite: boolean;
-  /** Returns true to keep its spans until `release`. It must not throw. */
+  /**
+   * Runs the operation once it has its latches. Returns true to keep them until `release` is called. It must not throw.
+   */
   run(now: Timestamp): boolean;
   fail(): void;
 };
@@ -15,12 +20,14 @@ function conflicts(a: Claim, b: Claim): boolean {
 }
 
 export class Latches {
-  /** The calls of `Tenure.hold` that wait or run. */
+  /**
+   * The number of `Tenure.hold` calls that are waiting or running. The range does not split while this is above zero.
+   */
   holdCount = 0;
-  /** The present if the lease covers it, else null. */
+  /** Returns the current timestamp if the lease is valid now, otherwise null. */
   readonly #leasedNow: () => Timestamp | null;
   readonly #held: Set<Claim> = new Set();
-  /** In the order of arrival. */
+  /** The operations that are waiting for latches or for the lease, in arrival order. */
   readonly #waiting: Set<Claim> = new Set();
   #isRunning = false;
 
@@ -47,7 +54,7 @@ export class Latches {
     if (this.#held.delete(claim)) this.advance();
   }
 
-  /** Runs the claims that can run. */
+  /** Runs, in arrival order, each waiting operation that has no conflict, as long as the lease is valid. */
   advance(): void {
     if (this.#isRunning || this.#waiting.size === 0) return;
     this.#isRunning = true;
@@ -70,7 +77,7 @@ export class Latches {
     this.#waiting.clear();
   }
 
-  /** As `advance` would, without the cost of the queue. */
+  /** Fast path for an operation that has nothing to wait for: runs it without queueing, unless the lease is invalid. */
   #runAtOnce(claim: Claim): void {
     const now = this.#leasedNow();
     if (now === null) {

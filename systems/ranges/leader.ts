@@ -1,4 +1,7 @@
-/** The duties of a range's leader during one term. It finishes whatever the range's state says is under way. */
+/**
+ * The duties of a range's Raft leader during one term. It completes any split, merge or membership change that the
+ * replicated state shows as unfinished.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { NodeContext } from "./context.ts";
@@ -11,9 +14,9 @@ import { type ControlRequest, type ControlResponse, METADATA } from "./protocols
 import { Reshaping } from "./reshaping.ts";
 import type { RangeState } from "./state.ts";
 
-/** What a leader needs of the other replicas on its node. */
+/** The interface through which a range's leader queries and removes replicas on its own node. */
 export type Neighbourhood = {
-  /** Whether this node has seen that the range's group has had a leader. */
+  /** True if this node has seen that the range's Raft group has elected a leader. */
   isFounded(range: number): boolean;
   dismiss(range: number, member: number, fate: "removed" | "retired"): void;
 };
@@ -23,7 +26,7 @@ export class Leader {
   readonly members: Members;
   readonly #reshaping: Reshaping;
   readonly #neighbourhood: Neighbourhood;
-  /** The revision that the metadata range has been told in this term. */
+  /** The revision of the descriptor last published to the metadata range in this term, or 0. */
   #published = 0;
 
   constructor(context: NodeContext, state: RangeState, raft: RaftNode, neighbourhood: Neighbourhood) {
@@ -75,9 +78,13 @@ export class Leader {
     return { kind: "description", descriptor: state.descriptor, bytes: state.rows.bytes, isQuiet };
   }
 
-  /** Each request names a goal, so a retry after the goal is reached gets a yes. */
+  /**
+   * Executes an administrative request, and returns whether it is granted. Each request names a goal, so a retry after
+   * the goal is reached also returns true.
+   */
   async #decide(request: Exclude<ControlRequest, { kind: "describe" | "voters" }>, key: Bytes): Promise<boolean> {
-    // An offer is decided by generations, which even an outdated state gets right.
+    // Wait for a valid lease, so that the state is current. A merge offer needs no lease: it is decided by generations,
+    // which is correct even on stale state.
     if (request.kind !== "absorb") await this.holder.office?.confirm();
     const { descriptor } = this.holder.state;
     switch (request.kind) {

@@ -1,9 +1,9 @@
 /**
- * One term of a range's Raft leader: it takes the lease, extends it while it is used, and has a tenure whenever it may
- * serve. A lease is never resumed in another term or boot.
+ * Manages the lease during one term of a range's Raft leader. It acquires the lease, extends it while it is in use, and
+ * serves requests whenever it may. A lease is never resumed in another term or boot.
  *
- * A holder serves while its clock is more than the offset bound before the expiration. A successor starts after the
- * expiration on its own clock, so no two serve at the same time or at the same timestamp.
+ * A leaseholder serves only while its clock is more than the maximum clock offset before the expiration. A successor
+ * starts after the expiration on its own clock, so two nodes never serve at the same time or at the same timestamp.
  */
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { encode } from "../kit/shape.ts";
@@ -21,22 +21,28 @@ export type LeaseholderInit = Pick<OfficeInit, "context" | "state" | "control"> 
 
 export class Leaseholder {
   readonly context: NodeContext;
-  /** A leader installs no snapshot, so this object stays the replica's state. */
+  /** The replica's state. A leader never installs a snapshot, so this object is not replaced during the term. */
   readonly state: RangeState;
   readonly raft: RaftNode;
   readonly #control: OfficeInit["control"];
   readonly #term: number;
-  /** By log index. */
+  /** Callbacks for the proposed commands that are not yet applied, by Raft log index. */
   readonly #proposals: Map<number, (outcome: Outcome) => void> = new Map();
   readonly #jobs: Set<string> = new Set();
-  /** The sequence of the lease that was taken in this term. Invariant: every write is proposed within that lease. */
+  /**
+   * The sequence number of the lease acquired in this term, or null. Invariant: every write is proposed within that
+   * lease.
+   */
   #sequence: number | null = null;
   #office: Office | null = null;
-  /** A step that has ended the tenure is not applied yet. */
+  /**
+   * True while a command that ended the lease period (a split, freeze, merge or release) is proposed but not yet
+   * applied.
+   */
   #isClosing = false;
   #isEnded = false;
 
-  /** The leader must have applied an entry of its own term, and so all earlier ones. */
+  /** Precondition: the leader has applied an entry of its own term, and therefore all earlier entries. */
   constructor({ context, state, raft, control }: LeaseholderInit) {
     this.context = context;
     this.state = state;
@@ -52,7 +58,10 @@ export class Leaseholder {
     return this.#office;
   }
 
-  /** Takes the lease or opens a tenure, if either is due. */
+  /**
+   * Acquires the lease if this leader lacks it, or else starts serving requests. Does nothing if it is already serving,
+   * or may not serve now.
+   */
   advance(): void {
     const { state, context } = this;
     if (this.#office !== null || this.#isClosing || !this.isCurrent) return;
@@ -61,7 +70,10 @@ export class Leaseholder {
     else if (context.clock.update(state.floor)) this.#openOffice();
   }
 
-  /** Results expire when the lease is extended. An idle range has no other reason for that, and would keep them. */
+  /**
+   * Extends the lease if stored request results are overdue for expiry. Results expire only when a lease is acquired or
+   * extended, so an idle range would otherwise keep them.
+   */
   expireResults(): void {
     const { clock, limits, room } = this.context;
     const now = clock.now();
@@ -69,7 +81,7 @@ export class Leaseholder {
     if (isDue && this.#office !== null && room.allowsChores) this.job("extend", () => this.#extend(now));
   }
 
-  /** Runs background work, unless work of that name is running. */
+  /** Starts a background job, unless a job of the same name is running or this leader's term is over. */
   job(name: string, work: () => Promise<unknown>): void {
     if (this.#jobs.has(name) || !this.isCurrent) return;
     this.#jobs.add(name);
@@ -78,14 +90,14 @@ export class Leaseholder {
       .then(() => this.#jobs.delete(name));
   }
 
-  /** Resolves with whether the step took effect in this term. */
+  /** Proposes a change to the range itself. Resolves to true if it took effect in this term. */
   async commit(step: Step, timestamp: Timestamp = this.context.clock.now()): Promise<boolean> {
     return (await this.#propose(step, timestamp)) !== null;
   }
 
   /**
-   * Ends the tenure and proposes a step in one go, so the step's timestamp is above all that the tenure has served.
-   * Null if nothing was proposed.
+   * Stops serving and proposes a command in one synchronous step, so that the command's timestamp is above every
+   * timestamp served. Returns null if nothing was proposed, or else a promise of whether the command took effect.
    */
   closeWith(step: Step): Promise<boolean> | null {
     const proposal = this.#office === null ? null : this.#propose(step, this.context.clock.now());
@@ -99,7 +111,10 @@ export class Leaseholder {
     });
   }
 
-  /** Gives up the lease, so that a voter can take it as soon as it leads. False if nothing has begun. */
+  /**
+   * Releases the lease and transfers Raft leadership to `member`, which can then acquire the lease without waiting.
+   * Returns false if the release could not be proposed.
+   */
   handOver(member: number): boolean {
     if (this.closeWith({ kind: "release" }) === null) return false;
     this.context.host.mark("ranges.lease-released");
@@ -107,7 +122,10 @@ export class Leaseholder {
     return true;
   }
 
-  /** Called from Raft's handler. The proposer continues after that handler has returned. */
+  /**
+   * Called from Raft's apply handler to resolve the entry's proposal. The proposer resumes only after that handler has
+   * returned.
+   */
   applied({ index, term }: Entry, outcome: Outcome): void {
     this.#proposals.get(index)?.(term === this.#term ? outcome : null);
     this.#proposals.delete(index);
@@ -130,7 +148,7 @@ export class Leaseholder {
         propose: (write, timestamp) => this.#propose(write, timestamp),
       });
     } catch (error) {
-      // A service may read rows when it opens. The node is about to exit.
+      // A service may read rows when it opens, which throws if the engine has failed. The node is then about to exit.
       if (this.context.engine?.hasFailed !== true) throw error;
       this.#isEnded = true;
     }
@@ -174,7 +192,8 @@ export class Leaseholder {
   async #acquire(): Promise<void> {
     const { clock, host, isSole } = this.context;
     const { expiration, sequence } = this.state.lease;
-    // The holder of that lease was an earlier boot of this node.
+    // In a single-node cluster, the previous lease was this node's own, so advance the clock past it instead of
+    // waiting.
     if (isSole) clock.update(expiration);
     const now = clock.now();
     if (now <= expiration) return host.mark("ranges.lease-awaited");

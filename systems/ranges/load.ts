@@ -1,17 +1,22 @@
-/** Counts the requests of one tenure, and keeps a sample of their keys. */
+/**
+ * Measures the load on a range during one lease period: counts requests, and samples their keys to choose a split
+ * point.
+ */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { RangeLimits } from "./options.ts";
 
 const SAMPLE_COUNT = 32;
 
 export class Load {
-  /** Requests in one window above which the range is hot. */
+  /**
+   * The number of requests per window above which the range should split. Infinity if splitting by load is disabled.
+   */
   readonly #countMax: number;
   readonly #windowUs: number;
   readonly #sample: Bytes[] = [];
   #windowStartUs: number;
   #count = 0;
-  /** Of the last whole window; null during the first. */
+  /** The number of requests in the last complete window, or null during the first window. */
   #lastCount: number | null = null;
 
   constructor({ splitRequestsPerSecond: rate, loadWindowUs }: RangeLimits, nowUs: number) {
@@ -24,7 +29,10 @@ export class Load {
     return this.#count > this.#countMax;
   }
 
-  /** Two quiet ranges together have less than half of the load at which a range splits. */
+  /**
+   * True if the load is below a quarter of the split threshold, so that two such ranges stay below half of it after a
+   * merge.
+   */
   get isQuiet(): boolean {
     return this.#lastCount !== null && Math.max(this.#lastCount, this.#count) < this.#countMax / 4;
   }
@@ -33,7 +41,7 @@ export class Load {
     this.#sample[this.#count++ % SAMPLE_COUNT] = key;
   }
 
-  /** Returns true if a window has ended. */
+  /** Starts a new measurement window if the current window has ended, and returns true if it did. */
   advance(nowUs: number): boolean {
     if (nowUs - this.#windowStartUs < this.#windowUs) return false;
     this.#windowStartUs = nowUs;
@@ -42,7 +50,10 @@ export class Load {
     return true;
   }
 
-  /** The boundary that divides the sample most evenly; null if each would leave less than a quarter on one side. */
+  /**
+   * Returns the split key that divides the sampled requests most evenly, or null if every candidate leaves less than a
+   * quarter on one side.
+   */
   splitKey(boundaryOf: (key: Bytes) => Bytes): Bytes | null {
     const keys = this.#sample.map(boundaryOf).sort(compareBytes);
     const middle = keys.length >> 1;

@@ -1,4 +1,7 @@
-/** The state machine of one replica: applies committed commands to the range's state, and reports them. */
+/**
+ * The state machine of one replica. It applies committed commands to the range's state, and publishes them as
+ * observations.
+ */
 import type { RangeStateRecord, RangeStepRecord } from "../../checkers/ranges/record.ts";
 import { concatenate } from "../kit/bytes.ts";
 import { crc32 } from "../kit/checksum.ts";
@@ -14,11 +17,11 @@ import { ServiceRows } from "./sorted-rows.ts";
 import type { RangeState } from "./state.ts";
 import { applyStep } from "./steps.ts";
 
-/** What a command gave: for a write, its service's response. Null: it had no effect. */
+/** The result of applying a command: for a write, the service's response. Null if the command had no effect. */
 export type Outcome = { readonly response: unknown } | null;
 
 export class RangeMachine implements StateMachine {
-  /** Null until the first snapshot: every group starts from one. */
+  /** The range's replicated state. Null until the replica has loaded or received its first snapshot. */
   state: RangeState | null = null;
   readonly #context: NodeContext;
   readonly #onApplied: (entry: Entry, outcome: Outcome) => void;

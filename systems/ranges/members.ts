@@ -1,8 +1,9 @@
 /**
- * The members of a range, as its leader keeps them: who is silent, who must be replaced, and the change under way.
+ * The leader's management of a range's members: it tracks which members respond, replaces lost members, and drives
+ * membership changes.
  *
- * A change begins and ends with a command, so the descriptor always lists everyone in Raft's configuration. In between,
- * the current leader adds the learner, promotes it, and removes the old voter.
+ * A change begins and ends with a command, so the descriptor always lists every member of Raft's configuration. In
+ * between, the current leader adds the learner, promotes it, and removes the old voter.
  */
 import { isQuorum, membersOf } from "../raft/configuration.ts";
 import { type Member, memberOf } from "./descriptor.ts";
@@ -10,12 +11,18 @@ import type { Leaseholder } from "./leaseholder.ts";
 import { type Move, repairOf, type Situation } from "./placement.ts";
 import { type Change, underWayOf } from "./state.ts";
 
-/** A member that misses this many heartbeats is invited, and is given no lease. */
+/**
+ * A member that misses this many heartbeats counts as unresponsive: its node is asked to create the replica, and it
+ * cannot receive the lease.
+ */
 const MISSED_HEARTBEATS = 3;
 
 export class Members {
   readonly #holder: Leaseholder;
-  /** Silence is counted in ticks, so that a pause of this node is not held against the others. */
+  /**
+   * For each member, the number of ticks since its last message. Counting ticks keeps a pause of this node from making
+   * other members look dead.
+   */
   readonly #silentTicks: Map<number, number> = new Map();
   readonly #heard: Set<number> = new Set();
   readonly #gone: Set<number> = new Set();
@@ -53,7 +60,8 @@ export class Members {
     const { descriptor, change } = state;
     for (const { id, node } of descriptor.members) {
       if (id === raft.id) continue;
-      // A voter that is on its way out may have missed the founding, and be needed for the quorum that removes it.
+      // Invite even a voter that is being removed: its replica may never have been created, and may be needed for the
+      // quorum that removes it.
       const isWanted = id !== change?.remove || raft.configuration.voters.includes(id);
       if (isWanted && !this.isResponsive(id)) context.wire.send(node, { kind: "invite", descriptor, member: id });
       this.#silentTicks.set(id, (this.#silentTicks.get(id) ?? 0) + 1);
@@ -62,14 +70,17 @@ export class Members {
     else if (underWayOf(state) === null) this.#repair();
   }
 
-  /** Resolves with whether the move has begun. A range that lacks replicas refuses, so that its repair comes first. */
+  /**
+   * Starts a replica move, and resolves to true if it began. An under-replicated range refuses, so that it is repaired
+   * first.
+   */
   async begin(move: Move): Promise<boolean> {
     const { state, context } = this.#holder;
     const present = state.descriptor.members.filter(({ id }) => !this.#gone.has(id));
     return present.length >= context.limits.replicas && this.#begin(move);
   }
 
-  /** Hands the lease to a voter that answers. False if nothing has begun. */
+  /** Starts transferring the lease to `member`, if that is a responsive voter. Returns false if no transfer began. */
   handOver(member: number): boolean {
     const { raft, state } = this.#holder;
     const isFit = raft.configuration.voters.includes(member) && member !== state.change?.remove;
@@ -99,7 +110,7 @@ export class Members {
     });
   }
 
-  /** Takes the next step of the change, once the one before is applied. */
+  /** Takes the next step of a membership change, once the previous Raft configuration change is applied. */
   async #continue({ add, remove }: Change): Promise<void> {
     const { raft, state, context } = this.#holder;
     const { configuration } = raft;

@@ -1,6 +1,6 @@
 /**
- * The service of the metadata range. Its rows are the descriptors, by their first key, and the nodes, by name. Its
- * threshold is the highest range id so far. Only the leaseholder's memory holds who has reported lately.
+ * The service of the metadata range. Its rows are the range descriptors, by first key, and the nodes, by name. Its
+ * `threshold` holds the highest range id allocated so far. Node liveness is kept only in the leaseholder's memory.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import { FLAG, type Shape, UINT, union } from "../kit/shape.ts";
@@ -20,15 +20,18 @@ const NODES: Span = { start: "n", end: "o" };
 const RANGES: Span = { start: "r", end: "s" };
 const DONE: MetadataResponse = { kind: "done" };
 const LOOK_UP_COUNT_MAX = 100;
-/** A node that has missed this many reports is not live. */
+/** A node that has missed this many status reports is not considered live. */
 const MISSED_REPORTS = 3;
 
-/** The requests that change something are also the commands. */
+/** Returns the service of the metadata range. Its modifying requests also serve as its replicated commands. */
 export function metadataService(limits: RangeLimits): Service<Row, MetadataRequest, MetadataResponse, MetadataRequest> {
   return { ...METADATA, row: ROW, command: METADATA.request, open: (tenure) => open(tenure, limits), apply };
 }
 
-/** Visits the descriptor that starts at or before a key, and those after it. */
+/**
+ * Visits, in key order, the last descriptor that starts at or before `key` and all that follow, until `visit` returns
+ * false.
+ */
 function scanFrom(rows: ReadRows<Row>, key: Bytes, visit: (descriptor: Descriptor) => boolean): void {
   let start = `r${key}`;
   const takeLast = (found: Bytes): boolean => {
@@ -39,7 +42,10 @@ function scanFrom(rows: ReadRows<Row>, key: Bytes, visit: (descriptor: Descripto
   rows.scan({ start, end: RANGES.end }, (_, row) => row.kind === "range" && visit(row.descriptor));
 }
 
-/** The stored descriptors that this one replaces; null if one of them is as recent. */
+/**
+ * Returns the stored descriptors that overlap `descriptor` and would be replaced by it. Returns null if any of them has
+ * the same or a later revision.
+ */
 function replacedBy(rows: ReadRows<Row>, descriptor: Descriptor): Descriptor[] | null {
   const old: Descriptor[] = [];
   scanFrom(rows, descriptor.start, (other) => {
@@ -141,7 +147,7 @@ function open(
         case "report":
           return report(command);
         case "allocate":
-          // A retry takes another id, which only leaves a gap.
+          // Retries are not deduplicated: a retry allocates another range id, which only leaves an unused id.
           return tenure.write([], () => ({ command }));
         case "publish":
           return tenure.write([], (rows) =>

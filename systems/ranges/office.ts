@@ -1,4 +1,7 @@
-/** One tenure of a range as a whole: it opens the services, hands requests to them, and answers retries. */
+/**
+ * Serves the requests of one range during one lease period. It opens the services, dispatches requests to them, and
+ * replies to retries with stored results.
+ */
 import type { RangeTenureRecord } from "../../checkers/ranges/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -18,7 +21,7 @@ import { ServiceTenure, type TenureBase } from "./tenure.ts";
 import { type Answer, type RequestMessage, type Respond, replyTo } from "./wire.ts";
 
 export type OfficeInit = Pick<TenureBase, "context" | "state" | "propose"> & {
-  /** The present if the lease covers it, else null. */
+  /** Returns the current timestamp if the lease is valid now, otherwise null. */
   leasedNow(): Timestamp | null;
   control(request: ControlRequest, key: Bytes): Promise<ControlResponse>;
 };
@@ -33,7 +36,7 @@ type Asked = { readonly request: RequestMessage<Body>; readonly respond: Respond
 export class Office {
   readonly load: Load;
   readonly latches: Latches;
-  /** As at the start of the tenure. Its bounds stay. */
+  /** The range's descriptor at the start of the lease period. The bounds cannot change during the period. */
   readonly descriptor: Descriptor;
   readonly #context: NodeContext;
   readonly #state: RangeState;
@@ -64,7 +67,7 @@ export class Office {
     }
   }
 
-  /** The request's key must be within the range. */
+  /** Handles a client's request, and replies through `respond`. The request's key must be within the range. */
   serve(request: RequestMessage<Body>, respond: Respond): void {
     const { host, limits } = this.#context;
     const { id, key, service } = request;
@@ -83,14 +86,18 @@ export class Office {
   }
 
   /**
-   * Hands the first copy of a request straight to its service, with no reply message and no redirect at the end of the
-   * tenure. Rejects as the handler does. The key is the service's own, and must be within the range.
+   * Passes the first attempt of a local request directly to its service, without a reply message, and without a
+   * redirect if the lease period ends. Rejects if the handler does. The key has no service prefix, and must be within
+   * the range.
    */
   call(prefix: number, body: Body, call: Call): Promise<unknown> {
     return this.#pass(this.#desks.get(prefix)!, body, call);
   }
 
-  /** Resolves once the lease covers the present, so that the range's state is the latest. */
+  /**
+   * Resolves once the lease is valid, which guarantees that this replica's state is current. Rejects with RetryError if
+   * the lease period ends first.
+   */
   confirm(): Promise<void> {
     return new Promise((resolve, reject) => {
       const run = (): boolean => {
@@ -174,7 +181,8 @@ export class Office {
       const isInvalid = error instanceof RangesError && error.code === "invalid";
       answer = isInvalid ? { kind: "refusal", code: "invalid", reason: error.message } : this.#redirect();
     }
-    // A response is valid even after the tenure, but one redirect is enough.
+    // If the lease period has ended, the client was already sent a redirect. Still send a successful response, which
+    // stays valid, but no second redirect.
     if (this.#active.delete(id) || answer.kind === "response") this.#send(asked, answer);
   }
 

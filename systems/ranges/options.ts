@@ -1,4 +1,4 @@
-/** The settings of a node and of a client. */
+/** The options and limits of range store nodes and clients. */
 import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { readAddress } from "../kit/single-port.ts";
@@ -7,81 +7,113 @@ import type { Tuning } from "../lsm/options.ts";
 import { checkRaftOptions, RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";
 import type { AnyService } from "./service.ts";
 
-/** What nodes and clients share. */
+/** Options shared by nodes and clients of the range store. */
 export type RouterOptions = {
   /** Some nodes of the cluster. A node's name is "host:port", or a host name alone if it listens on `port`. */
   readonly nodes: readonly string[];
-  /** Default: 7400. */
+  /** The port of the nodes whose names do not include one. Default: 7400. */
   readonly port?: number;
-  /** Messages of a cluster with another name are dropped. Default: "ranges". */
+  /** The cluster's name. Messages from a cluster with another name are dropped. Default: "ranges". */
   readonly cluster?: string;
-  /** The largest difference between two wall clocks, the same everywhere. Default: the host's bound, or 250 ms. */
+  /**
+   * The maximum difference between any two wall clocks. Use the same value on all nodes and clients. Default: the
+   * host's bound, or 250 ms.
+   */
   readonly offsetUsMax?: number;
-  /** How long a request is tried. Default: 5 s. */
+  /** How long a request is retried before it fails. Default: 5 s. */
   readonly timeoutUs?: number;
-  /** How long one node may take to answer before another is asked. Default: 250 ms. */
+  /** How long to wait for one node's reply before trying another node. Default: 250 ms. */
   readonly attemptUs?: number;
-  /** Whether a request to a range without a leader pauses after each attempt, rather than each third. Default: false. */
+  /**
+   * Whether a request to a range without a leader backs off after every attempt, rather than after every third.
+   * Default: false.
+   */
   readonly hasBackOff?: boolean;
 };
 
-/** At the cluster's first boot, `nodes` are its founders, in the same order on each. Any other node joins through them. */
+/**
+ * Options of a range store node. At the cluster's first boot, `nodes` lists the founding nodes, in the same order on
+ * each of them. Any other node joins through those nodes.
+ */
 export type RangeNodeOptions = RouterOptions & {
-  /** The name under which the others reach this node. Default: the host's name. */
+  /** The name by which other nodes and clients reach this node. Default: the host's name. */
   readonly name?: string;
   readonly services: readonly AnyService[];
-  /** Whole keys at which the first ranges are divided; the same on every founder. */
+  /**
+   * The boundaries of the initial ranges, as keys with their service prefix (see `wholeKey`). Must be the same on every
+   * founding node.
+   */
   readonly initialSplits?: readonly Bytes[];
-  /** Whether a founder with an empty disk founds the cluster, rather than joins it. Default: `boot.isClusterFirst`. */
+  /**
+   * Whether a node that is listed in `nodes` and has an empty disk creates the cluster, rather than joins it. Default:
+   * `boot.isClusterFirst`.
+   */
   readonly isNew?: boolean;
   /** Whether the node's router calls the node's own replicas directly, rather than over UDP. Default: false. */
   readonly hasDirectPath?: boolean;
-  /** Whether one founder of a new range campaigns after a heartbeat interval, not an election timeout. Default: false. */
+  /**
+   * Whether one member of a new range starts an election after a heartbeat interval, instead of after an election
+   * timeout. Default: false.
+   */
   readonly hasEarlyElections?: boolean;
-  /** Keeps the rows on disk. A directory without an engine is migrated, and then needs this option. Default: in memory. */
+  /**
+   * Keeps the rows in an on-disk storage engine. Existing data without an engine is migrated, and requires this option
+   * from then on. Default: rows are kept in memory.
+   */
   readonly engine?: EngineOptions | undefined;
   readonly limits?: Partial<RangeLimits>;
-  /** Overrides RANGE_RAFT_DEFAULTS. */
+  /** Raft options for every range, which override RANGE_RAFT_DEFAULTS. */
   readonly raft?: Partial<Omit<RaftOptions, "cluster" | "transport" | "hasRepair" | "firstElectionUs">>;
 };
 
 export type EngineOptions = {
-  /** Decoded rows in memory, for all ranges. Default: 32 MiB. */
+  /** Size of the cache of decoded rows, shared by all ranges. Default: 32 MiB. */
   readonly cacheBytes?: number;
-  /** Changed rows and log entries in memory, for all ranges. Beyond it, the largest ranges are saved. Default: 16 MiB. */
+  /**
+   * Memory budget for unsaved rows and log entries, shared by all ranges. When it is exceeded, the ranges that use the
+   * most are saved. Default: 16 MiB.
+   */
   readonly unsavedBytes?: number;
-  /** A request with this many keys reads their rows in one scan, past the cache. Default: 32. */
+  /** A request with at least this many keys reads their rows in one scan, bypassing the cache. Default: 32. */
   readonly prefetchKeysMin?: number;
   /** Options of the LSM tree. */
   readonly lsm?: Partial<Tuning>;
-  /** A faster implementation of CRC-32. */
+  /** A CRC-32 function to use instead of the built-in one, such as a faster native implementation. */
   readonly checksum?: Checksum;
-  /** For tests: also keeps all rows in memory, checks each read against them, and shows them to `inspect`. Default: false. */
+  /**
+   * For tests: also keeps all rows in memory, checks each read against that copy, and serves `inspect` from it.
+   * Default: false.
+   */
   readonly isChecked?: boolean;
 };
 
 export type RangeLimits = {
-  /** Replicas of each range, if there are as many nodes. */
+  /** The number of replicas of each range, if the cluster has that many nodes. */
   readonly replicas: number;
-  /** How long a lease is usable after it was taken or extended. It lasts for the clock offset bound beyond that. */
+  /** How long a lease is usable after it is acquired or extended. It expires one maximum clock offset after that. */
   readonly leaseUs: number;
   /** A range splits when its rows exceed this size. */
   readonly splitBytes: number;
-  /** A range splits when it gets more requests in a second. 0: never. */
+  /** A range splits when it receives more than this many requests per second. 0 disables splitting by load. */
   readonly splitRequestsPerSecond: number;
-  /** Two neighbours merge when their rows together are below this size and they have little load. 0: never. */
+  /**
+   * Two neighbouring ranges merge when their combined rows are below this size and both have little load. 0 disables
+   * merging.
+   */
   readonly mergeBytes: number;
-  /** Load is measured over this time, and a range is at least this old before it merges. */
+  /**
+   * The window over which a range's load is measured. A range must be at least this old before it merges automatically.
+   */
   readonly loadWindowUs: number;
-  /** A replica that has been silent for this long is replaced. */
+  /** A replica that has not responded for this long is replaced. */
   readonly deadUs: number;
   /** How often a node reports to the metadata range, and may start one step of rebalancing. */
   readonly reportUs: number;
-  /** How often a node looks after its ranges. */
+  /** The interval at which a node runs the background work of its ranges. */
   readonly tickUs: number;
   /** How long the result of a write is kept for retries. It should exceed the clients' `timeoutUs`. */
   readonly resultUs: number;
-  /** Requests that one range handles at a time. Further ones are told to try again. */
+  /** Maximum number of requests that one range handles at a time. Further requests must be retried. */
   readonly requestsMax: number;
   /** Whether replicas and leases are spread evenly. Lost replicas are replaced and leaving nodes drained either way. */
   readonly isBalancing: boolean;
@@ -104,7 +136,7 @@ export const RANGE_LIMITS: RangeLimits = {
 
 export const RANGE_RAFT_DEFAULTS: RaftOptions = {
   ...RAFT_DEFAULTS,
-  // The node's own transport carries messages of any size, as connections do.
+  // The range node's transport carries messages of any size, so Raft can treat it like connections.
   transport: "connections",
   heartbeatUs: 100_000,
   electionTimeoutUsMin: 400_000,
@@ -117,7 +149,10 @@ export const RANGE_RAFT_DEFAULTS: RaftOptions = {
   chunkBytes: 49_152,
 };
 
-/** What hundreds of idle groups keep of their logs has to be small. */
+/**
+ * Raft defaults for a node with a storage engine. It may have hundreds of idle ranges, so each must retain little of
+ * its log.
+ */
 const ENGINE_RAFT_DEFAULTS: Partial<RaftOptions> = {
   snapshotKeepEntries: 128,
   snapshotKeepBytes: 65_536,
@@ -125,12 +160,12 @@ const ENGINE_RAFT_DEFAULTS: Partial<RaftOptions> = {
 };
 
 export const PORT_DEFAULT = 7_400;
-/** Names that a cluster can know, those of nodes that have left included. */
+/** Maximum number of node names that a cluster can record, including nodes that have left. */
 export const NODES_MAX = 1_024;
 
 export type RouterSettings = { readonly offsetUsMax: number; readonly timeoutUs: number; readonly attemptUs: number };
 
-/** Throws RangeError for the first option that is invalid. */
+/** Validates a router's options and fills in the defaults. Throws RangeError for the first invalid option. */
 export function routerSettingsOf(host: Pick<Host, "clock">, options: RouterOptions): RouterSettings {
   const { nodes, port = PORT_DEFAULT, timeoutUs = 5_000_000, attemptUs = 250_000 } = options;
   const { offsetUsMax = host.clock.offsetUsMax ?? 250_000 } = options;

@@ -1,14 +1,17 @@
-/** The body of a request or a response. Within one node it is checked and measured, but not encoded. */
+/** The body of a request or response. A body that stays within one node is validated and measured, but not encoded. */
 import { decode, encode, type Shape } from "../kit/shape.ts";
 
-/** Neither side may change the value. */
+/**
+ * An unencoded message body, passed by reference within a node. Neither the sender nor the receiver may mutate its
+ * value.
+ */
 export class Parcel<T = unknown> {
   readonly shape: Shape<T>;
   readonly value: T;
-  /** That of its encoding. */
+  /** The length in bytes that the value would have if it were encoded. */
   readonly length: number;
 
-  /** Throws RangeError for a value that does not have the shape. */
+  /** Throws RangeError if the value does not match the shape. */
   constructor(shape: Shape<T>, value: T) {
     this.shape = shape;
     this.value = value;
@@ -22,7 +25,7 @@ export function bytesOf(body: Body): Uint8Array {
   return body instanceof Parcel ? encode(body.shape, body.value) : body;
 }
 
-/** Throws DecodeError. */
+/** Returns the value of a message body, decoding it if necessary. Throws DecodeError. */
 export function unpack<T>(shape: Shape<T>, body: Body): T {
   return body instanceof Parcel && body.shape === shape ? (body.value as T) : decode(shape, bytesOf(body));
 }

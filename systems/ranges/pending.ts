@@ -1,4 +1,4 @@
-/** A request in a router: its body, its state between attempts, and its result. */
+/** A request in progress in a router: its body, its state between attempts, and its result. */
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import type { Descriptor } from "./descriptor.ts";
@@ -13,9 +13,15 @@ import type { Reply, RequestMessage } from "./wire.ts";
 export type Pending = {
   readonly request: Omit<RequestMessage<Body>, "to" | "range" | "revision">;
   readonly deadlineUs: number;
-  /** The node whose redirect is awaited. A response counts from any node, at any time. */
+  /**
+   * The node that the current attempt was sent to, or null between attempts. A redirect is accepted only from that
+   * node, but a response from any node at any time.
+   */
   asked: string | null;
-  /** The descriptor that each node was asked by, which its response may leave out. */
+  /**
+   * For each node tried, the descriptor that the request named. A response omits the descriptor if that is still
+   * current.
+   */
   readonly known: Map<string, Descriptor>;
   isSent: boolean;
   reply: Reply<Body> | null;

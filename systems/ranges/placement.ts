@@ -1,4 +1,7 @@
-/** Where replicas and leases should be. These functions only choose; each leader acts on its own ranges. */
+/**
+ * Placement policy for replicas and leases. These functions only choose a move, and each leader carries it out for its
+ * own range.
+ */
 import type { HostRandom } from "../../sim/host.ts";
 import { type Descriptor, type Member, memberOn, type Place } from "./descriptor.ts";
 import type { NodeStatus } from "./protocols.ts";
@@ -29,8 +32,9 @@ function meanOf(nodes: readonly NodeStatus[], count: "replicas" | "leases"): num
 }
 
 /**
- * The change that a range needs most, if any. A member that is gone can never return, so it goes first, which also frees
- * its node. One that is dead or leaving stays until the range is complete without it.
+ * Returns the most urgent membership change for a range, or null. A member whose replica is lost ("gone") can never
+ * return, so it is removed first, which also frees its node for a new replica. A dead or leaving member stays until the
+ * range is fully replicated without it.
  */
 export function repairOf(
   situation: Situation,
@@ -48,13 +52,17 @@ export function repairOf(
   if (members.length === replicas && unwanted === undefined) return null;
   const vacancies = vacanciesOf(situation);
   if (vacancies.length === 0) return null;
-  // The emptier of two: many leaders choose at once, from the same counts.
+  // Pick the emptier of two random nodes. Many leaders choose at once from the same counts, and would otherwise all
+  // pick the same node.
   const a = random.pick(vacancies);
   const b = random.pick(vacancies);
   return { add: placeOf(a.replicas <= b.replicas ? a : b), remove: members.length < replicas ? 0 : unwanted!.id };
 }
 
-/** A move from a node with more replicas than the mean to one with fewer, if it narrows the gap between them. */
+/**
+ * Returns a move of one replica from a node with more replicas than the mean to a node with fewer, or null if no move
+ * reduces the imbalance.
+ */
 export function replicaMoveOf(situation: Situation): Move | null {
   const { descriptor, nodes, random } = situation;
   const mean = meanOf(nodes, "replicas");
@@ -67,8 +75,9 @@ export function replicaMoveOf(situation: Situation): Move | null {
 }
 
 /**
- * The member that should take the lease from a node that holds `own` leases. A node above the rounded-up mean also gives
- * to one with just one fewer, which passes the surplus on to nodes that share no range with this one.
+ * Returns the member that should take over a range's lease from this node, which holds `own` leases, or null. The
+ * target normally has at least two leases fewer. A node above the rounded-up mean accepts a target with just one fewer,
+ * so that the surplus can spread to nodes with which it shares no range.
  */
 export function leaseTargetOf({ descriptor, nodes, random }: Situation, self: string, own: number): Member | null {
   const countMax = own > Math.ceil(meanOf(nodes, "leases")) ? own - 1 : own - 2;

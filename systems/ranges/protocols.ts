@@ -1,25 +1,28 @@
-/** The two protocols that the store itself speaks: with the metadata range, and with the leaseholder of any range. */
+/**
+ * The range store's two internal protocols: requests to the metadata range, and control requests to the leaseholder of
+ * any range.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import { BLOB, FLAG, listOf, oneOf, struct, UINT, union } from "../kit/shape.ts";
 import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
 import { PREFIXES, WHOLE_KEY } from "./keys.ts";
 import type { Protocol } from "./service.ts";
 
-/** A node as the metadata range knows it. */
+/** The status of a node, as recorded by the metadata range. */
 export type NodeStatus = {
   readonly name: string;
-  /** Names the disk that it last reported. */
+  /** The id of the store (disk) that the node last reported. It changes when the node loses its data. */
   readonly store: number;
-  /** It has reported within the last three `reportUs`. */
+  /** True if the node has reported within the last three `reportUs` intervals. */
   readonly isLive: boolean;
   readonly isLeaving: boolean;
-  /** The ranges that list it as a member. A leaving node can be turned off at 0. */
+  /** The number of ranges that have a replica on the node. A leaving node can be turned off once this is 0. */
   readonly replicas: number;
   readonly leases: number;
 };
 
 export type MetadataRequest =
-  /** The descriptor that starts at or before `key`, and those that follow it. */
+  /** Fetches up to `limit` descriptors, beginning with the last that starts at or before `key`. */
   | { readonly kind: "look-up"; readonly key: Bytes; readonly limit: number }
   | { readonly kind: "publish"; readonly descriptors: readonly Descriptor[] }
   | { readonly kind: "allocate" }
@@ -31,7 +34,10 @@ export type MetadataResponse =
   | { readonly kind: "done" }
   | { readonly kind: "ranges"; readonly descriptors: readonly Descriptor[] }
   | { readonly kind: "id"; readonly id: number }
-  /** `isComplete`: the leaseholder has been in office long enough for every live node to report. */
+  /**
+   * The status of all nodes. `isComplete` is true if the metadata leaseholder has served long enough for every live
+   * node to have reported.
+   */
   | { readonly kind: "nodes"; readonly nodes: readonly NodeStatus[]; readonly isComplete: boolean };
 
 export const METADATA: Protocol<MetadataRequest, MetadataResponse> = {
@@ -71,7 +77,7 @@ export type ControlRequest =
   | { readonly kind: "transfer"; readonly to: string }
   | { readonly kind: "describe" }
   | { readonly kind: "voters" }
-  /** A frozen range offers its state to its left neighbour. */
+  /** Sent by a frozen range to its left neighbour, which should merge the enclosed state into its own. */
   | { readonly kind: "absorb"; readonly state: Uint8Array };
 
 export type ControlResponse =
@@ -84,7 +90,10 @@ export type ControlResponse =
       readonly isQuiet: boolean;
     };
 
-/** It has no rows. Its requests are routed by a whole key. */
+/**
+ * The protocol of control requests, such as splits and moves. It stores no rows, and its requests are routed by a key
+ * that includes a service's prefix byte.
+ */
 export const CONTROL: Protocol<ControlRequest, ControlResponse> = {
   prefix: 255,
   request: union<ControlRequest>({
@@ -103,5 +112,8 @@ export const CONTROL: Protocol<ControlRequest, ControlResponse> = {
   }),
 };
 
-/** Room for the rows and the results of a range that merges, within the limit of a Raft command. */
+/**
+ * Maximum size of a control request. It fits the rows and stored results of a merging range, and stays below the size
+ * limit of a Raft command.
+ */
 export const CONTROL_BYTES_MAX = 15_000_000;

@@ -1,8 +1,9 @@
 /**
- * A node's durable record of its replicas, in one file that is replaced as a whole.
+ * The registry: a node's durable list of its replicas, kept in one file that is replaced atomically.
  *
  * A member of a Raft group must never start twice with empty files, since it would forget its votes. So a replica is
- * recorded before it says anything, and leaves a tombstone. A node that loses this file becomes another store.
+ * registered before it sends any message, and leaves a tombstone when it is destroyed. A node that loses this file
+ * takes a new store id.
  */
 import type { Host } from "../../sim/host.ts";
 import { CHECKSUM_BYTES } from "../kit/checksum.ts";
@@ -15,7 +16,9 @@ import { DESCRIPTOR, type Descriptor, memberOf, NODE_NAME } from "./descriptor.t
 import { breakInvariant } from "./invariants.ts";
 import { versioned } from "./version.ts";
 
-/** A replica on this node. `joined` is a descriptor that lists the member. */
+/**
+ * A registered replica on this node: its Raft member id, and the range's descriptor from when the replica was created.
+ */
 export type Holding = { readonly member: number; readonly joined: Descriptor };
 type Tombstone = { readonly range: number; readonly member: number };
 
@@ -31,7 +34,7 @@ type Content = {
 export const FOLDER = "/ranges";
 const NAME = "registry";
 export const REGISTRY_PATH: string = `${FOLDER}/${NAME}`;
-/** The founders' first stores are numbered from 1. All others are drawn above this. */
+/** Lower bound of randomly drawn store ids. The founding nodes' first stores are numbered from 1 instead. */
 const DRAWN_STORE_MIN = 0x1_0000_0000;
 
 const CONTENT: Shape<Content> = struct<Content>({
@@ -42,7 +45,10 @@ const CONTENT: Shape<Content> = struct<Content>({
   tombstones: listOf(struct<Tombstone>({ range: UINT, member: UINT })),
   peers: listOf(NODE_NAME),
 });
-/** That of a store with an engine. A node without one would take all its replicas for damaged, so it must refuse. */
+/**
+ * The registry's format version on a node with a storage engine. A node started without an engine must reject it, or it
+ * would treat all its replicas as damaged.
+ */
 const ENGINE_VERSION = 2;
 const IN_MEMORY: Shape<Content> = versioned(CONTENT);
 export const WITH_ENGINE: Shape<Content> = withVersion(ENGINE_VERSION, CONTENT);
@@ -51,19 +57,25 @@ type Kind = { readonly isSole?: boolean; readonly hasEngine?: boolean };
 
 export class Registry {
   readonly store: number;
-  /** By range. Invariant: each is a member on this store, and above its range's tombstone. */
+  /**
+   * This node's replicas, by range id. Invariant: each is a member on this store, with a member id above its range's
+   * tombstone.
+   */
   readonly holdings: Map<number, Holding>;
-  /** By range, the highest member that was destroyed here. */
+  /** For each range, the highest member id whose replica was destroyed on this node. */
   readonly tombstones: Map<number, number>;
-  /** Some of the cluster's first ranges may still have to be founded here. */
+  /** True until this node has created its replicas of the cluster's initial ranges. */
   isFounding: boolean;
-  /** The nodes last heard of, through which a restarted node finds the metadata range. */
+  /** The last known nodes of the cluster, through which a restarted node finds the metadata range. */
   peers: readonly string[];
   readonly #host: Host;
   readonly #name: string;
   readonly #shape: Shape<Content>;
   #last: Promise<void> = Promise.resolve();
-  /** A write that has not begun, and so will include every change until then. */
+  /**
+   * A queued write of the registry that has not started, or null. Further saves can share it, since it will include
+   * their changes.
+   */
   #next: Promise<void> | null = null;
 
   private constructor(host: Host, content: Content, shape: Shape<Content>) {
@@ -78,8 +90,9 @@ export class Registry {
   }
 
   /**
-   * `founder` is the node's place among the founders at the cluster's first boot, and otherwise 0. Rejects with
-   * DiskError, and with RangeError for the disk of another node or version, or the damaged disk of a sole node.
+   * Loads or creates the node's registry. `founder` is the node's position (from 1) among the founding nodes at the
+   * cluster's first boot, and otherwise 0. Rejects with DiskError, or with RangeError for data of another node or
+   * version, or damaged data in a single-node cluster.
    */
   static async open(host: Host, name: string, founder: number, kind: Kind = {}): Promise<Registry> {
     const { isSole = false, hasEngine = false } = kind;
@@ -97,12 +110,12 @@ export class Registry {
       content ?? { name, store, isFounding, holdings: [], tombstones: [], peers: [] },
       hasEngine ? WITH_ENGINE : IN_MEMORY,
     );
-    // What was read may not be durable yet.
+    // Save at once, because the file that was just read may not be durable yet.
     await registry.save();
     return registry;
   }
 
-  /** Replaces this registry by that of a new, empty store that knows the same peers. */
+  /** Replaces this registry with an empty registry that has a new store id and the same peers. */
   async beginAgain(): Promise<Registry> {
     const content = { name: this.#name, store: drawStore(this.#host), peers: this.peers };
     const next = new Registry(this.#host, { ...content, isFounding: false, holdings: [], tombstones: [] }, this.#shape);
@@ -110,7 +123,7 @@ export class Registry {
     return next;
   }
 
-  /** Resolves once all changes so far are durable. A disk error ends the boot. */
+  /** Resolves once all changes to the registry so far are durable. After a disk error the node exits. */
   save(): Promise<void> {
     const flaw = this.#flaw();
     if (flaw !== null) {

@@ -1,20 +1,20 @@
 /**
- * One member of one range on this node: a Raft node on a nested host, with the node's socket as its transport.
+ * One replica of one range on this node: a Raft node that runs on a nested host and uses the node's socket.
  *
- * The protocol, and where its parts are:
+ * An overview of the protocol:
  * - Routing (router.ts). Range 1 holds the other ranges' descriptors and the list of nodes. Each range checks a request
  *   against its own bounds, so a stale route costs only a redirect.
- * - Leases (leaseholder.ts). The Raft leader commits a lease, an interval of hybrid time. A successor starts after the
- *   expiration, or at once after a release. A command takes effect only under the lease and the bounds for which it was
- *   proposed.
- * - Retries (results.ts). After a split or a merge, a write's result is in the range that now has the key.
- * - Splits and merges (reshaping.ts). One command divides a range. The left half keeps the right half's first state
- *   until that group has had a leader. One command merges a frozen range into its left neighbour. If the neighbour has
- *   split or merged meanwhile, the frozen range thaws.
- * - Moves (members.ts, placement.ts). The leader replaces members that are dead, wiped or leaving, and evens out the
+ * - Leases (leaseholder.ts). The Raft leader commits a lease, an interval of hybrid-clock time. A successor starts
+ *   after the expiration, or at once after a release. A command takes effect only under the lease and the bounds for
+ *   which it was proposed.
+ * - Retries (results.ts). After a split or a merge, a write's stored result is in the range that now has the key.
+ * - Splits and merges (reshaping.ts). One command divides a range. The left half keeps the right half's initial state
+ *   until the new Raft group has elected a leader. One command merges a frozen range into its left neighbour. If the
+ *   neighbour has split or merged meanwhile, the frozen range thaws (resumes service).
+ * - Moves (members.ts, placement.ts). The leader replaces members that are dead, wiped or leaving, and balances the
  *   numbers of replicas and leases.
  *
- * Every unfinished step is in the range's replicated state, so the next leader completes it.
+ * Every unfinished operation is recorded in the range's replicated state, so the next leader completes it.
  */
 import type { ReplicaView } from "../../checkers/ranges/record.ts";
 import type { Address } from "../../sim/host.ts";
@@ -29,13 +29,15 @@ import { RangeMachine } from "./machine.ts";
 import type { Holding } from "./registry.ts";
 import { type RangeState, underWayOf } from "./state.ts";
 
-/** The term of a group's first state. An entry of any later term comes from a leader. */
+/**
+ * The Raft term of a new group's initial state. An entry with a later term proves that the group has elected a leader.
+ */
 export const FIRST_TERM = 1;
 
 export class Replica {
   readonly range: number;
   readonly member: number;
-  /** A descriptor that lists this member. */
+  /** The range's descriptor from when this replica was created, which lists it as a member. */
   readonly joined: Descriptor;
   readonly folder: string;
   readonly #context: NodeContext;
@@ -43,7 +45,10 @@ export class Replica {
   readonly #machine: RangeMachine;
   readonly #stored: StoredMachine | null;
   readonly #nested: NestedHost;
-  /** Where messages came from: a replica that lags may not know its leader from the descriptor. */
+  /**
+   * The source address of each member's latest Raft message. A lagging replica needs it, because its descriptor may not
+   * list the current leader.
+   */
   readonly #senders: Map<number, Address> = new Map();
   #deliver: (message: Message) => void = () => undefined;
   #raft: RaftNode | null = null;
@@ -72,14 +77,17 @@ export class Replica {
   get raft(): RaftNode | null {
     return this.#raft;
   }
-  /** Why its files cannot be trusted, if so. */
+  /** The reason why the replica's files are considered damaged, or null. */
   get damage(): string | null {
     return this.#damage;
   }
   get leader(): Leader | null {
     return this.#leader;
   }
-  /** It follows a leader, or leads a quorum. Without CheckQuorum, a leader whose group has gone never steps down. */
+  /**
+   * True if this replica knows a leader, or is a leader with a responsive quorum. The quorum test matters without
+   * CheckQuorum, where an isolated leader never steps down.
+   */
   get isInTouch(): boolean {
     const raft = this.#raft;
     return raft?.isLeader === true ? this.#leader?.members.hasQuorum === true : (raft?.leader ?? 0) !== 0;
@@ -90,13 +98,15 @@ export class Replica {
   }
 
   /**
-   * Opens the replica's files, or creates them: with the first state of its group, or empty. It takes no step before
-   * `onOpened` has resolved. Resolves with false if the files cannot be trusted.
+   * Starts the replica. `files` selects whether to open existing files, create empty files, or create them from the
+   * encoded initial state of a new range. Raft does nothing until `onOpened` has resolved. Resolves to false if the
+   * files are damaged.
    */
   async start(files: "existing" | "empty" | Uint8Array, onOpened: () => Promise<void>): Promise<boolean> {
     const { raft: options, hasEarlyElections } = this.#context;
     const founders = this.joined.members.map(({ id, node }) => ({ id, address: { host: node, port: 0 } }));
-    // The founders take turns, which spreads the leases. The pause lets the others learn of the split.
+    // The range id selects which member starts the first election early, which spreads leases over the nodes. Its short
+    // delay lets the other members apply the split.
     const isFirst = typeof files !== "string" && founders[this.range % founders.length]!.id === this.member;
     const early = hasEarlyElections && isFirst ? { firstElectionUs: options.heartbeatUs } : {};
     this.#raft = await startRaftNode(this.#nested.host, {
@@ -119,7 +129,7 @@ export class Replica {
     return this.#raft !== null;
   }
 
-  /** Takes effect at once, and resolves when the files are closed. */
+  /** Stops the replica at once, and resolves when its files are closed. */
   stop(): Promise<void> {
     this.#raft?.stop();
     this.#stored?.close();
@@ -136,7 +146,7 @@ export class Replica {
     this.followRaft();
   }
 
-  /** Starts or ends the leader's duties after a change of role. */
+  /** Starts or stops the leader's duties to match the replica's current Raft role. */
   followRaft(): void {
     const raft = this.#raft;
     if (this.#leader?.holder.isCurrent === false) {
@@ -149,8 +159,9 @@ export class Replica {
   }
 
   /**
-   * Without a leader, invites the other members: one that missed the founding may be needed for a quorum. A group that
-   * has never had a leader must wait for its founders, or its first state could end up on a single disk.
+   * If the range has no leader, asks the other voters' nodes to create their replicas, since a missing replica may be
+   * needed for a quorum. A group that has never had a leader does not do this, or its initial state could end up on a
+   * single disk.
    */
   inviteVoters(): void {
     const raft = this.#raft;

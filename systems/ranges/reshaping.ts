@@ -1,9 +1,9 @@
 /**
- * Splits and merges, as a range's leader starts and finishes them.
+ * Starts and completes the splits and merges of a range, on its leader.
  *
- * The right range drives a merge. It freezes for one generation of its left neighbour, and offers its state to the owner
- * of the key before its own. At that generation the owner merges. At a later one it never will, and whether the frozen
- * range is still its neighbour tells whether a merge has happened.
+ * The right range drives a merge. It freezes for one generation of its left neighbour, and offers its state to the
+ * range that owns the preceding key. That range merges if it is still at that generation. At a later generation it
+ * never will, and the merge has already happened exactly if the frozen range is no longer its right neighbour.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -18,14 +18,16 @@ import { canFreeze, canMerge } from "./steps.ts";
 
 export class Reshaping {
   readonly #holder: Leaseholder;
-  /** The size at which no key was found to split at. */
+  /**
+   * The range's size when the last search for a split key failed. The search is not repeated until the size changes.
+   */
   #indivisibleBytes = 0;
 
   constructor(holder: Leaseholder) {
     this.#holder = holder;
   }
 
-  /** Starts a split or a merge if the size or the load calls for one. */
+  /** Starts a split or a merge if the range's size or load requires it. */
   tick(load: Load): void {
     const holder = this.#holder;
     const { host, limits } = holder.context;
@@ -41,7 +43,10 @@ export class Reshaping {
       holder.job("reshape", () => this.merge(true));
   }
 
-  /** The key at which a range may start so that it holds this one. */
+  /**
+   * Returns the key at which to split in order to start a range at `key`. It is earlier than `key` if the service keeps
+   * a group of rows together.
+   */
   boundaryOf(key: Bytes): Bytes {
     const service = this.#holder.context.services.get(key.charCodeAt(0));
     const own = key.slice(1);
@@ -49,7 +54,7 @@ export class Reshaping {
     return service === undefined ? key : wholeKey(service.prefix, boundary.slice(0, KEY_BYTES_MAX));
   }
 
-  /** Resolves with whether the range has split at this boundary. */
+  /** Splits the range at `key`. Resolves to true if the split took effect. */
   async split(key: Bytes): Promise<boolean> {
     const { context, state } = this.#holder;
     const isPossible = (): boolean =>
@@ -67,7 +72,10 @@ export class Reshaping {
     return closing;
   }
 
-  /** Resolves with whether the range has frozen. With `isIfSmall`, only if both ranges are small and quiet. */
+  /**
+   * Starts a merge into the left neighbour by freezing this range, and resolves to true if it froze. With `isIfSmall`,
+   * it proceeds only if the ranges are small together and the neighbour has little load.
+   */
   async merge(isIfSmall: boolean): Promise<boolean> {
     const { context, state } = this.#holder;
     if (state.descriptor.start <= DATA_START || !canFreeze(state)) return false;
@@ -82,7 +90,10 @@ export class Reshaping {
     return closing;
   }
 
-  /** Offers the frozen range to its left neighbour. Resolves with true if it was merged, and else thaws it. */
+  /**
+   * Offers the frozen range to its left neighbour. Resolves to true if it was merged. If the neighbour refuses, it
+   * unfreezes the range.
+   */
   async finishMerge(): Promise<boolean> {
     const { context, state } = this.#holder;
     const offer = { kind: "absorb", state: context.codec.encode(state) } as const;
@@ -94,7 +105,10 @@ export class Reshaping {
     return false;
   }
 
-  /** The left neighbour's answer to an offer: whether the merge has happened. False means that it never will. */
+  /**
+   * Handles a frozen right neighbour's offer to merge. Resolves to true if the merge has happened, and to false if it
+   * never will. Throws RetryError if that is still undecided.
+   */
   async absorb(bytes: Uint8Array): Promise<boolean> {
     const { context, state } = this.#holder;
     const right = this.#offered(bytes);
@@ -127,7 +141,10 @@ export class Reshaping {
     if (key !== null && (await this.split(key))) this.#holder.context.host.mark(mark);
   }
 
-  /** The boundary nearest to half of the bytes that leaves rows on both sides. */
+  /**
+   * Returns the valid split key that comes closest to halving the range's bytes, or null if no key leaves rows on both
+   * sides.
+   */
   #middleKey(): Bytes | null {
     const { items, bytes } = this.#holder.state.rows;
     let best: Bytes | null = null;

@@ -1,8 +1,14 @@
-/** The responses to applied writes, by request id, so that a retry is answered and not applied again. */
+/**
+ * The stored responses of applied writes, by request id, so that a retry gets the same response instead of being
+ * applied again.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 
-/** `key` is the whole key of the request: the result stays with the range that holds it. */
+/**
+ * The stored response to one write request. `key` is the request's key with its service prefix. After a split, the
+ * result belongs to the range that holds that key.
+ */
 export type Result = {
   readonly id: string;
   readonly key: Bytes;
@@ -10,9 +16,9 @@ export type Result = {
   readonly response: Uint8Array;
 };
 
-/** Beyond this size the oldest results expire early. */
+/** Maximum total size of a range's stored results. Beyond it, the oldest results expire early. */
 const BYTES_MAX = 4_194_304;
-/** More than the encoding of a result's numbers and lengths. */
+/** An upper bound on the encoded size of a stored result's timestamp and length fields. */
 const OVERHEAD_BYTES = 16;
 
 function sizeOf({ id, key, response }: Result): number {
@@ -20,7 +26,7 @@ function sizeOf({ id, key, response }: Result): number {
 }
 
 export class Results {
-  /** In the order of application. */
+  /** The stored results by request id, in the order in which the writes were applied. */
   readonly #byId: Map<string, Result> = new Map();
   #horizon: Timestamp;
   #bytes = 0;
@@ -30,11 +36,14 @@ export class Results {
     for (const result of results) this.add(result);
   }
 
-  /** A request that was issued at or before this time may have been applied and forgotten. */
+  /**
+   * The time up to which results may have expired. A request issued at or before it may have been applied and then
+   * forgotten.
+   */
   get horizon(): Timestamp {
     return this.#horizon;
   }
-  /** Of the result that expires next; Infinity if there is none. */
+  /** The issue time of the request whose result expires next, or Infinity if no result is stored. */
   get oldestIssued(): Timestamp {
     return this.#byId.values().next().value?.issued ?? Infinity;
   }
@@ -66,7 +75,7 @@ export class Results {
     }
   }
 
-  /** Removes the results from a key on, and returns them. */
+  /** Removes the results whose keys are at or after `key`, and returns them for the right half of a split. */
   cut(key: Bytes): Results {
     const right = this.all.filter((result) => result.key >= key);
     for (const result of right) this.#forget(result);

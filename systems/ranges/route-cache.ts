@@ -1,4 +1,7 @@
-/** A client's descriptors, each with the node to ask next. They never overlap, and there may be gaps. */
+/**
+ * A router's cache of range descriptors, each with the node to try next. Cached ranges never overlap, but may leave
+ * gaps.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { contains } from "./keys.ts";
@@ -8,9 +11,9 @@ const ROUTES_MAX = 16_384;
 
 export class Route {
   readonly descriptor: Descriptor;
-  /** The presumed leaseholder. */
+  /** The node to send the next request to, which is presumed to be the leaseholder. */
   target: string;
-  /** Whether the metadata range is being asked for a newer descriptor. */
+  /** True while a newer descriptor is being fetched from the metadata range. */
   isRefreshing = false;
   #turn = 0;
 
@@ -20,7 +23,7 @@ export class Route {
     this.target = (members.find(({ node }) => node === target) ?? members[0]!).node;
   }
 
-  /** Goes on to another member, unless a concurrent request has done so. */
+  /** Switches the target from `node` to another member, unless a concurrent request has already done so. */
   avoid(node: string): void {
     const { members } = this.descriptor;
     for (let left = members.length; left > 0 && this.target === node; left--)
@@ -30,7 +33,7 @@ export class Route {
 
 export class RouteCache {
   #routes: Route[] = [];
-  /** One of the routes. A request looks its key up several times in a row. */
+  /** The route found by the last lookup. A request looks up the same key several times in a row. */
   #recent: Route | undefined;
 
   find(key: Bytes): Route | undefined {
@@ -40,7 +43,9 @@ export class RouteCache {
     return this.#recent !== undefined && contains(this.#recent.descriptor, key) ? this.#recent : undefined;
   }
 
-  /** Replaces the routes that a descriptor overlaps, unless one of them is as recent. */
+  /**
+   * Caches a descriptor in place of the routes that it overlaps, unless any of those has the same or a later revision.
+   */
   learn(descriptor: Descriptor): void {
     this.#recent = undefined;
     if (this.#routes.length >= ROUTES_MAX) this.#routes = [];

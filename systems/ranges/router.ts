@@ -1,4 +1,7 @@
-/** The client's side of a request: finds the key's leaseholder, follows redirects, and retries under one id. */
+/**
+ * The client side of the range store. The router finds a key's leaseholder, follows redirects, and retries a request
+ * under the same id.
+ */
 import type { Host, Timer } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { HybridClock } from "../kit/hybrid-clock.ts";
@@ -23,23 +26,26 @@ import {
   type WireMessage,
 } from "./wire.ts";
 
-/** Opens a client on a free port. Throws RangeError for invalid options. */
+/** Opens a router (a client of the range store) on a free port. Throws RangeError for invalid options. */
 export function openRouter(host: Host, options: RouterOptions): Router {
   return new RangeRouter(host, options);
 }
 
 const REQUESTS_MAX = 16_384;
-/** Descriptors that one look-up fetches. */
+/** The number of descriptors that one lookup fetches from the metadata range. */
 const LOOK_UP_COUNT = 8;
 const PAUSE_US_FIRST = 2_000;
-/** Attempts that may follow each other without a pause. */
+/** Maximum number of attempts of a request in a row before the router backs off. */
 const HOPS_MAX = 3;
 
-/** The node that a router runs on. */
+/** The range node that hosts this router, which the router can call directly. */
 type Home = {
   readonly name: string;
   serve(request: RequestMessage<Body>, respond: Respond): void;
-  /** Null unless the node is its whole cluster. Then a tenure always answers, and there is no other node to ask. */
+  /**
+   * Returns the request dispatcher for a key in a single-node cluster, where requests need no timeouts or other nodes.
+   * Returns null in any other cluster, or if the range is not being served.
+   */
   soleOffice(range: number, key: Bytes): Office | null;
 };
 
@@ -59,7 +65,7 @@ export class RangeRouter implements Router {
   #replies = 0;
   #isClosed = false;
 
-  /** With the clock of a sole node, it opens no port. */
+  /** If `soleClock` is given, the router belongs to a single-node cluster: it uses that clock and opens no port. */
   constructor(host: Host, options: RouterOptions, soleClock: HybridClock | null = null) {
     this.#host = host;
     this.#settings = routerSettingsOf(host, options);
@@ -75,7 +81,7 @@ export class RangeRouter implements Router {
     this.#wire = soleClock === null ? openWire(host, 0, options, onMessage) : NO_WIRE;
   }
 
-  /** From now on, requests to this node are direct calls. */
+  /** Attaches the router to the node that hosts it. Requests to that node then become direct calls. */
   settle(home: Home): void {
     this.#home = home;
   }
@@ -94,7 +100,7 @@ export class RangeRouter implements Router {
       throw new RangesError("unavailable", `${REQUESTS_MAX} requests are waiting.`);
     const id = `${this.#name}.${(++this.#count).toString(36)}`;
     const issued = this.clock.now();
-    // A sole node needs no attempts and no deadline, unless the caller sets one.
+    // In a single-node cluster, call the service directly, without a timeout, unless the caller passed options.
     const range = options === undefined && service !== CONTROL.prefix && !this.#isClosed ? this.cached(key) : undefined;
     const office = range && this.#home?.soleOffice(range.id, key);
     if (office) {
@@ -103,7 +109,8 @@ export class RangeRouter implements Router {
         return { response, range: office.descriptor.id, bounds: serviceSpan(service, office.descriptor) };
       } catch (error) {
         if (error instanceof RangesError && error.code === "invalid") throw error;
-        // As after a redirect, the request is repeated under its id. Any other error crashes the node.
+        // After a retryable error, fall through and resend under the same id. Any other error is thrown in a host task,
+        // which crashes the node.
         await new Promise<void>((resolve) => this.#host.spawn("retry", async () => resolve(ignoreExpected(error))));
       }
     }
@@ -140,7 +147,7 @@ export class RangeRouter implements Router {
     return this.#cache.find(key)?.descriptor;
   }
 
-  /** Adds a node to those that are asked when there is no route. */
+  /** Adds a node to the set from which a target is picked when no route is known. */
   learnNode(name: string): void {
     if (this.#nodes.size < NODES_MAX) this.#nodes.add(name);
   }
@@ -149,7 +156,10 @@ export class RangeRouter implements Router {
     return [...this.#nodes].some((node) => node !== name);
   }
 
-  /** Asks the metadata range. Resolves with what it holds for the key, if anything. */
+  /**
+   * Fetches and caches descriptors from the metadata range. Resolves with the descriptor that contains `key`, or
+   * undefined.
+   */
   async lookUp(key: Bytes, timeoutUs: number = this.#settings.timeoutUs): Promise<Descriptor | undefined> {
     const { response } = await this.send(METADATA, "", { kind: "look-up", key, limit: LOOK_UP_COUNT }, { timeoutUs });
     const descriptors = response.kind === "ranges" ? response.descriptors : [];
@@ -195,7 +205,10 @@ export class RangeRouter implements Router {
     return attempt % HOPS_MAX === 0 || (this.#hasBackOff && isLeaderless && attempt > HOPS_MAX);
   }
 
-  /** Whether it is worth sending: with a route, or to any node if the metadata range is the only one that is silent. */
+  /**
+   * Looks up the route for a request, and returns whether to send the request now. That is so if any node replied
+   * meanwhile: even if the metadata range is down, a node may be able to serve or redirect.
+   */
   async #discover(pending: Pending): Promise<boolean> {
     const { key } = pending.request;
     if (key < DATA_START) return true;
@@ -206,7 +219,10 @@ export class RangeRouter implements Router {
     return this.#replies > replies;
   }
 
-  /** After a round of the members in vain, the route is suspect: they may all have moved. */
+  /**
+   * Returns the cached route for an attempt. Once all members have been tried without success, they may all have moved,
+   * so it refreshes the route in the background. For the metadata range it then returns undefined, to try any node.
+   */
   #routeFor(key: Bytes, attempt: number): Route | undefined {
     const route = this.#cache.find(key);
     if (route === undefined || attempt % (route.descriptor.members.length + 1) !== 0) return route;
@@ -223,7 +239,7 @@ export class RangeRouter implements Router {
 
   #ask(pending: Pending, to: string, descriptor: Descriptor | undefined): Promise<void> {
     if (this.#leftUs(pending) <= 0) return Promise.resolve();
-    // A late response does not say which attempt it answers, so each node is always told the same descriptor.
+    // Always send a node the same descriptor, because a late response does not identify the attempt that it belongs to.
     if (descriptor !== undefined && !pending.known.has(to)) pending.known.set(to, descriptor);
     const known = pending.known.get(to);
     pending.asked = to;
@@ -236,7 +252,7 @@ export class RangeRouter implements Router {
     const body = home === null ? bytesOf(pending.request.body) : pending.request.body;
     const request = { kind, id, to, service, key, issued, offsetUsMax, range, revision, body };
     if (home === null) this.#wire.send(to, request as RequestMessage);
-    // Not within the call, since the sender may be one of the node's own handlers.
+    // Defer the local call, because the sender may be one of this node's own handlers.
     else void Promise.resolve().then(() => home.serve(request, this.#receive));
     return this.#wait(pending, this.#settings.attemptUs, home === null ? this.#host.timers : this.#directWaits);
   }

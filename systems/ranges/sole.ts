@@ -1,6 +1,7 @@
 /**
- * A node that is its whole cluster, and whose only client is its own router. It opens no port, and does not depend on
- * the wall clock: one clock makes all its timestamps, and each boot moves that clock past the leases of earlier boots.
+ * An embedded single-node cluster, whose only client is its own router. It opens no port, and does not rely on the wall
+ * clock being right: one clock issues all timestamps, and each boot advances that clock past the leases of earlier
+ * boots.
  */
 import type { Host } from "../../sim/host.ts";
 import { HybridClock, type Timestamp } from "../kit/hybrid-clock.ts";
@@ -10,10 +11,13 @@ import { bootNode, type RangeNode } from "./start.ts";
 
 const SECOND_US = 1_000_000;
 const HOUR_US = 3_600 * SECOND_US;
-/** How long a request may take. With no other node to ask, there is no point in giving up after a pause. */
+/** Request timeout in a single-node cluster. It is very long, because there is no other node to try after a stall. */
 export const SOLE_TIMEOUT_US: number = 24 * HOUR_US;
 
-/** One range commits in one round. Its size is limited only in memory, where a snapshot of it stops the node for a while. */
+/**
+ * Limits for a single-node cluster. They favour one large range, within which a transaction commits in one round. The
+ * size limit applies only when rows are in memory, where a snapshot of a large range stalls the node.
+ */
 const LIMITS: Partial<RangeLimits> = {
   replicas: 1,
   leaseUs: HOUR_US,
@@ -22,11 +26,14 @@ const LIMITS: Partial<RangeLimits> = {
   mergeBytes: 0,
   tickUs: SECOND_US,
   resultUs: SOLE_TIMEOUT_US,
-  // The transaction service lets half as many requests wait for locks.
+  // The transaction service allows half of this number of requests to wait for locks.
   requestsMax: 32_768,
 };
 
-/** It starts at the wall clock, then follows the monotonic clock, and accepts every timestamp. */
+/**
+ * The clock of a single-node cluster. It starts at the wall-clock time, then follows the monotonic clock, and jumps
+ * forward to any later timestamp that it is given.
+ */
 class SoleClock extends HybridClock {
   readonly #clock: Host["clock"];
   #bootUs: number;
@@ -41,7 +48,7 @@ class SoleClock extends HybridClock {
     return this.#bootUs + this.#clock.monotonicUs();
   }
 
-  /** There is no other clock, so nothing is uncertain. */
+  /** Returns the current time: with a single clock there is no uncertainty interval. */
   override upperBound(): Timestamp {
     return this.now();
   }
@@ -53,8 +60,9 @@ class SoleClock extends HybridClock {
 }
 
 /**
- * Creates or recovers the node in the folder /ranges, and resolves once all its ranges serve. A restart moves its
- * timestamps at least half an hour past all earlier ones. Rejects with RangeError for damaged or foreign data.
+ * Creates or recovers a single-node cluster in the folder /ranges, and resolves once all its ranges serve requests. A
+ * restart moves timestamps at least half an hour past all earlier ones. Rejects with RangeError for damaged data, or
+ * the data of another node.
  */
 export function startSoleNode(host: Host, services: readonly AnyService[], engine?: EngineOptions): Promise<RangeNode> {
   const name = "embedded";

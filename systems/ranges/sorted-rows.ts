@@ -1,10 +1,12 @@
-/** The rows of one range in the order of their whole keys, and the view that one service has of them. */
+/** The in-memory rows of one range, sorted by key, and the view of them that each service gets. */
 import type { Bytes } from "../kit/byte-string.ts";
 import { SortedMap } from "../kit/sorted-map.ts";
 import { contains, type Span, wholeKey, wholeSpan } from "./keys.ts";
 import type { Rows } from "./service.ts";
 
-/** `bytes` is the size of the key and the encoded row. */
+/**
+ * A row with its key, which includes the service's prefix byte. `bytes` is the size of the key plus the encoded row.
+ */
 export type Item = { readonly key: Bytes; readonly row: unknown; readonly bytes: number };
 
 export type Visit = (item: Item) => boolean | undefined;
@@ -13,14 +15,22 @@ export type Visit = (item: Item) => boolean | undefined;
 export type RowTable = Pick<SortedRows, "items" | "bytes" | "first" | "last" | "put" | "delete" | "scan" | "cut"> & {
   get(key: Bytes): unknown;
   append(right: RowTable): void;
-  /** Only rows in an engine have these two. */
+  /**
+   * Loads the rows of `count` ascending keys ahead of their use. Only a table in the storage engine has this method and
+   * `scanPending`.
+   */
   prefetch?(count: number, keyAt: (at: number) => Bytes): void;
   scanPending?(span: Span, visit: Visit): void;
-  /** The same rows in memory, which a monitor can read without an effect on the node. */
+  /**
+   * An in-memory copy of the rows, if there is one. A monitor can read it without affecting the node's cache or disk.
+   */
   readonly copy?: SortedRows;
 };
 
-/** The number of items before the first for which `isBefore` is false. It must hold for a prefix of them. */
+/**
+ * Returns, by binary search, the number of leading items for which `isBefore` is true. It must be false for all later
+ * items.
+ */
 export function countBefore<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
   let low = 0;
   let high = items.length;
@@ -42,7 +52,7 @@ export class SortedRows {
     for (const item of items) this.put(item);
   }
 
-  /** A copy. */
+  /** All rows in key order, as a new array. */
   get items(): readonly Item[] {
     const items: Item[] = [];
     this.#items.scan("", null, (item) => items.push(item));
@@ -78,14 +88,14 @@ export class SortedRows {
     this.#items.scan(start, end, visit, isBackward);
   }
 
-  /** Removes the rows from a key on, and returns them. */
+  /** Removes the rows at or after `key`, and returns them. */
   cut(key: Bytes): SortedRows {
     const right = this.items.filter((item) => item.key >= key);
     for (const item of right) this.delete(item.key);
     return new SortedRows(right);
   }
 
-  /** Adds rows whose keys are above all of these. */
+  /** Adds the rows of `right`, whose keys must all sort after this table's keys. */
   append(right: RowTable): void {
     for (const item of right.items) this.put(item);
   }
@@ -105,7 +115,7 @@ type Table = { readonly descriptor: Span; readonly rows: RowTable; readonly thre
 type Owner = { readonly prefix: number; readonly row: { size(row: unknown): number } };
 
 export class ServiceRows implements Rows<unknown> {
-  /** The whole keys that were put or deleted through this view. */
+  /** The keys that were written or deleted through this view, including the service's prefix byte. */
   readonly written: Bytes[] = [];
   readonly #table: Table;
   readonly #owner: Owner;

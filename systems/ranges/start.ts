@@ -27,24 +27,24 @@ const BOOT_POLL_US = 2_000;
 
 export type RangeNode = {
   readonly name: string;
-  /** A client on this node, with the node's clock. */
+  /** A router for requests from this node. It shares the node's hybrid clock. */
   readonly router: Router;
-  /** The replicas on this node. */
+  /** Returns the status of each replica on this node. */
   inspect(): readonly ReplicaView[];
-  /** Why the node cannot serve, in a sentence, or null. */
+  /** Returns a sentence that explains why the node is unhealthy, or null if it is healthy. */
   problem(): string | null;
 };
 
 /**
- * Recovers the node from the folder /ranges of the host's disk, and serves until the boot ends. Rejects with RangeError
- * for invalid options, another node's data or the damaged engine of a lone node, and with NetError if the port is taken.
- * A disk error ends the boot.
+ * Starts a range store node from the folder /ranges of the host's disk, and serves until the host stops. Rejects with
+ * RangeError for invalid options, another node's data, or a damaged engine when no other node has a copy. Rejects with
+ * NetError if the port is in use. After a disk error the node exits.
  */
 export function startRangeNode(host: Host, options: RangeNodeOptions): Promise<RangeNode> {
   return bootNode(host, options, null);
 }
 
-/** With `soleClock`, the node is its whole cluster: see sole.ts. */
+/** Starts a range store node. If `soleClock` is given, the node is an embedded single-node cluster (see sole.ts). */
 export async function bootNode(
   host: Host,
   options: RangeNodeOptions,
@@ -116,7 +116,10 @@ export async function bootNode(
   return { name, router, inspect, problem: () => upkeep.problem };
 }
 
-/** Resolves with the node's registry. A damaged engine takes all replicas with it, so the node then becomes a new store. */
+/**
+ * Opens the storage engine, and resolves with the node's registry. If the engine is damaged, all replicas are lost, so
+ * the node starts again as a new store with an empty registry.
+ */
 async function startEngine(
   context: NodeContext,
   settings: EngineSettings,
@@ -136,7 +139,10 @@ async function startEngine(
   return startEngine(context, settings, await registry.beginAgain(), contacts);
 }
 
-/** Until then a range may still move the clock past its old lease, which would expire the transactions in others. */
+/**
+ * Waits until every range that is not frozen serves requests. Before that, a range may still advance the clock past its
+ * old lease, which would expire transactions in other ranges.
+ */
 async function untilServing(host: Host, { replicas }: Store): Promise<void> {
   for (const replica of replicas.values()) {
     if (replica.raft === null) throw new RangeError(`${replica.folder} is damaged.`);

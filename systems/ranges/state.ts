@@ -1,4 +1,4 @@
-/** The replicated state of a range, and its bytes in snapshots, splits and merges. Raft adds the checksum. */
+/** The replicated state of a range, and its encoding in snapshots, splits and merges. Raft adds the checksum. */
 import type { LeaseRecord } from "../../checkers/ranges/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
@@ -15,29 +15,38 @@ import { versioned } from "./version.ts";
 
 export type Services = ReadonlyMap<number, AnyService>;
 export type Lease = LeaseRecord;
-/** The right half of a split, with the first state of its group. */
+/** The new right half of a split, with the encoded initial state of its Raft group. */
 export type Child = { readonly descriptor: Descriptor; readonly state: Uint8Array };
 export type Freeze = { readonly left: number; readonly leftGeneration: number };
-/** Member ids, or 0. Both are in the descriptor until the change ends. */
+/**
+ * A membership change in progress: the ids of the members to add and remove, or 0 for none. The descriptor lists both
+ * until the change ends.
+ */
 export type Change = { readonly add: number; readonly remove: number };
 
-/** `flawOfStep` checks the invariants after every step. */
+/**
+ * The range-level fields of a range's replicated state. `flawOfStep` checks their invariants after every command that
+ * changes them.
+ */
 type Head = {
-  // Invariant: its id and start never change. Other bounds have a higher generation, and any change a higher revision.
-  // Invariant: it has a member, and at most one on each node.
+  // Invariant: the range's id and start key never change. A change of bounds raises `generation`, and any change raises
+  // `revision`. The range has at least one member, and at most one per node.
   descriptor: Descriptor;
   /** The id of the range that starts where this one ends; 0 for the last range. */
   next: number;
-  // Invariant: above every id that a member has ever had, so that none is used twice.
+  // The id for the next new member. Invariant: it is above every id that a member has ever had, so no id is reused.
   nextMember: number;
-  /** Of the last command that was applied. Invariant: it only rises. */
+  /** Raft log index of the last applied command. Invariant: it only increases. */
   index: number;
   // Invariant: a lease starts after the previous one has expired or was released, and only its holder shortens it.
   lease: Lease;
-  // Invariant: it never falls, and lease.start <= floor.
+  // A timestamp at or above everything served in earlier lease periods. Invariant: it never decreases, and lease.start
+  // <= floor.
   floor: Timestamp;
-  // Invariant: at most one of child, freeze and change is set.
-  /** Kept until that group is known to be founded. */
+  // Invariant: at most one of `child` (a split), `freeze` (a merge) and `change` (of members) is in progress.
+  /**
+   * The right half of an unfinished split, or null. It is kept until the new range's Raft group has elected a leader.
+   */
   child: Child | null;
   freeze: Freeze | null;
   change: Change | null;
@@ -47,12 +56,12 @@ export type RangeState = Head & {
   // Invariant: all keys are within the descriptor's bounds.
   readonly rows: RowTable;
   readonly results: Results;
-  /** By the prefix of the service. */
+  /** Each service's `threshold` value for this range, by the service's prefix. */
   readonly thresholds: Map<number, number>;
 };
 
 type Threshold = { readonly prefix: number; readonly value: number };
-/** All of a state but its rows. */
+/** Everything in a range's state except its rows. It is encoded at the start of a snapshot. */
 export type Front = Head & {
   readonly thresholds: readonly Threshold[];
   readonly horizon: Timestamp;
@@ -60,7 +69,7 @@ export type Front = Head & {
   readonly rowCount: number;
 };
 
-/** The state of a range without rows, whose lease is free from `floor` on. */
+/** Returns the state of a new range without rows. Its first lease can be acquired after the timestamp `floor`. */
 export function emptyState(descriptor: Descriptor, next: number, floor: Timestamp): RangeState {
   return {
     descriptor,
@@ -134,13 +143,16 @@ export function stateOf({ thresholds, horizon, results, rowCount: _, ...head }: 
   };
 }
 
-/** Throws DecodeError unless a row of the range can have this key after `before`. */
+/**
+ * Validates a decoded row's key. Throws DecodeError unless the key is within the range and sorts after the previous
+ * key, `before`.
+ */
 export function checkNextKey(descriptor: Descriptor, before: Bytes | undefined, key: Bytes): void {
   if (!contains(descriptor, key) || (before !== undefined && key <= before))
     throw new DecodeError(0, `the rows of range ${descriptor.id} are out of order or outside its bounds.`);
 }
 
-/** A state's bytes are its front, and then its items. */
+/** Encodes and decodes a range's state: first the fields other than the rows (`Front`), then each row in key order. */
 export class StateCodec {
   readonly item: Shape<Item>;
 
@@ -157,7 +169,7 @@ export class StateCodec {
     return writer.finish();
   }
 
-  /** Throws DecodeError. */
+  /** Decodes a range's state. Throws DecodeError if the bytes are malformed. */
   decode(bytes: Uint8Array): RangeState {
     const reader = new ByteReader(bytes);
     const front = FRONT.read(reader);

@@ -1,4 +1,7 @@
-/** How the steps of a range change its replicated state. Deterministic; a step whose conditions fail returns null. */
+/**
+ * Applies steps (commands that change a range's lease, bounds or members) to its replicated state. Each is
+ * deterministic, and returns null if its preconditions do not hold.
+ */
 import type { RangeStep } from "../../checkers/ranges/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -7,12 +10,15 @@ import { foundersOf, MEMBER_ID_MAX, type Member, memberOf, memberOn, type Place 
 import { contains } from "./keys.ts";
 import { emptyState, type Freeze, type RangeState, type StateCodec, underWayOf } from "./state.ts";
 
-/** A larger range does not merge into its neighbour: its rows travel in one command. */
+/**
+ * Maximum size of a range that may merge into its left neighbour, because its rows are sent in a single Raft command.
+ */
 export const MERGE_BYTES_MAX = 4_194_304;
 
 export function applyStep(state: RangeState, step: Step, at: Timestamp, codec: StateCodec): RangeStep | null {
   if (state.freeze !== null) return step.kind === "thaw" ? thaw(state) : null;
-  // The holder stopped serving at `at` to propose these, so the floor rises even if the step is refused.
+  // The leaseholder stopped serving at `at` in order to propose these steps, so raise the timestamp floor even if the
+  // step is refused.
   if (["release", "split", "freeze", "merge"].includes(step.kind)) state.floor = Math.max(state.floor, at);
   switch (step.kind) {
     case "acquire":
@@ -88,7 +94,9 @@ function freeze(state: RangeState, into: Freeze): RangeStep | null {
   return { kind: "freeze", ...into };
 }
 
-/** Whether `right` is the right neighbour, frozen for exactly this generation of the range. */
+/**
+ * True if `right` is this range's right neighbour, and is frozen for a merge into exactly this generation of the range.
+ */
 export function canMerge({ descriptor, next }: RangeState, right: RangeState): boolean {
   const isNeighbour = right.descriptor.id === next && right.descriptor.start === descriptor.end;
   return isNeighbour && right.freeze?.left === descriptor.id && right.freeze.leftGeneration === descriptor.generation;
@@ -103,7 +111,7 @@ function merge(state: RangeState, right: RangeState): RangeStep | null {
     revision: Math.max(state.descriptor.revision, right.descriptor.revision) + 1,
   };
   state.next = right.next;
-  // If there is a child, it is the range that has just ended.
+  // An unfinished split can only be that of the range just merged back, so forget it.
   state.child = null;
   state.floor = Math.max(state.floor, right.floor);
   state.rows.append(right.rows);
@@ -124,7 +132,10 @@ function setMembers(state: RangeState, members: readonly Member[]): void {
   state.descriptor = { ...state.descriptor, members, revision: state.descriptor.revision + 1 };
 }
 
-/** Members stay while a split is under way, since they alone can found its right half. */
+/**
+ * Starts a membership change. It is refused during any other change, including a split, because only the current
+ * members can create the split's right half.
+ */
 function beginChange(state: RangeState, place: Place | null, remove: number): RangeStep | null {
   const { descriptor, nextMember } = state;
   if (underWayOf(state) !== null || (remove !== 0 && memberOf(descriptor, remove) === undefined)) return null;

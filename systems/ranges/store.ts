@@ -1,4 +1,4 @@
-/** The replicas on one node: it starts, creates and destroys them, at most one for each range. */
+/** Manages the replicas on one node: it starts, creates and destroys them. A node has at most one replica per range. */
 import type { RangeReplicaRecord } from "../../checkers/ranges/record.ts";
 import { orExit } from "../kit/files.ts";
 import { makeFolders, removeTree } from "../kit/folders.ts";
@@ -10,11 +10,13 @@ import { FOLDER, type Holding, type Registry } from "./registry.ts";
 import { FIRST_TERM, Replica } from "./replica.ts";
 import type { Child } from "./state.ts";
 
-/** With an engine: the replicas that read their logs at a time. */
+/** Maximum number of replicas that replay their logs concurrently at boot, on a node with a storage engine. */
 const STARTING_MAX = 32;
 
 export class Store implements Neighbourhood {
-  /** By range. A damaged replica stays here, without a Raft node, until its range has removed it. */
+  /**
+   * This node's replicas, by range id. A damaged replica stays here, without a Raft node, until its range removes it.
+   */
   readonly replicas: Map<number, Replica> = new Map();
   readonly #context: NodeContext;
   readonly #registry: Registry;
@@ -27,7 +29,9 @@ export class Store implements Neighbourhood {
     this.#busy = new Set(registry.holdings.keys());
   }
 
-  /** Removes what an interrupted creation or destruction has left, and starts the recorded replicas. */
+  /**
+   * Deletes the files left by an interrupted creation or destruction of a replica, and starts the registered replicas.
+   */
   async boot(): Promise<void> {
     const { host, engine } = this.#context;
     const holdings = [...this.#registry.holdings.values()];
@@ -43,7 +47,10 @@ export class Store implements Neighbourhood {
       await Promise.all(holdings.slice(at, at + count).map((holding) => this.#restart(holding)));
   }
 
-  /** Creates this node's replica of a new range, unless the node has, or has had, one. */
+  /**
+   * Creates this node's replica of a new range from its initial state, unless the node has or ever had a replica of
+   * that range.
+   */
   async found({ descriptor, state }: Child): Promise<void> {
     const { holdings, tombstones, store } = this.#registry;
     const { id: range, members } = descriptor;
@@ -53,7 +60,10 @@ export class Store implements Neighbourhood {
       await this.#work(range, () => this.#create({ member: member.id, joined: descriptor }, state));
   }
 
-  /** Creates an empty replica if this member has never existed. Returns false if it has, and cannot run again. */
+  /**
+   * Handles an invitation to be `member` of a range: creates an empty replica if that member has never existed here.
+   * Returns false if the member is lost, destroyed or damaged, and so can never run again.
+   */
   accept(descriptor: Descriptor, member: number): boolean {
     const { tombstones, store } = this.#registry;
     const { id: range } = descriptor;
@@ -61,7 +71,7 @@ export class Store implements Neighbourhood {
     if (memberOf(descriptor, member)?.store !== store || member <= (tombstones.get(range) ?? 0)) return false;
     if (this.#busy.has(range)) return true;
     if (replica === undefined) void this.#work(range, () => this.#create({ member, joined: descriptor }, "empty"));
-    // A range has at most one member on a node, so the earlier one has been removed.
+    // A range has at most one member per node, so a higher member id proves that the existing replica was removed.
     else if (replica.member < member) this.dismiss(range, replica.member, "removed");
     else return replica.member === member && replica.raft !== null;
     return true;

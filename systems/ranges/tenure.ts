@@ -1,4 +1,4 @@
-/** The reads and writes that one service makes during one tenure. */
+/** Implements the reads and writes that one service makes on a range during one lease period. */
 import type { Host } from "../../sim/host.ts";
 import type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";
 import { encode } from "../kit/shape.ts";
@@ -12,22 +12,28 @@ import { type AnyService, type Call, MESSAGE_BYTES_MAX, type ReadRows, type Rout
 import { ServiceRows } from "./sorted-rows.ts";
 import type { RangeState } from "./state.ts";
 
-/** What the services of one tenure share. */
+/** The state that all services of a range share during one lease period. */
 export type TenureBase = {
   readonly context: NodeContext;
   readonly state: RangeState;
-  /** In whole keys. */
+  /**
+   * The keys, with their service prefix, that this node was also the last to serve before this lease period. Null if
+   * there are none.
+   */
   readonly inherited: Span | null;
   readonly latches: Latches;
   isOpen(): boolean;
-  /** Null if Raft takes no command now. */
+  /** Proposes a write to Raft, and returns a promise of its result. Returns null if Raft accepts no commands now. */
   propose(write: Write, timestamp: Timestamp): Promise<Outcome> | null;
 };
 
 const COMMAND_BYTES_MAX = 2 * MESSAGE_BYTES_MAX;
-/** For each request that a range may handle at a time. */
+/** Maximum number of operations waiting for latches, as a multiple of the range's limit on concurrent requests. */
 const CLAIMS_PER_REQUEST = 16;
-/** Two claims are compared span by span, so one with more spans takes everything from its first key to its last. */
+/**
+ * Maximum number of spans that one operation latches separately. Conflict checks compare spans pairwise, so an
+ * operation with more latches a single span that covers them all.
+ */
 const SPANS_MAX = 64;
 
 type Build = Parameters<Tenure<unknown, unknown, unknown>["write"]>[1];

@@ -10,20 +10,29 @@ import type { Replica } from "./replica.ts";
 import { underWayOf } from "./state.ts";
 import type { Store } from "./store.ts";
 
-/** All nodes decide from the same counts, so each acts only on some of its reports, or they would overshoot together. */
+/**
+ * The chance that a node rebalances after a report. All nodes decide from the same counts, so they would overshoot
+ * together if each acted every time.
+ */
 const BALANCE_PER_MILLION = 500_000;
-/** Longer than an election, a change of the lease or the removal of a stale replica. */
+/**
+ * Time without contact to a range's leader after which the node reports a problem. It is longer than an election, a
+ * lease change or the removal of a stale replica.
+ */
 const CUT_OFF_US = 10_000_000;
 
 export class Upkeep {
   readonly #context: NodeContext;
   readonly #store: Store;
   readonly #registry: Registry;
-  /** The replicas that were out of touch with their groups at the last report. */
+  /** The replicas that had no contact with a leader or a quorum at the node's last report. */
   #isolated: readonly Replica[] = [];
-  /** For how long each replica has been out of touch. It is counted in ticks, so that a pause does not count. */
+  /**
+   * How long each replica has had no contact with a leader or a quorum. It is counted in ticks, so that a pause of this
+   * node does not count.
+   */
   readonly #cutOffUs: WeakMap<Replica, number> = new WeakMap();
-  /** Since the metadata range last answered a report. */
+  /** Time since the metadata range last responded to this node's report. */
   #unansweredUs = 0;
 
   constructor(context: NodeContext, store: Store, registry: Registry) {
@@ -98,7 +107,7 @@ export class Upkeep {
     await this.#removeStale();
   }
 
-  /** Starts at most one move of a replica and one of a lease. */
+  /** Rebalances the ranges that this node leads: starts at most one replica move and one lease transfer. */
   #balance(): void {
     const { host, name } = this.#context;
     const leaders = this.#leaders();
@@ -120,7 +129,10 @@ export class Upkeep {
     }
   }
 
-  /** A replica that has missed its dismissal never hears from its group again. The metadata range then shows its fate. */
+  /**
+   * Destroys replicas that were removed from their range, or whose range was merged, but that missed the notification.
+   * A replica that stays isolated over two reports is checked against the metadata range.
+   */
   async #removeStale(): Promise<void> {
     const before = this.#isolated;
     this.#isolated = [...this.#store.replicas.values()].filter(({ isInTouch }) => !isInTouch);

@@ -1,4 +1,7 @@
-/** The messages of nodes and clients: CRC-32, version, the hash of the cluster's name, then the message. */
+/**
+ * The network messages of the range store. Each packet holds a CRC-32, the format version, a hash of the cluster's
+ * name, and the message.
+ */
 import type { Address, Codec, Host } from "../../sim/host.ts";
 import { arrayOfBytes, type Bytes, bytesOfText } from "../kit/byte-string.ts";
 import { CHECKSUM_BYTES, crc32 } from "../kit/checksum.ts";
@@ -16,7 +19,7 @@ import { PORT_DEFAULT, type RouterOptions } from "./options.ts";
 import type { Body } from "./parcel.ts";
 import { versioned } from "./version.ts";
 
-/** `to` is the name under which the client asked the node. Replies repeat both fields. */
+/** The fields that match a reply to its request: the request's id, and the node name to which the client sent it. */
 type Exchange = { readonly id: string; readonly to: string };
 
 export type RequestMessage<Content extends Body = Uint8Array> = Exchange & {
@@ -25,27 +28,39 @@ export type RequestMessage<Content extends Body = Uint8Array> = Exchange & {
   readonly key: Bytes;
   readonly issued: Timestamp;
   readonly offsetUsMax: number;
-  /** The descriptor that the client routed by, or zeros. */
+  /**
+   * The range id in the descriptor by which the client routed the request. This and `revision` are 0 if it had no
+   * descriptor.
+   */
   readonly range: number;
   readonly revision: number;
   readonly body: Content;
 };
 
 export type Answer<Content extends Body = Uint8Array> =
-  /** `descriptor` is null if it is the one that the client routed by. */
+  /**
+   * A successful response. `descriptor` is the range's current descriptor, or null if the client already routed by that
+   * version.
+   */
   | {
       readonly kind: "response";
       readonly now: Timestamp;
       readonly descriptor: Descriptor | null;
       readonly body: Content;
     }
-  /** The node cannot serve the request now. It adds what it knows of the key's range. */
+  /**
+   * The node cannot serve the request now. It includes the descriptor and the leader of the key's range, if it knows
+   * them.
+   */
   | { readonly kind: "redirect"; readonly descriptor: Descriptor | null; readonly leader: string | null }
   | { readonly kind: "refusal"; readonly code: "invalid" | "ambiguous"; readonly reason: string };
 
 export type Reply<Content extends Body = Uint8Array> = Exchange & Answer<Content>;
 
-/** Spelled out, because a spread is slow and gives each reply a hidden class that its readers have not seen. */
+/**
+ * Builds the reply to a request. The fields are listed explicitly, because an object spread is slow and gives each
+ * reply a new V8 hidden class.
+ */
 export function replyTo<Content extends Body>({ id, to }: Exchange, answer: Answer<Content>): Reply<Content> {
   if (answer.kind === "response")
     return { kind: "response", id, to, now: answer.now, descriptor: answer.descriptor, body: answer.body };
@@ -54,17 +69,17 @@ export function replyTo<Content extends Body>({ id, to }: Exchange, answer: Answ
   return { kind: "refusal", id, to, code: answer.code, reason: answer.reason };
 }
 
-/** Takes a reply to where its request came from. */
+/** Sends a reply to the sender of a request. */
 export type Respond = (reply: Reply<Body>) => void;
 
 export type WireMessage =
-  /** The envelope's `cluster` is the id of the range. */
+  /** A Raft message. The envelope's `cluster` field holds the range id. */
   | { readonly kind: "raft"; readonly envelope: Envelope }
   | RequestMessage
   | Reply
-  /** A replica asks a silent member's node to create that replica. */
+  /** An invitation: requests that the node of an unresponsive member create that member's replica. */
   | { readonly kind: "invite"; readonly descriptor: Descriptor; readonly member: number }
-  /** The answer if the replica was lost, and so can never run again. */
+  /** The reply to an invitation if the member's replica was lost, and so can never run again. */
   | { readonly kind: "gone"; readonly range: number; readonly member: number }
   | { readonly kind: "dismiss"; readonly range: number; readonly member: number; readonly fate: "removed" | "retired" };
 
@@ -108,7 +123,8 @@ const PACKET: Shape<Packet> = versioned(
 
 export const PACKET_CODEC: Codec<Packet> = {
   typeOf: ({ message }) => (message.kind === "raft" ? message.envelope.message.kind : message.kind),
-  // Most messages are Raft's. Theirs is the same sum without the walk through the shape: version and kind take a byte each.
+  // Fast path for Raft messages, which are the most common: it computes the same size directly. The version and the
+  // kind take one byte each.
   sizeOf: (packet) =>
     packet.message.kind === "raft"
       ? CHECKSUM_BYTES + 2 + sizeOfUint(packet.cluster) + ENVELOPE.size(packet.message.envelope)
@@ -123,14 +139,14 @@ export type Wire = {
   close(): void;
 };
 
-/** Of a node that has no peers and no remote clients. */
+/** A transport that drops all messages, for a node without peers or remote clients. */
 export const NO_WIRE: Wire = { send: () => undefined, close: () => undefined };
 
 export function addressOf(node: string, { port = PORT_DEFAULT }: Pick<RouterOptions, "port">): Address {
   return (node.includes(":") ? readAddress(node) : null) ?? { host: node, port };
 }
 
-/** Throws NetError if the port is taken. */
+/** Opens the socket of a node or router. Throws NetError if the port is in use. */
 export function openWire(
   host: Host,
   port: number,

@@ -1,26 +1,29 @@
-/** Ends waits from outside, as an AbortController does. */
+/** Cancels waits from outside, like an AbortController. */
 export class Cancellation {
   #reason: Error | null = null;
   #listeners: Set<() => void> | null = null;
 
-  /** Null until `cancel` is called. */
+  /** The error passed to `cancel`, or null if `cancel` has not been called. */
   get reason(): Error | null {
     return this.#reason;
   }
 
-  /** Only the first call counts. */
+  /** Cancels with the given reason, and calls the listeners. Later calls have no effect. */
   cancel(reason: Error): void {
     if (this.#reason !== null) return;
     this.#reason = reason;
     for (const listener of this.#listeners ?? []) listener();
   }
 
-  /** Throws the reason, if there is one. */
+  /** Throws the cancellation's reason if `cancel` has been called. */
   check(): void {
     if (this.#reason !== null) throw this.#reason;
   }
 
-  /** Settles as the work does, or rejects with the reason at a later `cancel`. The work itself goes on. */
+  /**
+   * Returns a promise that settles like `work`, or rejects with the reason if `cancel` is called later. The work itself
+   * is not stopped.
+   */
   interrupt<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const remove = this.onCancel(() => reject(this.#reason));
@@ -28,7 +31,7 @@ export class Cancellation {
     });
   }
 
-  /** Calls `listener` at a later `cancel`. Returns a function that removes it. */
+  /** Registers a listener for a later `cancel`. Returns a function that removes the listener. */
   onCancel(listener: () => void): () => void {
     const listeners = (this.#listeners ??= new Set());
     listeners.add(listener);

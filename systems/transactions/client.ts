@@ -1,4 +1,4 @@
-/** Begins transactions, and repeats those that must be retried. */
+/** The transaction client, which begins transactions and retries them after retryable errors. */
 import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Router } from "../ranges/service.ts";
@@ -11,28 +11,33 @@ import { LockingSession } from "./session.ts";
 import { Attempt, type Isolation, isolationOf, type Operations, type Transaction } from "./transaction.ts";
 
 export type TransactionClientOptions = Partial<ClientLimits> & {
-  /** How keys and values become bytes. Default: "utf8". */
+  /** How string keys and values are encoded as bytes. Default: "utf8". */
   readonly encoding?: Encoding;
 };
 
 export type TransactionOptions = {
-  /** Default: "serializable". */
+  /** The transaction's isolation level. Default: "serializable". */
   readonly isolation?: Isolation;
 };
 
 export type TransactionClient = {
-  /** Sends nothing, and holds nothing in the store until the commit. */
+  /**
+   * Begins a transaction. This sends no request, and the transaction stores nothing on the servers until it commits.
+   */
   begin(options?: TransactionOptions): Transaction;
   /**
-   * Runs `body` in a transaction and commits it. After a TransactionRetryError it does so again, up to `attemptsMax`
-   * times, so `body` should have no other effects. Any other error is passed on, AmbiguousCommitError included.
+   * Runs `body` in a transaction and commits it. After a TransactionRetryError it retries, for up to `attemptsMax`
+   * attempts, so `body` should have no other side effects. Any other error is rethrown, including AmbiguousCommitError.
    */
   run<T>(body: (transaction: Operations) => T | Promise<T>, options?: TransactionOptions): Promise<T>;
-  /** For transactions that lock keys. Sends nothing. */
+  /** Opens a session, whose transactions can lock keys. This sends no request. */
   session(options?: SessionOptions): Session;
 };
 
-/** The client coordinates its transactions, so its clock must keep the offset bound. Throws RangeError for bad options. */
+/**
+ * Returns a transaction client. The client coordinates its own transactions, so its clock must stay within the
+ * cluster's maximum offset. Throws RangeError for invalid options.
+ */
 export function transactionClient(
   host: Host,
   router: Router,
@@ -41,7 +46,7 @@ export function transactionClient(
   return listingClient(host, router, options, null);
 }
 
-/** A client that keeps its open transactions in `open`. */
+/** Returns a transaction client that registers its open transactions in `open`, unless that is null. */
 export function listingClient(
   host: Host,
   router: Router,
@@ -58,7 +63,8 @@ export function listingClient(
     session: (wanted = {}) => new LockingSession({ host, router, limits, open }, newId(), encoding, wanted),
     begin: (wanted = {}) => begin(wanted, router.clock.now()),
     run: async (body, wanted = {}) => {
-      // Every attempt has the age of the first, so it wins its conflicts in the end.
+      // Every retry keeps the first attempt's start time as its priority. Older transactions win conflicts, so it
+      // eventually succeeds.
       const priority = router.clock.now();
       for (let attempts = 1; ; attempts++) {
         const transaction = begin(wanted, priority);

@@ -1,4 +1,7 @@
-/** What the log of a range holds for transactions. The leaseholder decides; replicas only carry out the decision. */
+/**
+ * The replicated commands of the transaction service. The leaseholder makes all decisions, and replicas only apply
+ * them.
+ */
 import type { AppliedRecord, RecordCause, TxnStep } from "../../checkers/transactions/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -10,7 +13,10 @@ import { USER_KEY, USER_KEYS, VALUE, type Write } from "./protocol.ts";
 import { EMPTY_ROW, historyOf, neededVersions, RECORD, type Row, type TransactionRecord, withVersion } from "./rows.ts";
 
 export type Command =
-  /** Changes nothing. It makes a refusal final, since the range stores it as the result of its request. */
+  /**
+   * A command that changes no row. It makes a refusal final, because the range stores the response as the result of the
+   * request.
+   */
   | { readonly kind: "answer"; readonly response: Response }
   | {
       readonly kind: "one-phase";
@@ -24,7 +30,7 @@ export type Command =
       readonly timestamp: Timestamp;
       readonly writes: readonly Write[];
     }
-  /** Stores a record, and resolves its intents on `keys`. */
+  /** Stores a transaction record, and resolves that transaction's write intents on `keys`. */
   | {
       readonly kind: "record";
       readonly record: TransactionRecord;
@@ -40,12 +46,15 @@ export type Command =
     }
   | { readonly kind: "remove"; readonly keys: readonly Bytes[] }
   | { readonly kind: "collect"; readonly threshold: Timestamp; readonly keys: readonly Bytes[] }
-  /** Begins a commit in parts, or (null) ends it. Only an embedded store logs this kind and the next. */
+  /**
+   * Begins a commit that is split over several commands, or ends it if `record` is null. Only an embedded store uses
+   * "parts" and "undo".
+   */
   | { readonly kind: "parts"; readonly record: TransactionRecord | null }
-  /** Drops the newest version of each key. */
+  /** Removes the newest version of each key, to roll back an interrupted multi-command commit. */
   | { readonly kind: "undo"; readonly keys: readonly Bytes[] };
 
-/** Has the record of a commit in parts. The key of any other record is longer. */
+/** The key of the transaction record of a multi-command commit in progress. All other records have non-empty keys. */
 export const PARTS_KEY = "";
 
 const WRITES = listOf(struct<Write>({ key: USER_KEY, value: VALUE }));
@@ -119,7 +128,8 @@ function resolve(rows: Rows<Row>, key: Bytes, txn: Bytes, committed: Timestamp |
   const old = rows.get(key) ?? EMPTY_ROW;
   const { history, intent } = old;
   if (intent?.owner.id !== txn) return [];
-  // An intent above the commit comes from a late copy of a request, after the first was resolved.
+  // Discard an intent whose timestamp is above the commit's. It was written by a delayed duplicate request, after the
+  // original intent was resolved.
   const timestamp = committed !== null && intent.timestamp <= committed ? committed : null;
   const version = timestamp === null ? null : { timestamp, written: intent.written, value: intent.value };
   change(rows, key, { intent: null, history: version === null ? history : withVersion(history, version) }, old);

@@ -1,7 +1,8 @@
 /**
- * A commit in one phase that is too large for one command, in an embedded store. It needs no intents: the leaseholder
- * latches the keys, stores a record of their spans, writes the versions part by part, and commits by removing the
- * record. A tenure that finds the record drops those versions before it serves their keys.
+ * A one-phase commit that is too large for one Raft command, in an embedded store. It needs no write intents: the
+ * leaseholder latches the keys, stores a record of their spans, writes the versions part by part, and commits by
+ * removing the record. A leaseholder that finds such a record at startup removes those versions before it serves their
+ * keys.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
@@ -20,26 +21,30 @@ import { ALL_KEYS, sizeOfWrite } from "./write-buffer.ts";
 
 export type PartedCommit = {
   readonly txn: Bytes;
-  /** Ascending. */
+  /** The transaction's writes in ascending key order, divided into parts that each fit one command. */
   readonly parts: readonly (readonly GuardedWrite[])[];
-  /** Rejects unless the transaction's other locks hold at the timestamp. */
+  /** Rejects unless the transaction's locks on keys that it does not write are still held at `timestamp`. */
   verify(timestamp: Timestamp): Promise<void> | undefined;
 };
 
 const SPANS_MAX = 32;
-/** One step of an undo looks at this much. */
+/** Maximum bytes of rows that one command scans when it rolls back an interrupted commit. */
 const UNDO_BYTES_MAX = 262_144;
 const RETRY_US = 10_000;
-/** Raft's log, the engine's log and a table may each have a copy of the writes. */
+/** How many copies of a commit's writes may be on disk at once: in Raft's log, the engine's log and an LSM table. */
 const COPIES = 3;
 
-/** Resolves with the timestamp, or with null if the commit has no effect and must take two phases. */
+/**
+ * Commits a large transaction in several commands. Resolves with the commit timestamp, or with null if it had no effect
+ * and the caller must use two-phase commit.
+ */
 export async function commitInParts(holder: Leaseholder, commit: PartedCommit): Promise<Timestamp | null> {
   const { tenure, locks } = holder;
   const { txn, parts } = commit;
   let bytes = 0;
   for (const writes of parts) for (const write of writes) bytes += sizeOfWrite(write);
-  // On a full disk, the latches would block readers for as long as the commit waits.
+  // Decline unless one range holds all keys and the disk has room. On a full disk the commit would stall while its
+  // latches block readers.
   if (!covers(tenure.bounds, ALL_KEYS) || !hasRoom(tenure.host.disk, RESERVE_BYTES + COPIES * bytes)) return null;
   const keys = edgesOf(parts);
   const run = async (): Promise<Timestamp | null> => {
@@ -49,7 +54,7 @@ export async function commitInParts(holder: Leaseholder, commit: PartedCommit): 
     }
     const timestamp = tenure.clock.now();
     await commit.verify(timestamp);
-    // It never expires, so the sweeper leaves it alone.
+    // The record never expires, so that background cleanup does not abort it.
     const expires = Number.MAX_SAFE_INTEGER;
     const owner = { id: txn, priority: timestamp, anchor: PARTS_KEY, expires, isPushable: false };
     return writeParts(holder, parts, { owner, status: "pending", timestamp, expires, keys });
@@ -57,7 +62,10 @@ export async function commitInParts(holder: Leaseholder, commit: PartedCommit): 
   return (await tenure.hold!([spanOf(PARTS_KEY), ...spansOf(keys)], run).catch(ignoreExpected)) ?? null;
 }
 
-/** Must be called at the start of a tenure. */
+/**
+ * Rolls back a multi-command commit that was interrupted, if there is one. Must be called at the start of each lease
+ * period.
+ */
 export function recoverParts(holder: Leaseholder): void {
   const { tenure } = holder;
   const record = covers(tenure.bounds, ALL_KEYS) ? tenure.rows.get(PARTS_KEY)?.record : null;
@@ -73,7 +81,7 @@ async function writeParts(
 ): Promise<Timestamp | null> {
   const { timestamp } = record;
   const txn = record.owner.id;
-  // The timestamp is above all earlier reads, and the latches keep out later ones.
+  // Use an empty timestamp cache: the commit's timestamp is above all earlier reads, and the latches block later reads.
   const unread = { ...holder, cache: new TimestampCache(0, 1) };
   await write(holder, () => ({ command: { kind: "parts", record } }));
   for (const writes of parts) {
@@ -110,7 +118,10 @@ async function undo(holder: Leaseholder, record: TransactionRecord): Promise<voi
   await write(holder, () => ({ command: { kind: "parts", record: null } }));
 }
 
-/** Gives up only when the tenure ends, since the latches must outlast the record. */
+/**
+ * Proposes a command, and retries until the lease period ends. It must not give up earlier, because the latches must be
+ * held for as long as the commit's record exists.
+ */
 async function write(holder: Leaseholder, build: Parameters<typeof writeChecked>[2]): Promise<Response> {
   for (const { tenure } = holder; tenure.isOpen(); await tenure.host.timers.sleep(RETRY_US)) {
     const response = await writeChecked(holder, [], build).catch(ignoreExpected);
@@ -119,7 +130,10 @@ async function write(holder: Leaseholder, build: Parameters<typeof writeChecked>
   throw new RetryError("The tenure has ended.");
 }
 
-/** The first and last key of each span. Spans end where neighbouring keys differ earliest, as between two tables. */
+/**
+ * Covers the written keys with at most `SPANS_MAX` spans, and returns the first and last key of each. Spans are divided
+ * where adjacent keys share the shortest prefix, such as between two SQL tables.
+ */
 function edgesOf(parts: PartedCommit["parts"]): Bytes[] {
   const first = parts[0]![0]!.key;
   let gaps: { readonly shared: number; readonly keys: readonly Bytes[] }[] = [];

@@ -1,6 +1,7 @@
 /**
- * The locks of a committing transaction. A write carries the lock on its own key, and the intent then stands in for it.
- * Every other lock must still be held at the timestamp of the commit: whoever is granted it later reads above that.
+ * Verifies the locks of a committing transaction. The lock on a written key is checked with the write, whose intent
+ * then takes its place. Every other lock must still be held at the commit timestamp, so that its next holder reads
+ * above that timestamp.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -9,12 +10,15 @@ import { TransactionRetryError } from "./errors.ts";
 import type { Grant, Locker } from "./locker.ts";
 import type { Locking } from "./protocol.ts";
 
-/** Of the locks that travel with a commit in one phase. */
+/** Maximum total size of the locks sent along in a one-phase commit request. Further locks are verified separately. */
 const CARRIED_BYTES_MAX = 131_072;
 const BYTES_PER_LOCK = 16;
 
 export class CommitLocks {
-  /** Whether a range has released all locks of the transaction, provided that it has committed. */
+  /**
+   * True if a successful commit also releases all the transaction's locks, so that no separate release request is
+   * needed.
+   */
   isReleased = false;
   readonly #locker: Locker;
   readonly #txn: Bytes;
@@ -26,7 +30,10 @@ export class CommitLocks {
     this.#grants = grants;
   }
 
-  /** Verifies the locks outside the range of a commit in one phase, and returns what its request says of the others. */
+  /**
+   * Prepares the locks for a one-phase commit in the range with these bounds. It verifies the locks that the commit
+   * request cannot carry, and returns the request's `locking` field with the rest.
+   */
   async forOnePhase(bounds: Span, timestamp: Timestamp): Promise<Locking> {
     const locks: Grant[] = [];
     const others: Grant[] = [];
@@ -42,12 +49,18 @@ export class CommitLocks {
     return { locker: this.#locker.state(true), locks, hasOthers };
   }
 
-  /** After the intents are written. */
+  /**
+   * Verifies that all locks are still held at `timestamp`. Called after the writes are prepared, just before the commit
+   * is recorded.
+   */
   forRecord(timestamp: Timestamp): Promise<void> {
     return this.#verify(this.#grants, timestamp);
   }
 
-  /** For a transaction without writes. The values of its locked keys must hold at `timestamp`. */
+  /**
+   * Verifies the locks of a transaction without writes, and releases them if one range holds them all. The locked keys'
+   * values must still be valid at `timestamp`, unless that is null.
+   */
   forReads(timestamp: Timestamp | null): Promise<void> {
     return this.#verify(this.#grants, timestamp, true);
   }

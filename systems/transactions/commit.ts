@@ -1,4 +1,7 @@
-/** The coordinator's side of a commit: one phase within one range; otherwise intents, a refresh, and the record. */
+/**
+ * The coordinator's side of a commit. Writes within one range commit in one phase. Otherwise the coordinator writes
+ * intents, refreshes its reads if the timestamp moved, and commits the transaction record.
+ */
 import type { Timer } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -14,19 +17,19 @@ import { batchesOf, expected, resolveSpans, scatter, send } from "./scatter.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { sizeOfWrite } from "./write-buffer.ts";
 
-/** Others may abort a transaction once it has missed this many. */
+/** Other transactions may abort a committing transaction once it has missed this many heartbeats. */
 const HEARTBEATS_MISSED_MAX = 4;
-/** In the record of a large transaction. */
+/** Maximum number of key spans in the record of a large transaction, which lists spans instead of keys. */
 const SPANS_MAX = 64;
 
 export type Committing = {
-  /** Ascending, and at least one. */
+  /** The transaction's writes in ascending key order. There is at least one. */
   readonly writes: readonly GuardedWrite[];
-  /** The lowest timestamp for the commit. */
+  /** The lowest timestamp at which the transaction may commit. */
   readonly timestamp: Timestamp;
-  /** Its reads must still hold at the timestamp of the commit. */
+  /** The snapshot whose reads must still be valid at the commit timestamp, or null if no reads need checking. */
   readonly snapshot: Snapshot | null;
-  /** So must the locks of a session's transaction. */
+  /** The locks that must still be held at the commit timestamp. Only a locking transaction has them. */
   readonly locks?: CommitLocks;
 };
 
@@ -38,7 +41,10 @@ export class Commit {
   #patience: Patience;
   #timestamp: Timestamp;
   #heartbeat: Timer | null = null;
-  /** It has failed, or a heartbeat has found its record aborted: no further intent is worth writing. */
+  /**
+   * True once the commit has failed, or a heartbeat has found the transaction aborted. No further intents are then
+   * written.
+   */
   #isLost = false;
 
   constructor(coordinator: Coordinator, { writes, timestamp, snapshot, locks }: Committing) {
@@ -50,7 +56,10 @@ export class Commit {
     this.#patience = new Patience(coordinator);
   }
 
-  /** Resolves with the timestamp of the commit. After any error but AmbiguousCommitError, it can never take effect. */
+  /**
+   * Commits the transaction, and resolves with the commit timestamp. After any error other than AmbiguousCommitError,
+   * the transaction can never take effect.
+   */
   async run(): Promise<Timestamp> {
     const batches = batchesOf(this.#writes, sizeOfWrite, this.#coordinator.limits.requestBytesMax);
     if (batches.length > 1) return (await this.#inParts(batches)) ?? this.#inTwoPhases(batches);
@@ -59,14 +68,19 @@ export class Commit {
     return timestamp ?? this.#inTwoPhases(batches);
   }
 
-  /** Null unless the store is embedded, and there are no reads to refresh. */
+  /**
+   * Tries to commit a large transaction without intents, which requires an embedded store and no reads to refresh.
+   * Returns the commit timestamp, or null to fall back to two phases.
+   */
   async #inParts(parts: readonly (readonly GuardedWrite[])[]): Promise<Timestamp | null> {
     const { open, self } = this.#coordinator;
     if (open === null || this.#snapshot !== null) return null;
     return open.commitInParts({ txn: self.id, parts, verify: (timestamp) => this.#locks?.forRecord(timestamp) });
   }
 
-  /** Null if the range declines. */
+  /**
+   * Tries a one-phase commit. Returns the commit timestamp, or null if the range declines and two phases are needed.
+   */
   async #inOnePhase(bounds: Span): Promise<Timestamp | null> {
     const writes = this.#writes;
     const reads = this.#snapshot?.spans() ?? [];
@@ -103,12 +117,14 @@ export class Commit {
       host.mark("txn.prepared");
       const timestamp = await this.#commitRecord(owner, footprint);
       this.#heartbeat?.cancel();
-      // Otherwise a client could write intents faster than they are resolved, and its next reads would meet them.
+      // Wait until a large transaction's intents are resolved. Otherwise a client could write intents faster than they
+      // are resolved, and block its own next reads.
       if (footprint.spans !== undefined) await bestEffort(resolveSpans(router, owner.id, timestamp, footprint.spans));
       return timestamp;
     } catch (error) {
       this.#isLost = true;
-      // After an ambiguous commit too: the record takes whichever comes first.
+      // Roll back even after an ambiguous commit. That is safe, because the transaction record keeps whichever outcome
+      // arrives first.
       host.spawn("txn-rollback", () =>
         bestEffort(send(router, recordKeyOf(owner), { kind: "rollback", owner, ...footprint })),
       );
@@ -118,7 +134,7 @@ export class Commit {
     }
   }
 
-  /** Returns the writes that lie beyond the range of `key`. */
+  /** Writes intents in the range that holds `key`, and returns the writes that belong to later ranges. */
   async #writeIntents(owner: Owner, key: Bytes, writes: readonly GuardedWrite[]): Promise<GuardedWrite[]> {
     for (; ; this.#patience.check()) {
       if (this.#isLost) throw new TransactionRetryError("aborted");
@@ -147,7 +163,10 @@ export class Commit {
     }
   }
 
-  /** Sends a request that commits the transaction if it is applied. */
+  /**
+   * Sends a request that commits the transaction if it is applied. Throws AmbiguousCommitError if its outcome is
+   * unknown.
+   */
   async #sendDeciding(key: Bytes, request: Request): Promise<Response> {
     try {
       return await send(this.#coordinator.router, key, request);
@@ -156,14 +175,20 @@ export class Commit {
     }
   }
 
-  /** Resolves the intents, after aborting their owners if those are younger, or else pauses. */
+  /**
+   * Clears other transactions' intents that block a write: aborts their owners if those are younger, and resolves the
+   * intents. Backs off if an owner is still pending.
+   */
   async #getPast(blockers: readonly Blocker[]): Promise<void> {
     const { router, self } = this.#coordinator;
     const pending = await Promise.all(obstaclesOf(blockers).map((obstacle) => push(router, obstacle, self, null)));
     if (pending.some((lowest) => lowest !== null)) await this.#patience.pause();
   }
 
-  /** On the fastest clock there can be. */
+  /**
+   * Returns the time at which the transaction expires without further heartbeats, measured from the fastest clock that
+   * the offset bound allows.
+   */
   #expiry(): Timestamp {
     const { router, limits } = this.#coordinator;
     return router.clock.upperBound() + HEARTBEATS_MISSED_MAX * limits.heartbeatUs;

@@ -1,4 +1,4 @@
-/** What the parts of one transaction share in its client. */
+/** The client-side context that the components of one transaction share. */
 import type { CoordinatorRecord } from "../../checkers/transactions/record.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -13,7 +13,7 @@ export type Coordinator = {
   readonly router: Router;
   readonly limits: ClientLimits;
   readonly self: Contender;
-  /** Where the client lists its open transactions, if the store has no other client. */
+  /** The list of open transactions in an embedded store, which has only this client. Null for a distributed store. */
   readonly open: OpenTransactions | null;
 };
 
@@ -35,13 +35,13 @@ export function noteOutcome(
   observeStep(coordinator, { kind: "outcome", outcome, timestamp });
 }
 
-/** A random pause that doubles with each of the `count` earlier ones. */
+/** Sleeps for a random time, with exponential backoff. `count` is the number of earlier attempts. */
 export function backOff(host: Host, count: number): Promise<void> {
   const pauseUs = Math.min(PAUSE_US_MIN << Math.min(count, 16), PAUSE_US_MAX);
   return host.timers.sleep(host.random.between(pauseUs / 2, pauseUs));
 }
 
-/** The time that one read or commit may spend on other transactions. */
+/** The deadline and backoff of one read or commit while it waits for conflicting transactions. */
 export class Patience {
   readonly #host: Host;
   readonly #untilUs: number;
@@ -52,7 +52,7 @@ export class Patience {
     this.#untilUs = host.clock.monotonicUs() + limits.timeoutUs;
   }
 
-  /** Throws TransactionRetryError once the time is over. */
+  /** Throws TransactionRetryError if the deadline has passed. */
   check(): void {
     if (this.#host.clock.monotonicUs() >= this.#untilUs) throw new TransactionRetryError("timeout");
   }

@@ -1,9 +1,10 @@
 /**
- * The detector of deadlocks: one for the cluster, in the memory of one leaseholder. Waiters report whom they wait for.
+ * The deadlock detector. There is one per cluster, in the memory of one leaseholder, and waiting sessions report to it
+ * which locks they wait for.
  *
- * A report may be outdated when it arrives, so a cycle counts only if its members confirm it. Each has admitted to hold
- * the lock that the previous one waits for, and has returned a ticket that is younger than all their first reports. At
- * the time of the oldest such ticket, they were all waiting.
+ * A report may be stale when it arrives, so a cycle counts only if its members confirm it. Each must confirm that it
+ * holds the lock that the previous member waits for, and must echo a ticket (a timestamp from the detector) that is
+ * later than all members' first reports. At the time of the oldest such ticket, all members were then waiting.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -12,13 +13,16 @@ import { EDGES_MAX, type LockName } from "./lock-messages.ts";
 import type { RequestOf, Response } from "./protocol.ts";
 
 const WAITS_MAX = 16_384;
-/** A wait that is not reported for this long has ended. */
+/** A wait that has not been reported again for this long is assumed to have ended. */
 const REPORT_LIFE_US = 1_000_000;
 
 type Wait = RequestOf<"report"> & {
-  /** When the wait began, by its first report. */
+  /** When the session began to wait, as calculated from its first report. */
   readonly start: Timestamp;
-  /** The times of its first report, and of the first with `isChecking`. */
+  /**
+   * When the first report of this wait arrived. `due` is when its first report with `isChecking` (a request for
+   * deadlock detection) arrived.
+   */
   readonly first: Timestamp;
   readonly due: Timestamp;
   readonly heardUs: number;
@@ -26,7 +30,7 @@ type Wait = RequestOf<"report"> & {
 
 export class DeadlockDetector {
   readonly #tenure: Leaseholder["tenure"];
-  /** By session, in the order of their last reports. */
+  /** The current wait of each session, by session id, with the most recently reported last. */
   readonly #waits = new Map<Bytes, Wait>();
 
   constructor({ tenure }: Leaseholder) {
@@ -43,7 +47,10 @@ export class DeadlockDetector {
     });
   }
 
-  /** Null if the report is outdated, or the table of waits is full. */
+  /**
+   * Records a session's report of its wait, and drops expired waits. Returns null if the report is outdated or the
+   * table is full.
+   */
   #enter(report: RequestOf<"report">, now: Timestamp): Wait | null {
     const heardUs = this.#tenure.host.clock.monotonicUs();
     for (const [session, wait] of this.#waits) {
@@ -61,21 +68,24 @@ export class DeadlockDetector {
     return wait;
   }
 
-  /** A cycle through a waiter that no holder blocks needs no victim: that waiter overtakes those ahead of it. */
+  /**
+   * Decides whether a session keeps waiting or is a deadlock victim. If it is in a cycle only because of its place in a
+   * lock's queue, no victim is needed: it overtakes the waiters ahead of it.
+   */
   #judge(wait: Wait): "wait" | "overtake" | "deadlock" {
     if (wait.isQueued) return this.#cycleThrough(wait, () => true) === null ? "wait" : "overtake";
     const cycle = this.#cycleThrough(wait, (next, { number }) => !next.isQueued && next.admitted.includes(number));
     if (cycle === null) return "wait";
     const begun = Math.max(...cycle.map(({ first }) => first));
     if (cycle.some(({ ticket }) => ticket < begun)) return "wait";
-    // As in Postgres, a waiter that was due before the cycle closed is not its victim.
+    // As in Postgres, a session whose deadlock timeout expired before the cycle formed is not chosen as the victim.
     if (cycle.some(({ start }) => start > wait.due)) return "wait";
-    // Without it, the other members find no cycle.
+    // Remove the victim's wait, so that the other members of the cycle are not made victims too.
     this.#waits.delete(wait.waiter.session);
     return "deadlock";
   }
 
-  /** The members of a shortest cycle. */
+  /** Returns the members of a shortest cycle through `start` in the wait-for graph, or null if there is none. */
   #cycleThrough(start: Wait, isEdge: (next: Wait, lock: LockName) => boolean): Wait[] | null {
     const reachedFrom = new Map<Wait, Wait | null>([[start, null]]);
     for (const wait of reachedFrom.keys()) {

@@ -1,4 +1,4 @@
-/** The transactional store inside one program, on a node that is its whole cluster. */
+/** The transactional store embedded in one program, as a single-node cluster. */
 import type { Host } from "../../sim/host.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { EngineOptions } from "../ranges/options.ts";
@@ -12,16 +12,23 @@ import { serviceKeeping } from "./service.ts";
 
 export type EmbeddedStore = { readonly router: Router; readonly db: TransactionClient };
 
-/** The client cannot end without the store, and a restart expires its transactions, so it may be silent for long. */
+/**
+ * Client limits for an embedded store. Heartbeats can be rare, because the client cannot crash without the store, and a
+ * restart expires its transactions.
+ */
 const CLIENT_LIMITS = { heartbeatUs: 60_000_000, timeoutUs: SOLE_TIMEOUT_US };
-/** Old versions are kept for the open transactions, so they need little time beyond that. */
+/**
+ * Service limits for an embedded store. The retention time is short, because old versions are also kept as long as an
+ * open transaction needs them.
+ */
 const SERVICE_LIMITS = { retentionUs: 1_000_000, sweepUs: 10_000_000, historyBytesMax: 268_435_456 };
-/** A transaction that stays open for longer holds up no collection, and may fail with `too-old`. */
+/** A transaction that stays open longer than this no longer delays garbage collection, and may fail with `too-old`. */
 const OPEN_US_MAX = 3_600_000_000;
 
 /**
- * Creates or recovers a store in the folder /ranges of the host's disk. It opens no port, and its timestamps are not
- * wall time. With `engine`, it keeps its rows on disk. Rejects with RangeError for invalid options, and for damaged or foreign data.
+ * Creates or recovers an embedded transactional store in the folder /ranges of the host's disk. It opens no port, and
+ * its timestamps are not wall-clock time. With `engine`, rows are kept on disk instead of in memory. Rejects with
+ * RangeError for invalid options, damaged data, or the data of another node.
  */
 export async function startEmbeddedStore(
   host: Host,

@@ -1,23 +1,23 @@
-/** Users' keys, values and scans as bytes. */
+/** Validates the application's keys, values and scan options, and converts them to and from bytes. */
 import { type Bytes, bytesOfText, textOfBytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { intersection, type Span } from "../ranges/keys.ts";
 import { TransactionLimitError, TransactionUsageError } from "./errors.ts";
 import { TRANSACTION_LIMITS } from "./protocol.ts";
 
-/** With `latin1`, each character is one byte, as in `buffer.toString("latin1")`. */
+/** How strings are converted to bytes. With `latin1`, each character is one byte, as in `buffer.toString("latin1")`. */
 export type Encoding = "utf8" | "latin1";
 
-/** The keys that meet all given conditions, in the order of their bytes. */
+/** Options of a scan, which returns the keys that meet all given conditions, in byte order. */
 export type ScanOptions = {
-  /** The lowest key. */
+  /** The lower bound of the keys, inclusive. */
   readonly start?: string;
-  /** The keys are below this one. */
+  /** The upper bound of the keys, exclusive. */
   readonly end?: string;
   readonly prefix?: string;
-  /** At most this many entries. */
+  /** Maximum number of entries to return. */
   readonly limit?: number;
-  /** From the highest key down. */
+  /** If true, the scan returns keys in descending order. */
   readonly isBackward?: boolean;
 };
 
@@ -50,7 +50,9 @@ export function decodeText(bytes: Bytes, encoding: Encoding): string {
   }
 }
 
-/** Throws TransactionUsageError for invalid options. The span may be empty. */
+/**
+ * Returns the span of keys that a scan covers, which may be empty. Throws TransactionUsageError for invalid options.
+ */
 export function spanOfScan(options: ScanOptions, encoding: Encoding): Span {
   const unknown = Object.keys(options).find((name) => !SCAN_OPTIONS.includes(name));
   if (unknown !== undefined) throw new TransactionUsageError(`A scan has no option ${unknown}.`);

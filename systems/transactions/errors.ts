@@ -1,14 +1,15 @@
-/** How a transaction can fail. */
+/** The errors of transactions and locks. */
 import { RangesError } from "../ranges/errors.ts";
 
 /**
- * - `conflict`: another transaction changed a key that this one read or wrote.
+ * The reason why a transaction was aborted and may be retried:
+ * - `conflict`: another transaction changed a key that this transaction read or wrote.
  * - `aborted`: an older transaction needed its keys, or its heartbeats did not arrive.
  * - `timeout`: it waited for other transactions for longer than `timeoutUs`.
- * - `too-old`: versions that it needs may have been collected.
+ * - `too-old`: versions that it needs may have been garbage-collected.
  * - `overloaded`: a key that it writes has too many recent versions.
- * - `unavailable`: a range did not answer.
- * - `lock-lost`: a lock that it had taken has expired, or its leaseholder has changed.
+ * - `unavailable`: a range did not respond.
+ * - `lock-lost`: one of its locks has expired, or the lock's leaseholder has changed.
  */
 export type RetryReason = "conflict" | "aborted" | "timeout" | "too-old" | "overloaded" | "unavailable" | "lock-lost";
 
@@ -22,7 +23,7 @@ const EXPLANATIONS: { readonly [Reason in RetryReason]: string } = {
   "lock-lost": "one of its locks was lost",
 };
 
-/** The transaction has had no effect and never will. Running it again may succeed. */
+/** Thrown when a transaction is aborted. It has had no effect and never will, and running it again may succeed. */
 export class TransactionRetryError extends Error {
   readonly reason: RetryReason;
   constructor(reason: RetryReason) {
@@ -32,7 +33,10 @@ export class TransactionRetryError extends Error {
   }
 }
 
-/** The commit was sent and not answered. The transaction may take effect, also later: entirely, and at most once. */
+/**
+ * Thrown when a commit was sent but got no response. The transaction may still take effect, even later: entirely, and
+ * at most once.
+ */
 export class AmbiguousCommitError extends Error {
   constructor() {
     super("The commit was not answered: the transaction may or may not take effect.");
@@ -40,7 +44,9 @@ export class AmbiguousCommitError extends Error {
   }
 }
 
-/** A call was invalid, exceeded a limit, or came at the wrong time. The call has had no effect. */
+/**
+ * Thrown when a call is invalid, exceeds a limit, or is not allowed in the current state. The call has had no effect.
+ */
 export class TransactionUsageError extends Error {
   constructor(message: string) {
     super(message);
@@ -48,12 +54,13 @@ export class TransactionUsageError extends Error {
   }
 }
 
-/** A key, a value, or a transaction's writes or locks would exceed their limit. */
+/** Thrown when a key, a value, or a transaction's writes or locks would exceed their limit. */
 export class TransactionLimitError extends TransactionUsageError {}
 
 /**
- * - `deadlock`: the session waited for a session that, directly or not, waited for it.
- * - `nowait`: the key was locked, and the call was not to wait.
+ * The reason why a lock was not granted:
+ * - `deadlock`: the session waited for another session that, directly or indirectly, was waiting for it.
+ * - `nowait`: the key was locked, and the call specified `wait: "nowait"`.
  * - `timeout`: the key was still locked after `timeoutUs`.
  */
 export type LockFailure = "deadlock" | "nowait" | "timeout";
@@ -64,7 +71,7 @@ const LOCK_FAILURES: { readonly [Reason in LockFailure]: string } = {
   timeout: "another session held it for too long",
 };
 
-/** Only the call has failed. The transaction goes on, and keeps its locks. */
+/** Thrown when a lock is not granted. Only that call fails: the transaction stays usable, and keeps its other locks. */
 export class LockError extends Error {
   readonly reason: LockFailure;
   constructor(reason: LockFailure) {
@@ -74,7 +81,10 @@ export class LockError extends Error {
   }
 }
 
-/** An unanswered request that cannot commit the transaction only aborts it. */
+/**
+ * Converts an unavailable or ambiguous RangesError to a TransactionRetryError, and returns other errors unchanged. Use
+ * it only for requests that cannot commit the transaction.
+ */
 export function asFailure(error: unknown): unknown {
   return error instanceof RangesError && error.code !== "invalid" ? new TransactionRetryError("unavailable") : error;
 }

@@ -1,31 +1,39 @@
-/** The locks of one transaction by key. Calls that need no stronger lock share the grant that the key has. */
+/**
+ * The locks of one transaction, indexed by key. A call reuses a lock that is already held on the key if that is strong
+ * enough.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import { SortedMap } from "../kit/sorted-map.ts";
 import { RANKS } from "./lock-messages.ts";
 import type { Grant, Locker } from "./locker.ts";
 import type { LockMode } from "./locking.ts";
 
-/** `uses` counts the calls that have returned it and not released it. */
+/**
+ * A held lock with its reference count. `uses` is the number of lock calls that returned it and have not released it.
+ */
 type Held = { readonly grant: Grant; uses: number };
 
 function doNothing(): void {}
 
 export class HeldKeys {
   readonly #locker: Locker;
-  /** At most one for each mode and `isWrite`. */
+  /** The locks held on each key: at most one per combination of mode and `isWrite`. */
   readonly #byKey = new SortedMap<readonly Held[]>();
 
   constructor(locker: Locker) {
     this.#locker = locker;
   }
 
-  /** The oldest grant that is at least as strong. */
+  /** Returns the oldest held lock on `key` that is at least as strong as the requested lock, or undefined. */
   covering(key: Bytes, mode: LockMode, isWrite: boolean): Grant | undefined {
     const isEnough = ({ grant }: Held): boolean => RANKS[grant.mode] >= RANKS[mode] && (grant.isWrite || !isWrite);
     return this.#byKey.get(key)?.find(isEnough)?.grant;
   }
 
-  /** Notes that a call has returned the grant. Returns a function that undoes this, once. */
+  /**
+   * Increments a lock's reference count. Returns an idempotent function that decrements it, and releases the lock at
+   * zero.
+   */
   use(grant: Grant | undefined): () => void {
     if (grant === undefined || !this.#locker.holds(grant.number)) return doNothing;
     const all = this.#byKey.get(grant.key);
@@ -38,7 +46,7 @@ export class HeldKeys {
     };
   }
 
-  /** Releases the locks from a number on. */
+  /** Releases the transaction's locks whose numbers are `first` or higher, for a rollback to a savepoint. */
   releaseFrom(first: number): void {
     const { transactionLocks, next } = this.#locker;
     for (let number = first; number < next; number++) {

@@ -1,6 +1,6 @@
 /**
- * Asserts the invariants of rows.ts on each command, before the leaseholder proposes it. A check in `apply` would come
- * too late: the command would be in the log, and would stop every replica at every restart.
+ * Checks each command against the row invariants of rows.ts before the leaseholder proposes it. A check in `apply`
+ * would be too late: the command would be in the log, and would stop every replica at every restart.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
@@ -11,7 +11,7 @@ import type { Leaseholder } from "./leaseholder.ts";
 import { type Response, recordKeyOf } from "./protocol.ts";
 import { EMPTY_ROW, type Row, type TransactionRecord } from "./rows.ts";
 
-/** Ends the boot. `problem` must hold no key or value, since it is logged. */
+/** Reports a broken invariant and exits the node. `problem` is logged, so it must contain no user key or value. */
 export function stopBroken(host: Host, problem: string): never {
   const reason = `An invariant of transactions is broken: ${problem}.`;
   host.always(false, "transactions-invariant", () => ({ error: reason }));
@@ -19,7 +19,7 @@ export function stopBroken(host: Host, problem: string): never {
   throw new Error(reason);
 }
 
-/** The tenure's `write`, for a command that keeps the invariants. */
+/** Calls `Tenure.write`, but first checks that the command preserves the row invariants. A violation exits the node. */
 export function writeChecked(
   { tenure, limits }: Leaseholder,
   ...[spans, build, call]: Parameters<Leaseholder["tenure"]["write"]>

@@ -1,4 +1,4 @@
-/** What the parts of the service share during one tenure of a range. */
+/** The state that the transaction service keeps for a range during one lease period. */
 import type { ServedRecord } from "../../checkers/transactions/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -16,24 +16,30 @@ export type Leaseholder = {
   readonly tenure: Tenure<Row, Response, Command>;
   readonly limits: ServiceLimits;
   readonly cache: TimestampCache;
-  /** Names the node's clock. */
+  /** A random id of this node's clock, which changes with each boot. */
   readonly node: number;
-  /** That of the node. */
+  /** The node's lock table, shared by all its ranges. */
   readonly locks: LockTable;
-  /** Requests that wait for a lock. */
+  /** The number of requests in this range that are waiting for a lock. */
   waitingRequests: number;
 };
 
-/** Of one response. */
+/** Maximum number of blocking intents listed in one response. */
 export const BLOCKERS_MAX = 32;
-/** How far ahead a transaction may place its expiry: for so long its intents can block others. */
+/**
+ * How far in the future a transaction may set its expiry. This bounds how long an abandoned transaction's intents block
+ * others.
+ */
 const LIFE_US_MAX = 600_000_000;
 
 export function observeServed({ tenure }: Leaseholder, record: () => ServedRecord): void {
   tenure.host.observe("txn.served", record);
 }
 
-/** Moves the node's clock up to a timestamp that is about to be stored. */
+/**
+ * Advances the node's clock to a timestamp that is about to be stored. Throws RetryError if that is further ahead than
+ * the clock offset allows.
+ */
 export function admit({ tenure }: Leaseholder, timestamp: Timestamp): void {
   if (!tenure.clock.update(timestamp)) throw new RetryError("A timestamp is beyond the bound on the clock offset.");
 }
@@ -53,7 +59,10 @@ export function demandAscending(keys: readonly Bytes[]): void {
   );
 }
 
-/** The items that this range holds. They must ascend, and begin in the range. */
+/**
+ * Returns the items of a request whose keys this range holds. Throws unless the keys ascend and the first is in the
+ * range.
+ */
 export function heldItems<T>({ tenure }: Leaseholder, items: readonly T[], keyOf: (item: T) => Bytes): T[] {
   const keys = items.map(keyOf);
   demandAscending(keys);

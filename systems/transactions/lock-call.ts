@@ -1,4 +1,7 @@
-/** One call for locks. It takes its keys in ascending order, waits for one at a time, and on failure gives all of them back. */
+/**
+ * One call that acquires locks. It locks its keys in ascending order and waits for one key at a time. If it fails, it
+ * releases all locks that it acquired.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { Patience } from "./coordinator.ts";
@@ -12,28 +15,28 @@ import { obstaclesOf, push } from "./recovery.ts";
 import { expected, send } from "./scatter.ts";
 
 export type Wanted = {
-  /** Empty for a lock of the session. */
+  /** The id of the transaction that owns the locks, or "" for session-level locks. */
   readonly txn: Bytes;
-  /** Ascending. A key with a grant is only read. */
+  /** The keys to lock, in ascending order. A key with a `grant` is already locked, and only its value is read. */
   readonly keys: readonly { readonly key: Bytes; readonly grant: Grant | undefined }[];
-  /** Null takes no lock, and waits only for writers. */
+  /** The lock mode. Null takes no lock, and only waits until no other session holds the key with `isWrite`. */
   readonly mode: LockMode | null;
   readonly waiting: Waiting;
 };
 
-/** Null for a skipped key. */
+/** The result of a lock call for one key: its value and its lock. Null if the key was skipped because it is locked. */
 export type Answer = (Granted & { readonly grant: Grant | undefined }) | null;
 
 const WAITING_OPTIONS = ["wait", "signal", "timeoutUs", "deadlockUs", "isWrite", "isOvertaking"];
 const WAITS = [undefined, "wait", "nowait", "skip"];
 
-/** Throws TransactionUsageError. */
+/** Throws TransactionUsageError unless `mode` is a valid lock mode. */
 export function checkMode(mode: LockMode): void {
   if (!Object.hasOwn(RANKS, mode))
     throw new TransactionUsageError(`The modes of a lock are ${Object.keys(RANKS).join(", ")}.`);
 }
 
-/** Throws TransactionUsageError. */
+/** Throws TransactionUsageError if the options of a lock call are invalid. */
 export function checkWaiting(waiting: Waiting): void {
   for (const name in waiting)
     if (!WAITING_OPTIONS.includes(name)) throw new TransactionUsageError(`A lock has no option ${name}.`);
@@ -43,16 +46,19 @@ export function checkWaiting(waiting: Waiting): void {
 }
 
 export class LockCall {
-  /** In the order of the keys. */
+  /** The call's result for each key, in the order of the keys. */
   readonly answers: Promise<readonly Answer[]>;
   readonly txn: Bytes;
   readonly #locker: Locker;
   readonly #wanted: Wanted;
-  /** The number of the first key. */
+  /** The lock number assigned to the call's first key. The other keys have the following numbers. */
   readonly #first: number;
   readonly #answers: Answer[] = [];
   #wait: LockWait | null = null;
-  /** Set once intents have held up the next key. */
+  /**
+   * Set while write intents block the next key: the time at which they were first encountered, and the deadline for
+   * waiting.
+   */
   #delay: { readonly cutoff: Timestamp; readonly patience: Patience } | null = null;
   #stopListening: (() => void) | undefined;
   #reject: ((error: unknown) => void) | null = null;
@@ -79,7 +85,7 @@ export class LockCall {
     return this.#wait !== null;
   }
 
-  /** Rejects at once, also while a request is under way. */
+  /** Rejects the call immediately, even while a request is in flight, and releases the locks that it has requested. */
   fail(error: unknown): void {
     if (this.#reject === null) return;
     this.#reject(error);
@@ -162,7 +168,10 @@ export class LockCall {
     }
   }
 
-  /** Their owners are committing, and so wait for no lock. */
+  /**
+   * Waits for the transactions whose intents block a lock, and resolves those intents. This cannot deadlock, because a
+   * transaction with intents is committing and waits for no lock.
+   */
   async #getPast(blockers: readonly Blocker[]): Promise<void> {
     const { client } = this.#locker;
     const { router } = client;

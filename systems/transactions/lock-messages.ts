@@ -1,4 +1,4 @@
-/** The requests and responses about locks. */
+/** The request and response messages for locks. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { BYTES, bytesUpTo, type Fields, FLAG, listOf, nullable, oneOf, type Shape } from "../kit/shape.ts";
@@ -6,16 +6,21 @@ import { struct, UINT } from "../kit/shape.ts";
 import { KEY } from "../ranges/keys.ts";
 import type { LockMode } from "./locking.ts";
 
-/** Of one request. */
+/** Maximum number of keys in one lock request. */
 export const LOCK_KEYS_MAX = 512;
-/** The blockers that a waiter is told of. */
+/**
+ * Maximum number of blocking locks listed in a response to a waiting session, or in its report to the deadlock
+ * detector.
+ */
 export const EDGES_MAX = 256;
-/** The longest time for which a leaseholder keeps a request waiting. It is below the router's default `attemptUs`. */
+/**
+ * The longest time for which a leaseholder lets one lock request wait. It is below the router's default `attemptUs`.
+ */
 export const WAIT_US_MAX = 200_000;
-/** The leaseholder of this key looks for deadlocks. */
+/** The key whose leaseholder runs the cluster's deadlock detector. */
 export const DETECTOR_KEY = "";
 
-/** Two modes conflict if their ranks add up to 3 or more. */
+/** The strength of each lock mode. Two modes conflict if their ranks add up to 3 or more. */
 export const RANKS: { readonly [Mode in LockMode]: number } = {
   "key-share": 0,
   share: 1,
@@ -24,82 +29,113 @@ export const RANKS: { readonly [Mode in LockMode]: number } = {
 };
 
 /**
- * What a session tells a node with each request. It numbers the keys that it asks for, and the three numbers here only
- * rise, so a late or repeated request can neither take a lock again nor release a newer one.
+ * The session's state, sent with each of its lock requests. A session numbers the keys that it requests. `answered` and
+ * the two floors only increase, so a delayed or duplicate request can neither take a lock again nor release a newer
+ * lock.
  */
 export type LockerState = {
   readonly session: Bytes;
   /** The node releases the session's locks after this time without a request. */
   readonly lifeUs: number;
-  /** It no longer asks for any number up to this one. */
+  /** The session no longer requests any lock with a number up to this value. */
   readonly answered: number;
-  /** It has released the locks of transactions below this number. */
+  /** The session has released all transaction-level locks with numbers below this value. */
   readonly transactionFloor: number;
-  /** The same for the session's own locks. */
+  /** The session has released all session-level locks with numbers below this value. */
   readonly sessionFloor: number;
 };
 
-/** Names a lock, or a wait for one. */
+/** Identifies a lock or a lock request by its session, and the number that the session gave it. */
 export type LockName = { readonly session: Bytes; readonly number: number };
-/** `since` is the time of the grant. It tells a lock that was kept from one that was lost and granted again. */
+/**
+ * A lock that a session believes it holds. `since` is the time of the grant, which distinguishes the lock from one that
+ * was lost and granted again.
+ */
 export type HeldLock = { readonly key: Bytes; readonly since: Timestamp };
-/** `version` is at or above the timestamp of the key's last write. */
+/**
+ * A granted lock: the time of the grant, the key's latest value, and a `version` at or above the timestamp of the key's
+ * last write.
+ */
 export type Granted = { readonly since: Timestamp; readonly value: Bytes | null; readonly version: Timestamp };
 
 type Lock = {
   readonly locker: LockerState;
-  /** Empty for a lock of the session. */
+  /** The id of the transaction that will own the locks, or "" for session-level locks. */
   readonly txn: Bytes;
-  /** Ascending. A key with an answered number is locked already, and only its value is wanted. */
+  /**
+   * The keys to lock in ascending order, each with its lock number. A number up to `locker.answered` means that the key
+   * is already locked, and only its value is requested.
+   */
   readonly keys: readonly { readonly key: Bytes; readonly number: number }[];
-  /** Null takes no lock, and waits only for writers. */
+  /** The lock mode. Null takes no lock, and only waits until no other session holds the key with `isWrite`. */
   readonly mode: LockMode | null;
   readonly isWrite: boolean;
   readonly isOvertaking: boolean;
-  /** How long the first key may keep the request waiting. Null skips locked keys. */
+  /** How long the request may wait for its first key. Null means that locked keys are skipped. */
   readonly waitUs: number | null;
-  /** Intents that arrived after this time, and after the grant, do not hold up the answer. */
+  /**
+   * Write intents that arrived after both this time and the grant do not block the response. If null, every intent
+   * blocks it.
+   */
   readonly cutoff: Timestamp | null;
 };
 
-/** Renews the session on the node, and releases these locks as well as those below the floors. */
+/**
+ * A heartbeat that renews the session on a node. It also releases the locks numbered in `released`, and those below the
+ * floors in `locker`.
+ */
 type Keep = { readonly locker: LockerState; readonly released: readonly number[] };
 
-/** `locker` takes effect after the check, and only if the range holds all the keys. */
+/**
+ * A request to check that locks are still held. The releases in `locker` are applied after the check, and only if the
+ * range holds all the keys.
+ */
 type Verify = {
   readonly locker: LockerState;
   readonly txn: Bytes;
   readonly locks: readonly HeldLock[];
-  /** That of the commit. Later grants and writes of these keys go above it. */
+  /** The commit timestamp, above which later grants and writes of these keys must fall. Null only checks the locks. */
   readonly timestamp: Timestamp | null;
-  /** These are all locks of the transaction, and `locker` releases them. */
+  /** True if `locks` lists all locks of the transaction, and this request also releases them. */
   readonly isEnding: boolean;
 };
 
-/** To the detector of deadlocks, again and again while the wait lasts. */
+/** A waiting session's report to the deadlock detector, repeated for as long as it waits. */
 type Report = {
   readonly waiter: LockName;
   readonly blockers: readonly LockName[];
-  /** The blockers hold nothing, and are only ahead in the queue. */
+  /** True if the blockers do not hold the lock, but are only ahead in its queue. */
   readonly isQueued: boolean;
-  /** The `ticket` of the detector's last answer, and those of its `questions` that name a lock which is still held. */
+  /**
+   * The `ticket` from the detector's last response. `admitted` lists the locks from that response's `questions` that
+   * the session still holds.
+   */
   readonly ticket: Timestamp;
   readonly admitted: readonly number[];
   readonly waitedUs: number;
-  /** It has waited long enough to be the one that gives way. */
+  /** True if the session has waited long enough (`deadlockUs`) to be chosen as a deadlock victim. */
   readonly isChecking: boolean;
 };
 
-/** For the first keys of the request, at least one. Null for a skipped key. `node` names the table that has the locks. */
+/**
+ * The locks granted for the first keys of a request, at least one. A null entry is a skipped key. `node` identifies the
+ * node whose lock table holds them.
+ */
 type Grants = { readonly node: number; readonly grants: readonly (Granted | null)[] };
 type Waits = Pick<Report, "blockers" | "isQueued"> & { readonly isPostponed: boolean };
 type Kept = { readonly node: number };
-/** For the keys below `end`. `lost` has places in the request's list. */
+/**
+ * The result of verifying the locks on keys below `end`. `lost` holds the indexes, in the request's list, of the locks
+ * that are no longer held.
+ */
 type Verified = { readonly end: Bytes | null; readonly lost: readonly number[] };
 type Verdict = {
   readonly verdict: "wait" | "overtake" | "deadlock";
   readonly ticket: Timestamp;
-  /** The numbers of the session's locks for which others wait. */
+  /**
+   * The numbers of this session's locks that other sessions report waiting for. Its next report confirms those that it
+   * still holds.
+   */
   readonly questions: readonly number[];
 };
 

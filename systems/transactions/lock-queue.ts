@@ -1,19 +1,22 @@
-/** The holders of one key and its waiters, and the rules for who may go next. */
+/** The lock queue of one key: its holders, its waiters, and the rules for granting the lock. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { type LockName, RANKS } from "./lock-messages.ts";
 import type { LockMode } from "./locking.ts";
 
-/** A session's wish for a key. With a `mode` of null it only waits until no other session holds the key as a writer. */
+/**
+ * A session's lock on a key, either granted or still waiting. With a null `mode` it takes no lock, and only waits until
+ * no other session holds the key with `isWrite`.
+ */
 export type Claim = LockName & {
   readonly key: Bytes;
-  /** Empty for a lock of the session. */
+  /** The id of the transaction that owns the lock, or "" for a session-level lock. */
   readonly txn: Bytes;
   readonly mode: LockMode | null;
   readonly isWrite: boolean;
-  /** It waits only for holders. */
+  /** True if the request waits only for the lock's holders, and not for waiters ahead of it. */
   isOvertaking: boolean;
-  /** The time of the grant, or 0. */
+  /** The time at which the lock was granted, or 0 while it is still waiting. */
   since: Timestamp;
 };
 
@@ -26,20 +29,23 @@ function obstructs(holder: Claim, claim: Claim): boolean {
   return claim.mode === null ? holder.isWrite : conflicts(holder.mode, claim.mode);
 }
 
-/** The lists are replaced, never grown: most have one claim or none, and `push` reserves room for seventeen. */
+/**
+ * The shared empty list of holders or waiters. Lists are replaced instead of grown, because most have at most one
+ * element and `push` reserves space for seventeen.
+ */
 const NO_CLAIMS: readonly Claim[] = [];
 
 export class LockQueue {
-  // Invariant: the modes of different sessions do not conflict.
+  // The granted locks on the key. Invariant: the modes held by different sessions do not conflict.
   holders: readonly Claim[] = NO_CLAIMS;
-  /** First come, first served, except that a session which holds the key already goes first. */
+  /** The waiting requests in arrival order, except that upgrades by sessions that already hold the key come first. */
   waiters: readonly Claim[] = NO_CLAIMS;
 
   get isEmpty(): boolean {
     return this.holders.length === 0 && this.waiters.length === 0;
   }
 
-  /** Whether a claim that is not in the queue need not join it. */
+  /** True if a new request can be granted at once, without joining the queue. */
   admits(claim: Claim): boolean {
     if (this.isObstructed(claim)) return false;
     return !this.waiters.some(({ mode }) => conflicts(mode, claim.mode)) || this.#mayOvertake(claim);
@@ -56,10 +62,13 @@ export class LockQueue {
     else this.holders = this.holders.filter((other) => other !== claim);
   }
 
-  /** Takes the waiters whose turn has come out of the queue. `grant` must add those with a mode to the holders. */
+  /**
+   * Removes from the queue each waiter that can now proceed, and calls `grant` for it. `grant` must add the waiter to
+   * `holders`, unless its mode is null.
+   */
   advance(grant: (claim: Claim) => void): void {
     if (this.waiters.length === 0) return;
-    // Claims without a mode go first, since a series of writers would otherwise starve them.
+    // Decide first on the requests that take no lock, since a series of writers would otherwise starve them.
     const looking = this.waiters.filter((claim) => claim.mode === null && !this.isObstructed(claim));
     const staying: Claim[] = [];
     let strongest: LockMode | null = null;
@@ -75,7 +84,7 @@ export class LockQueue {
     this.waiters = staying;
   }
 
-  /** The holders that a waiter waits for or, if there are none, the waiters ahead of it. */
+  /** Returns the holders that block a waiter or, if there are none, the conflicting waiters ahead of it. */
   blockersOf(claim: Claim): { readonly blockers: readonly Claim[]; readonly isQueued: boolean } {
     const holders = this.holders.filter((holder) => obstructs(holder, claim));
     if (holders.length > 0) return { blockers: holders, isQueued: false };

@@ -1,6 +1,7 @@
 /**
- * Commits a read-committed transaction that has lost a lock, as at a split. A new serializable transaction takes over
- * its reads, locks and writes. If none of those keys has changed, running its statements again would give the same.
+ * Commits a read-committed transaction that has lost a lock, for example in a split. A new serializable transaction
+ * takes over its reads, locks and writes. If none of those keys has changed, rerunning its statements would give the
+ * same results, so the commit is valid.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -20,10 +21,10 @@ import { ALL_KEYS } from "./write-buffer.ts";
 const ATTEMPTS_MAX = 10;
 
 export class LockRecovery {
-  /** Of all statements, with the keys that were locked or inspected. */
+  /** The keys that all the transaction's statements have read, including the keys that were locked or inspected. */
   readonly reads: ReadSet;
   readonly #session: LockingSession;
-  /** As first seen under each key's lock; 0 for an absent key. */
+  /** The version of each locked key when it was first locked, or 0 if the key was absent. */
   readonly #versions = new Map<Bytes, Timestamp>();
 
   constructor(session: LockingSession) {
@@ -47,7 +48,7 @@ export class LockRecovery {
       } catch (error) {
         if (attempt !== first) attempt.rollback();
         if (error instanceof LockError) throw new TransactionRetryError("lock-lost");
-        // A commit is aborted if its heartbeats wait too long for the election in a new range.
+        // Retry after "aborted" too: a commit is aborted if its heartbeats are delayed by the election in a new range.
         const isPassing = error instanceof TransactionRetryError && ["lock-lost", "aborted"].includes(error.reason);
         if (!isPassing || this.#session.isClosed || count === ATTEMPTS_MAX) throw asFailure(error);
       }
@@ -57,7 +58,8 @@ export class LockRecovery {
   }
 
   async #takeOver(first: LockingAttempt, next: LockingAttempt, grants: readonly Grant[]): Promise<void> {
-    // A write breaks the locks that conflict with these. Taken again, they would be lost at the splits that it causes.
+    // Do not relock a key whose write implies the lock, since that write breaks any conflicting lock. A retaken lock
+    // would be lost again in the splits that the write causes.
     const isImplied = ({ key, mode }: Grant): boolean => {
       const write = first.writes.get(key);
       return write !== undefined && (mode !== "update" || write.value === null || this.#versions.get(key) === 0);
@@ -70,12 +72,16 @@ export class LockRecovery {
       );
     const { snapshot } = next.statement() as Statement;
     await snapshot.adopt(this.reads.spans(), first.coordinator.self.priority, new Patience(next.coordinator));
-    // The refresh alone would miss a write from a slow clock, below the start of the transaction.
+    // Also compare the versions of the written keys. The refresh alone would miss a write from a slow clock, whose
+    // timestamp is below the transaction's start.
     await this.#compare(next, grants.filter(isImplied), null);
     for (const { key, value } of first.writes.within(ALL_KEYS)) next.writes.set(key, value, null);
   }
 
-  /** Locks or (null) inspects the keys without waiting, and rejects if one has changed. */
+  /**
+   * Locks the keys without waiting, or only inspects them if `mode` is null. Rejects if any has changed since it was
+   * first locked.
+   */
   async #compare(next: LockingAttempt, grants: readonly Grant[], mode: LockMode | null): Promise<void> {
     const txn = next.coordinator.self.id;
     for (const batch of batchesOf([...new Set(grants.map(({ key }) => key))].sort(), () => 1, LOCK_KEYS_MAX)) {

@@ -1,6 +1,7 @@
 /**
- * The locks of all ranges that a node serves. They are only in its memory, and outlast a tenure as far as the next one
- * inherits its keys. A lock that is lost never comes back with the same `since`, so a commit detects the loss.
+ * The lock table for all ranges that a node serves. It exists only in memory. A lock survives into the next lease
+ * period if no other node has served its key in between. A lost lock is never granted again with the same `since`, so a
+ * commit detects the loss.
  */
 import type { LockLoss, LockTableRecord } from "../../checkers/transactions/record.ts";
 import type { Host } from "../../sim/host.ts";
@@ -14,21 +15,30 @@ import { type Claim, conflicts, LockQueue } from "./lock-queue.ts";
 import type { Write } from "./protocol.ts";
 
 const SESSIONS_MAX = 65_536;
-/** A session without locks is remembered for at most this long, to refuse its late requests. */
+/** How long a session without locks is remembered at most, so that its delayed requests can be rejected. */
 const IDLE_US_MAX = 5_000_000;
-/** Silence is counted in steps of at most this, and of a quarter of the session's life. */
+/**
+ * Maximum interval of the timer that measures a session's inactivity. The interval is also at most a quarter of the
+ * session's timeout.
+ */
 const STEP_US_MAX = 1_000_000;
 
 export type LockHolder = {
   state: LockerState;
-  /** By ascending number. */
+  /** The locks of the session's transactions, by lock number in ascending order. */
   readonly transactionLocks: Map<number, Claim>;
   readonly sessionLocks: Map<number, Claim>;
-  /** The last claim that had to wait. It has left its queue if it has a `since`. */
+  /**
+   * The session's latest lock request that had to wait, or null. A nonzero `since` means that it has since been
+   * granted.
+   */
   waiter: Claim | null;
   wake: (() => void) | null;
   silentUs: number;
-  /** The last transaction whose locks were found held and were released by the same request. */
+  /**
+   * The id of the last transaction whose locks were verified and released in one request, so that a retry of that
+   * request succeeds too.
+   */
   ended: Bytes | null;
 };
 
@@ -50,7 +60,10 @@ export class LockTable {
     return this.#count >= this.#locksMax;
   }
 
-  /** Renews a session, and applies its releases. Null if it is unknown and the table of sessions is full. */
+  /**
+   * Renews a session, applies its lock releases, and returns its entry. Returns null if the session is new and the
+   * table is full.
+   */
   hear(state: LockerState, released: readonly number[] = []): LockHolder | null {
     const holder = this.#sessions.get(state.session) ?? this.#enter(state);
     if (holder === null) return null;
@@ -74,7 +87,10 @@ export class LockTable {
     return holder;
   }
 
-  /** The claim with this number once it is granted, at `now` or earlier. Otherwise null. */
+  /**
+   * Tries to grant a lock request. Returns the granted lock, which may date from an earlier copy of the request, or
+   * null if it must wait.
+   */
   take(holder: LockHolder, claim: Claim, now: Timestamp): Claim | null {
     const queue = this.#queues.get(claim.key);
     const { waiter } = holder;
@@ -93,7 +109,10 @@ export class LockTable {
     return claim;
   }
 
-  /** Queues a claim that `take` has not granted, unless it is queued. Returns whom it waits for. */
+  /**
+   * Adds a request that could not be granted to its key's queue, unless it is already there. Returns the locks that
+   * block it.
+   */
   queue(holder: LockHolder, claim: Claim): ReturnType<LockQueue["blockersOf"]> {
     if (holder.waiter?.number !== claim.number || holder.waiter.since !== 0) {
       this.#stopWaiting(holder);
@@ -103,7 +122,7 @@ export class LockTable {
     return this.#queueOf(holder.waiter.key).blockersOf(holder.waiter);
   }
 
-  /** Resolves when the session's waiter leaves its queue, and at the latest after `waitUs`. */
+  /** Resolves when the session's waiting request leaves its queue, or after `waitUs` at the latest. */
   turnOf(holder: LockHolder, waitUs: number): Promise<void> {
     holder.wake?.();
     if (holder.waiter?.since !== 0) return Promise.resolve();
@@ -126,7 +145,10 @@ export class LockTable {
     return this.#queues.get(key)?.holders.some((claim) => claim.since === since && claim.session === session) ?? false;
   }
 
-  /** A write does not wait for locks. It breaks those of others that conflict with the lock that it should have. */
+  /**
+   * Drops other owners' locks that conflict with these writes, since writes do not wait for locks. A deletion conflicts
+   * like the mode "update", and any other write like "no-key-update".
+   */
   noteWrites(txn: Bytes, writes: readonly Write[]): void {
     for (const { key, value } of writes) {
       const holders = this.#queues.get(key)?.holders;
@@ -139,7 +161,10 @@ export class LockTable {
     }
   }
 
-  /** A tenure begins. Another node may have granted locks on the keys that it does not inherit. */
+  /**
+   * Called when a lease period starts. Drops the locks on keys outside `inherited`, because another node may have
+   * served those keys and granted locks on them.
+   */
   open(bounds: Span, inherited: Span | null = null): void {
     if (inherited !== null && covers(inherited, bounds)) return;
     for (const key of this.#queues.keys()) {
@@ -167,7 +192,10 @@ export class LockTable {
     return holder;
   }
 
-  /** It counts the firings of a timer, not the time, so that a pause of this process expires no lock. */
+  /**
+   * Expires a session and its locks after it has been inactive for its timeout. It counts timer firings instead of
+   * elapsed time, so that a pause of this process expires no lock.
+   */
   #watch(holder: LockHolder): void {
     const { session, lifeUs } = holder.state;
     const stepUs = Math.min(Math.ceil(lifeUs / 4), STEP_US_MAX);
@@ -264,7 +292,10 @@ export function lockOf(holder: LockHolder, number: number): Claim | undefined {
   return holder.transactionLocks.get(number) ?? holder.sessionLocks.get(number);
 }
 
-/** The id of a session's transaction is the session's id, a slash and a number. */
+/**
+ * Returns the session id within a transaction id of the form "session/number", or "" for a transaction without a
+ * session.
+ */
 export function sessionOf(txn: Bytes): Bytes {
   return txn.slice(0, Math.max(0, txn.indexOf("/")));
 }

@@ -1,4 +1,7 @@
-/** A session's wait for one key: how long each request may last, its timeout, and its reports to the detector of deadlocks. */
+/**
+ * A session's wait for one locked key: the duration of each request, the timeout, and the reports to the deadlock
+ * detector.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import { LockError } from "./errors.ts";
 import { DETECTOR_KEY, WAIT_US_MAX } from "./lock-messages.ts";
@@ -9,7 +12,7 @@ import { bestEffort } from "./recovery.ts";
 import { expected, send } from "./scatter.ts";
 
 const DEADLOCK_US = 1_000_000;
-/** The pause after a request that a busy range did not keep waiting. */
+/** Maximum pause before retrying a lock request that a busy range returned at once instead of letting it wait. */
 const POSTPONED_US_MAX = 20_000;
 
 type Waiter = { readonly key: Bytes; readonly number: number };
@@ -17,7 +20,10 @@ type Blocked = Extract<Response, { kind: "waiting" }>;
 type Verdict = Omit<Extract<Response, { kind: "verdict" }>, "kind">;
 
 export class LockWait {
-  /** The detector has found it in a cycle that goes through the order of its queue. */
+  /**
+   * True once the deadlock detector has found a cycle that depends on this waiter's place in the queue. It may then
+   * overtake other waiters.
+   */
   mayOvertake = false;
   readonly #locker: Locker;
   readonly #number: number;
@@ -35,7 +41,10 @@ export class LockWait {
     locker.observe(() => ({ kind: "waiting", key, mode }));
   }
 
-  /** How long the next request may wait. The requests are also heartbeats, and a deadlock takes a few to confirm. */
+  /**
+   * Returns how long the next lock request may wait on the server. That is kept short, because requests double as
+   * heartbeats, and confirming a deadlock takes several.
+   */
   nextUs(): number {
     const { deadlockUs = DEADLOCK_US, timeoutUs = Infinity } = this.#waiting;
     const { heartbeatUs } = this.#locker.client.limits;
@@ -44,7 +53,10 @@ export class LockWait {
     return Math.max(1, Math.ceil(us));
   }
 
-  /** After a request has waited, and the key is still locked. Rejects with LockError if the wait is over. */
+  /**
+   * Called when a request has waited and the key is still locked. Rejects with LockError after a deadlock or timeout,
+   * and otherwise reports the wait to the deadlock detector.
+   */
   async goOn(blocked: Blocked): Promise<void> {
     const { host } = this.#locker.client;
     if (this.#last.verdict === "deadlock") {
@@ -52,7 +64,7 @@ export class LockWait {
       throw new LockError("deadlock");
     }
     if (this.#waitedUs() >= (this.#waiting.timeoutUs ?? Infinity)) throw new LockError("timeout");
-    // Not awaited, so that a grant never waits for the detector.
+    // Report in the background, so that acquiring the lock never waits for the deadlock detector.
     host.spawn("lock-report", () => bestEffort(this.#report(blocked)));
     if (!blocked.isPostponed) return;
     host.mark("txn.lock-postponed");
@@ -78,7 +90,7 @@ export class LockWait {
         ticket,
         admitted: questions.filter((number) => locker.holds(number)),
         waitedUs: this.#waitedUs(),
-        // The verdict takes effect after the next request.
+        // Count the next request's wait too, because the detector's verdict is acted on only after that request.
         isChecking: this.#waitedUs() + this.nextUs() >= (this.#waiting.deadlockUs ?? DEADLOCK_US),
       });
       this.#last = expected(response, "verdict");

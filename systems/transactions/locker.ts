@@ -1,9 +1,9 @@
 /**
- * The locks that a session has been granted. It keeps them alive with heartbeats, and sends the nodes their releases.
+ * The client-side record of a session's locks. It renews them with heartbeats, and sends their releases to the nodes.
  *
- * A session gives each key that it requests a number. Every request says up to which number they are answered and
- * released, so a late copy can neither take a lock again nor release a newer one. A commit names each lock by the time
- * of its grant.
+ * A session numbers each key that it requests. Every request states up to which number locks are answered and released,
+ * so a delayed duplicate can neither take a lock again nor release a newer lock. A commit identifies each lock by the
+ * time of its grant.
  */
 import type { LockerStep } from "../../checkers/transactions/record.ts";
 import type { Timer } from "../../sim/host.ts";
@@ -17,26 +17,29 @@ import type { LockMode } from "./locking.ts";
 import { PROTOCOL } from "./protocol.ts";
 import { batchesOf, expected, scatter, send } from "./scatter.ts";
 
-/** Where a lock may be. `node` is null if no response has said so: then it is with the key's leaseholder. */
+/**
+ * The key, number and node of a lock. `node` is null if no response has arrived, in which case the lock may be at the
+ * key's leaseholder.
+ */
 export type Place = { readonly key: Bytes; readonly number: number; readonly node: number | null };
-/** `txn` is empty for a lock of the session. */
+/** A lock granted to a session. `txn` is the owning transaction's id, or "" for a session-level lock. */
 export type Grant = Place & HeldLock & { readonly txn: Bytes; readonly mode: LockMode; readonly isWrite: boolean };
 export type Client = Omit<Coordinator, "self">;
 
-/** A node releases the locks of a session that has missed this many. */
+/** A node releases the locks of a session that has missed this many heartbeats. */
 export const LOCK_HEARTBEATS_MISSED_MAX = 10;
 const RELEASE_ATTEMPTS_MAX = 8;
 const RELEASE_PAUSE_US_MAX = 500_000;
-/** In one request. */
+/** Maximum number of locks released in one request. */
 const RELEASED_MAX = 65_536;
 
 export class Locker {
   readonly id: Bytes;
   readonly client: Client;
-  /** By ascending number. */
+  /** The locks of the current transaction, by lock number in ascending order. */
   readonly transactionLocks: Map<number, Grant> = new Map();
   readonly sessionLocks: Map<number, Grant> = new Map();
-  /** The next key that it asks for gets this number. */
+  /** The lock number for the next key that the session requests. */
   next = 1;
   answered = 0;
   readonly #onHeartbeat: () => Promise<void>;
@@ -50,7 +53,10 @@ export class Locker {
     this.#onHeartbeat = onHeartbeat;
   }
 
-  /** With `isEnding`, as it will be once the transaction has released its locks. */
+  /**
+   * Returns the session state to send with a request. With `isEnding`, that state also releases the current
+   * transaction's locks.
+   */
   state(isEnding = false): LockerState {
     return {
       session: this.id,
@@ -70,7 +76,7 @@ export class Locker {
     this.#timer ??= this.client.host.timers.after(this.client.limits.heartbeatUs, () => this.#beat());
   }
 
-  /** Releases that follow each other at once share their requests. */
+  /** Releases locks. Releases made in the same synchronous step are batched into shared requests. */
   release(places: readonly Place[]): void {
     if (places.length === 0) return;
     if (this.#releasing.length === 0) void Promise.resolve().then(() => this.#flush());
@@ -82,7 +88,10 @@ export class Locker {
     this.observe(() => ({ kind: "released", numbers: places.map(({ number }) => number) }));
   }
 
-  /** With `isReleased`, the nodes have been told already. */
+  /**
+   * Releases all locks of the current transaction. With `isReleased`, the nodes have already released them, so no
+   * request is sent.
+   */
   endTransaction(isReleased: boolean): void {
     const locks = this.transactionLocks;
     this.#transactionFloor = this.next;
@@ -97,8 +106,8 @@ export class Locker {
   }
 
   /**
-   * Asks the leaseholders for these locks, and returns those that are lost. With `isEnding`, a range that holds them
-   * all releases the transaction's locks in the same request.
+   * Checks with the leaseholders that these locks are still held, and returns those that are lost. With `isEnding`, a
+   * range that holds them all also releases the transaction's locks in the same request.
    */
   async verify(
     txn: Bytes,
@@ -146,7 +155,10 @@ export class Locker {
     }
   }
 
-  /** Reaches the node of these places through any key that it still serves. */
+  /**
+   * Sends a heartbeat with lock releases to the node that holds these locks. Requests are routed by key, so it tries
+   * the locks' keys until one leads to that node.
+   */
   async #tell(places: readonly Place[], released: readonly number[], attempts: number): Promise<void> {
     const { host, router, limits } = this.client;
     for (let rest = places; rest.length > 0; ) {

@@ -1,4 +1,4 @@
-/** A transaction of a session. Its locks, not its snapshot, guard its writes. */
+/** A transaction in a session. Its writes are protected by its locks, not by a conflict check against its snapshot. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains } from "../ranges/keys.ts";
@@ -24,19 +24,28 @@ export class LockingAttempt implements LockingTransaction, Reads {
   readonly coordinator: Coordinator;
   readonly encoding: Encoding;
   readonly writes: WriteBuffer = new WriteBuffer();
-  /** It has ended, and its commit is not under way. */
+  /**
+   * True once the transaction has committed, failed or been rolled back. It is still false while a commit is in
+   * progress.
+   */
   isOver = false;
   readonly #session: LockingSession;
   readonly #held: HeldKeys;
   readonly #recovery: LockRecovery | null;
   #statement: Statement | null = null;
-  /** Reads for `latest`, under another id so that they are not part of the transaction's snapshot. */
+  /**
+   * The coordinator for reads through `latest`. It has a separate id, so that those reads are not part of the
+   * transaction's snapshot.
+   */
   #aside: Coordinator | null = null;
-  /** The commit must not precede what it has seen outside its snapshot: through locks, and through `latest`. */
+  /**
+   * The highest version that lock calls have returned. Such values come from outside the snapshot, so the commit
+   * timestamp must not be lower.
+   */
   #seen: Timestamp = 0;
   #latest: Snapshot | null = null;
   #isOpen = true;
-  /** Why it has ended, if a read has failed. */
+  /** The error of the failed read that ended the transaction, or null. Later calls rethrow it. */
   #failure: unknown = null;
 
   constructor(session: LockingSession, id: Bytes, isolation: Isolation) {
@@ -127,7 +136,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
       return { key, value, since: grant?.since ?? null };
     });
     const unwritten = [...locker.transactionLocks.values()].filter(({ number }) => !isWritten[number - first]);
-    // The session's own locks may be what its writes rely on.
+    // If there are writes, also verify the session-level locks, since the writes may rely on them.
     const grants = writes.length === 0 ? unwritten : [...unwritten, ...sessionLocks];
     const locks = new CommitLocks(locker, this.coordinator.self.id, grants);
     try {
@@ -162,8 +171,9 @@ export class LockingAttempt implements LockingTransaction, Reads {
   }
 
   /**
-   * A serializable transaction commits as early as it can, since its reads must still hold there. But a snapshot that
-   * is already taken must not see it, and those of other clients are unknown.
+   * Commits the writes. A serializable transaction uses the lowest safe timestamp, since its reads must still be valid
+   * there. That timestamp must be above every existing snapshot, which means the current time unless this is the
+   * store's only client.
    */
   async #commitWrites(writes: Committing["writes"], snapshot: Snapshot, locks: CommitLocks): Promise<Timestamp> {
     const { coordinator } = this;
@@ -193,7 +203,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
     const keys: { readonly key: Bytes; readonly grant: Grant | undefined; readonly at: number }[] = [];
     for (const key of sorted) {
       const grant = this.#held.covering(key, mode ?? "no-key-update", mode !== null && waiting.isWrite === true);
-      // Its own write is the value, so there is nothing to ask.
+      // A key that this transaction has already locked and written needs no request: its value is that write.
       const isKnown = grant !== undefined && this.writes.get(key) !== undefined;
       const shared = mode === null ? undefined : grant;
       if (!isKnown) keys.push({ key, grant: shared, at: results.length });
@@ -216,7 +226,10 @@ export class LockingAttempt implements LockingTransaction, Reads {
     return all.map((key) => byKey.get(key)!);
   }
 
-  /** With recovery, a key whose lock is lost is locked a second time. The commit then finds the loss. */
+  /**
+   * Acquires locks. With `recoversLocks`, if a lock held earlier turns out to be lost, the keys are locked again, and
+   * the commit detects the loss.
+   */
   #acquire(wanted: Wanted): Promise<readonly Answer[]> {
     const answers = this.#session.acquire(wanted);
     if (this.#recovery === null) return answers;

@@ -1,4 +1,4 @@
-/** The open transactions of a client that is its store's only one, and the order of their snapshots. */
+/** Tracks the open transactions of an embedded store's only client, and the order of their snapshots. */
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { PartedCommit } from "./commit-in-parts.ts";
 import type { Contender } from "./protocol.ts";
@@ -6,11 +6,15 @@ import type { Contender } from "./protocol.ts";
 type Link = { readonly limit: Timestamp; older: Link | null; newer: Link | null };
 
 export class OpenTransactions {
-  /** A direct call of the store, which is in the same program. */
+  /**
+   * Commits a large transaction by calling the embedded store directly. Resolves with the commit timestamp, or with
+   * null if two phases are needed.
+   */
   commitInParts: (commit: PartedCommit) => Promise<Timestamp | null> = async () => null;
-  /** Each with its last snapshot, if it has taken one. */
+  /** The open transactions, each with the list node of its latest snapshot, or null if it has taken none. */
   readonly #links = new Map<Contender, Link | null>();
-  // Invariant: the links from here are those of #links, and their limits descend.
+  // The head of a linked list of snapshots, newest first. Invariant: it has exactly the nodes in `#links`, and their
+  // limits descend.
   #newest: Link | null = null;
 
   all(): Iterable<Contender> {
@@ -26,7 +30,10 @@ export class OpenTransactions {
     this.#links.delete(txn);
   }
 
-  /** The new snapshot sees nothing above `limit`. A transaction that is not open is ignored. */
+  /**
+   * Records that a transaction has taken a snapshot, which sees nothing above `limit`. Ignored if the transaction is
+   * not open.
+   */
   noteSnapshot(txn: Contender, limit: Timestamp): void {
     if (!this.#links.has(txn)) return;
     this.#unlink(txn);
@@ -35,7 +42,10 @@ export class OpenTransactions {
     this.#links.set(txn, (this.#newest = link));
   }
 
-  /** The lowest timestamp at which no open snapshot sees the commit of `txn`. It is 0 if its own is the newest. */
+  /**
+   * Returns the lowest timestamp at which `txn` can commit without being visible to an open snapshot. Returns 0 if
+   * there is no snapshot, or its own is the newest.
+   */
   commitFloor(txn: Contender): Timestamp {
     const newest = this.#newest;
     return newest === null || newest === this.#links.get(txn) ? 0 : newest.limit + 1;

@@ -1,30 +1,41 @@
-/** The settings of the service and of a client. */
+/** The limits of the transaction service and of its clients, with their defaults. */
 import { checkInteger } from "../ranges/options.ts";
 import { TRANSACTION_LIMITS } from "./protocol.ts";
 
 export type ServiceLimits = {
-  /** How long a replaced version is kept, which limits how long a transaction can last. Default: 60 s. */
+  /** How long an overwritten version is kept, which limits how long a transaction can last. Default: 60 s. */
   readonly retentionUs: number;
-  /** The pause between two searches of a range for old versions, records and intents. Default: 5 s. */
+  /**
+   * The interval between scans of a range that clean up old versions, transaction records and intents. Default: 5 s.
+   */
   readonly sweepUs: number;
-  /** The keys in the timestamp cache of one range. Default: 8,192. */
+  /** Maximum number of keys in the timestamp cache of one range. Default: 8,192. */
   readonly cacheEntriesMax: number;
   /** Writes to a key are refused while its versions exceed this size. Default: 16 MiB. */
   readonly historyBytesMax: number;
-  /** The locks that one node holds at a time. Default: 2,097,152. */
+  /** Maximum number of locks that one node holds at a time. Default: 2,097,152. */
   readonly locksMax: number;
 };
 
 export type ClientLimits = {
   /** How long one read or commit waits for other transactions. Default: 10 s. */
   readonly timeoutUs: number;
-  /** The interval of a committing transaction's heartbeats. After four are missed, others abort it. Default: 0.5 s. */
+  /**
+   * The interval between a committing transaction's heartbeats. After four are missed, other transactions may abort it.
+   * Default: 0.5 s.
+   */
   readonly heartbeatUs: number;
-  /** How often `run` tries a transaction. Default: 20. */
+  /** Maximum number of times that `run` attempts a transaction. Default: 20. */
   readonly attemptsMax: number;
-  /** Beyond this size, the keys that a transaction has read count as one span from the first to the last. Default: 64 KiB. */
+  /**
+   * Maximum size of a transaction's list of read keys. Beyond it, they are tracked as one span from the first key to
+   * the last. Default: 64 KiB.
+   */
   readonly readBytesMax: number;
-  /** A transaction with more writes sends them in several requests, and its record keeps spans. Default: 512 KiB. */
+  /**
+   * Maximum size of the writes in one request. A larger transaction uses several requests, and its record lists key
+   * spans instead of keys. Default: 512 KiB.
+   */
   readonly requestBytesMax: number;
 };
 
@@ -44,16 +55,16 @@ const CLIENT_LIMITS: ClientLimits = {
   requestBytesMax: TRANSACTION_LIMITS.writtenBytes,
 };
 
-/** A commit carries its reads next to its writes, in one message. */
+/** Upper limit for the option `readBytesMax`, because a commit sends its read spans and its writes in one message. */
 const READ_BYTES_MAX = 262_144;
 const HEARTBEAT_US_MAX = 60_000_000;
 
-/** Throws RangeError for an unknown or invalid limit. */
+/** Validates the service's limits and fills in the defaults. Throws RangeError for an unknown or invalid limit. */
 export function serviceLimitsOf(options: Partial<ServiceLimits>): ServiceLimits {
   return withDefaults(SERVICE_LIMITS, options);
 }
 
-/** Throws RangeError for an unknown or invalid limit. */
+/** Validates a client's limits and fills in the defaults. Throws RangeError for an unknown or invalid limit. */
 export function clientLimitsOf(options: Partial<ClientLimits>): ClientLimits {
   const limits = withDefaults(CLIENT_LIMITS, options);
   if (limits.readBytesMax > READ_BYTES_MAX) throw new RangeError(`readBytesMax must not exceed ${READ_BYTES_MAX}.`);

@@ -7,47 +7,62 @@ import type { Protocol } from "../ranges/service.ts";
 import { HELD_LOCKS, type HeldLock, LOCK_REQUESTS, LOCK_RESPONSES, LOCKER } from "./lock-messages.ts";
 import type { LockerState, LockRequest, LockResponse } from "./lock-messages.ts";
 
-/** A transaction's writes count with their keys, their values and 16 bytes each. `locks` are those of one session. */
+/**
+ * The size limits of transactions. Each write counts as its key, its value and 16 bytes. `locks` is the maximum number
+ * of locks per session.
+ */
 export const TRANSACTION_LIMITS = {
   keyBytes: 1_024,
   valueBytes: 262_144,
-  /** The writes that one request carries by default. Larger transactions take more rounds. */
+  /** Default size of the writes in one request. A larger transaction needs several rounds of requests. */
   writtenBytes: 524_288,
   transactionBytes: 67_108_864,
   locks: 1_048_576,
 } as const;
 
-/** The part of a transaction's first key that places its record. */
+/**
+ * Maximum length of a transaction's anchor: the prefix of its first written key that determines where its record is
+ * stored.
+ */
 export const ANCHOR_BYTES_MAX = 256;
 
-/** Of two transactions in conflict, the one with the lower `priority` wins: it is the start of its first attempt. */
+/** A transaction as a party to a conflict. The lower `priority`, which is the start time of its first attempt, wins. */
 export type Contender = { readonly id: Bytes; readonly priority: Timestamp };
 
-/** What an intent stores about its transaction. */
+/** The information that a write intent stores about its transaction. */
 export type Owner = Contender & {
   readonly anchor: Bytes;
-  /** Its record can be created only before this time, and is kept at least until then. */
+  /**
+   * The transaction's initial expiry. Its record can be created only before this time, and is kept at least until then.
+   */
   readonly expires: Timestamp;
-  /** It has no reads to refresh, so it can commit at any later timestamp. */
+  /** True if the transaction has no reads or locks to validate, so that it can commit at any later timestamp. */
   readonly isPushable: boolean;
 };
 
-/** A value of null deletes the key. */
+/** A write to one key. A null `value` deletes the key. */
 export type Write = { readonly key: Bytes; readonly value: Bytes | null };
-/** It fails if the key has a version above `since`. For a session, it fails unless the lock granted at `since` is held. */
+/**
+ * A write with a precondition, unless `since` is null: the key must have no version above `since`. In a locking
+ * transaction, the lock granted at `since` must still be held instead.
+ */
 export type GuardedWrite = Write & { readonly since: Timestamp | null };
-/** Where a transaction's intents are. A large one has `spans` in place of its keys. */
+/** The keys on which a transaction has write intents. A large transaction lists `spans` instead of keys. */
 export type Footprint = { readonly keys: readonly Bytes[]; readonly spans?: readonly Span[] | undefined };
 export type Entry = { readonly key: Bytes; readonly value: Bytes };
-/** An intent that is in a request's way. */
+/** Another transaction's write intent that blocks a request. */
 export type Blocker = { readonly key: Bytes; readonly timestamp: Timestamp; readonly owner: Owner };
-/** A node's clock at some time after a snapshot was taken. `node` differs from boot to boot. */
+/**
+ * An observed timestamp: a node's clock reading from after a snapshot was taken. What that node wrote later is not
+ * uncertain for the snapshot. `node` changes with each boot.
+ */
 export type Observation = { readonly node: number; readonly timestamp: Timestamp };
 export type Status = "pending" | "committed" | "aborted";
 export type Refusal = "conflict" | "too-old" | "overloaded" | "lock-lost";
 /**
- * The locks of a commit in one phase. It checks `locks`, and `locker` takes effect once it has committed. With
- * `hasOthers`, further locks were verified at the request's timestamp, so the commit must not go above that.
+ * The locks sent with a one-phase commit. The range checks `locks`, and applies the releases in `locker` after
+ * committing. `hasOthers` means that further locks were verified at the request's timestamp, so the commit must not
+ * move above it.
  */
 export type Locking = {
   readonly locker: LockerState;
@@ -55,17 +70,23 @@ export type Locking = {
   readonly hasOthers: boolean;
 };
 
-/** Lists of keys, writes and spans ascend, and a request is routed by the first. A range handles those that it holds. */
+/**
+ * A request to the transaction service. Its keys, writes and spans are in ascending order, and it is routed by the
+ * first. A range processes only the keys that it holds.
+ */
 export type Request =
   | {
       readonly kind: "read";
       readonly txn: Bytes;
       readonly span: Span;
       readonly timestamp: Timestamp;
-      /** The end of the uncertainty interval. */
+      /**
+       * The end of the read's uncertainty interval: a version up to this timestamp may precede the snapshot in real
+       * time.
+       */
       readonly limit: Timestamp;
       readonly observations: readonly Observation[];
-      /** Transactions that are known to commit above `timestamp`, if at all. */
+      /** Transactions whose intents the read may ignore, because they can commit only above `timestamp`. */
       readonly skipped: readonly Bytes[];
       readonly entriesMax: number;
       readonly isBackward: boolean;
@@ -78,7 +99,10 @@ export type Request =
       readonly timestamp: Timestamp;
       readonly skipped: readonly Bytes[];
     }
-  /** `reads` were made at `timestamp`, and must be refreshed for a commit above it. */
+  /**
+   * Commits writes within one range in a single command. The spans in `reads` were read at `timestamp`, and must be
+   * refreshed if the commit moves above it.
+   */
   | {
       readonly kind: "one-phase";
       readonly txn: Bytes;
@@ -96,42 +120,56 @@ export type Request =
   | { readonly kind: "heartbeat"; readonly owner: Owner; readonly expires: Timestamp }
   | ({ readonly kind: "commit"; readonly owner: Owner; readonly timestamp: Timestamp } & Footprint)
   | ({ readonly kind: "rollback"; readonly owner: Owner } & Footprint)
-  /** Asks for the status. `by` also wants the owner to commit at `timestamp` or above, or (null) to abort. */
+  /**
+   * Queries the status of the transaction `owner`. If `by` is set, it also tries to push that transaction's commit to
+   * `timestamp` or above, or to abort it if `timestamp` is null.
+   */
   | {
       readonly kind: "push";
       readonly owner: Owner;
       readonly by: Contender | null;
       readonly timestamp: Timestamp | null;
     }
-  /** Turns the intents of `txn` into versions, or (null) discards them. */
+  /**
+   * Resolves the intents of `txn` on `keys`: commits them as versions at `timestamp`, or discards them if that is null.
+   */
   | {
       readonly kind: "resolve";
       readonly txn: Bytes;
       readonly timestamp: Timestamp | null;
       readonly keys: readonly Bytes[];
     }
-  /** The same for the intents in the first part of a span. */
+  /** Resolves the intents of `txn` in the first part of a span. The response gives the key at which to continue. */
   | { readonly kind: "resolve-span"; readonly txn: Bytes; readonly timestamp: Timestamp | null; readonly span: Span }
   | LockRequest;
 
 export type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 
 export type Response =
-  /** `span` is the part of the request's span that was read. */
+  /** The result of a read. `span` is the part of the requested span that was read. */
   | {
       readonly kind: "entries";
       readonly entries: readonly Entry[];
       readonly span: Span;
       readonly observation: Observation;
     }
-  /** A version at `timestamp` may have been committed before the snapshot was taken. */
+  /**
+   * The read found a version at `timestamp`, above its snapshot, that may nevertheless have been committed before the
+   * snapshot was taken.
+   */
   | { readonly kind: "uncertain"; readonly timestamp: Timestamp; readonly observation: Observation }
   | { readonly kind: "blocked"; readonly blockers: readonly Blocker[] }
   | { readonly kind: "refused"; readonly reason: Refusal }
-  /** The request is done for all keys below `end`. `timestamp` is that of the intents, if it wrote any. */
+  /**
+   * The request is complete for all keys below `end`. `timestamp` is the timestamp of the intents that it wrote, if
+   * any.
+   */
   | { readonly kind: "done"; readonly end: Bytes | null; readonly timestamp: Timestamp }
   | { readonly kind: "status"; readonly status: Status; readonly timestamp: Timestamp }
-  /** A commit in one phase needs keys of another range, or a request for locks is outdated. */
+  /**
+   * The range declines a one-phase commit, for example because it needs keys of another range, or ignores an outdated
+   * lock request.
+   */
   | { readonly kind: "declined" }
   | LockResponse;
 
@@ -193,7 +231,10 @@ export const PROTOCOL: Protocol<Request, Response> = {
   }),
 };
 
-/** The key of a transaction's record. It follows the first key that the transaction writes. */
+/**
+ * Returns the key of a transaction's record. It is derived from the transaction's first written key, so that both are
+ * usually in one range.
+ */
 export function recordKeyOf({ anchor, id }: Owner): Bytes {
   return `${anchor}\0${id}`;
 }

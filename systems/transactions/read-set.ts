@@ -1,4 +1,7 @@
-/** The keys that a transaction has read, as spans. It may hold more than was read, never less. */
+/**
+ * The keys that a transaction has read, as spans. To bound its size, the set may cover more keys than were read, but
+ * never fewer.
+ */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Span } from "../ranges/keys.ts";
 
@@ -16,13 +19,14 @@ export class ReadSet {
     this.#bytes += sizeOf(span);
     if (this.#bytes <= this.#bytesMax) return;
     const merged = this.spans();
-    // Half of the space must be free afterwards, or every further read would sort all spans again.
+    // Collapse to one span unless merging frees half of the budget. Otherwise every further read would sort all spans
+    // again.
     const isSmall = sizeOfAll(merged) <= this.#bytesMax / 2;
     this.#spans = isSmall ? merged : [{ start: merged[0]!.start, end: merged.at(-1)!.end }];
     this.#bytes = sizeOfAll(this.#spans);
   }
 
-  /** Ascending, and apart from each other. */
+  /** Returns the read spans in ascending order, with overlapping and adjacent spans merged. */
   spans(): Span[] {
     const merged: { start: Bytes; end: Bytes | null }[] = [];
     for (const { start, end } of this.#spans.toSorted((a, b) => compareBytes(a.start, b.start))) {

@@ -1,4 +1,7 @@
-/** What readers, writers and the sweeper do about a transaction's intents: ask its record, and finish what the record has decided. */
+/**
+ * Handles another transaction's intents, for readers, writers and background cleanup: queries its record, and resolves
+ * the intents if it has committed or aborted.
+ */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../ranges/errors.ts";
@@ -6,7 +9,7 @@ import type { Router } from "../ranges/service.ts";
 import { type Blocker, type Contender, type Owner, recordKeyOf } from "./protocol.ts";
 import { expected, resolveIntents, send } from "./scatter.ts";
 
-/** The intents of one transaction, and the highest of their timestamps. */
+/** The blocking intents of one transaction: their keys, and the highest of their timestamps. */
 export type Obstacle = { readonly owner: Owner; readonly keys: readonly Bytes[]; readonly timestamp: Timestamp };
 
 export function obstaclesOf(blockers: readonly Blocker[]): Obstacle[] {
@@ -21,8 +24,8 @@ export function obstaclesOf(blockers: readonly Blocker[]): Obstacle[] {
 }
 
 /**
- * Pushes the owner as the request "push" describes. If it has ended, resolves the intents and returns null. Otherwise
- * returns the lowest timestamp at which it can commit.
+ * Sends a "push" request for the transaction that owns blocking intents. If that transaction has committed or aborted,
+ * resolves the intents and returns null. Otherwise returns the lowest timestamp at which it can commit.
  */
 export async function push(
   router: Router,
@@ -37,7 +40,7 @@ export async function push(
   return null;
 }
 
-/** For work that the sweeper repeats if a range does not respond. */
+/** Awaits work and ignores RangesError and RetryError. For work that is repeated later if a range does not respond. */
 export async function bestEffort(work: Promise<unknown>): Promise<void> {
   try {
     await work;

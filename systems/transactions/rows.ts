@@ -1,4 +1,7 @@
-/** Multi-version storage: the row of one key, with its versions, its intent, and a transaction record if one has that key. */
+/**
+ * Multi-version storage. The row of a key holds its committed versions, its write intent, and any transaction record
+ * stored under that key.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { listOf, nullable, oneOf, type Shape, struct, UINT } from "../kit/shape.ts";
@@ -7,38 +10,49 @@ import { OWNER, type Owner, PRESENT_VALUE, type Status, USER_KEYS, VALUE } from 
 
 export type Version = {
   readonly timestamp: Timestamp;
-  /** The leaseholder's clock when the value arrived. A push can move `timestamp` beyond it. */
+  /** The leaseholder's clock when the value was written. `timestamp` can be later, if the transaction was pushed. */
   readonly written: Timestamp;
   readonly value: Bytes | null;
 };
 
-/** A key's versions, newest first. As a linked list with its size, it takes a new version in constant time. */
+/**
+ * A key's versions, newest first. It is a linked list that caches its encoded size, so adding a version takes constant
+ * time.
+ */
 export type History = Version & { readonly older: History | null; readonly bytes: number };
 
-/** A version that is not committed yet. It keeps other writers away. */
+/** A write intent: a version whose transaction is not known to have committed. It blocks other writers of the key. */
 export type Intent = Version & { readonly owner: Owner };
 
 export type TransactionRecord = {
   readonly owner: Owner;
-  // Invariant: only a pending record changes, and its `timestamp` and `expires` never decrease.
+  // Invariant: a transaction record changes only while it is pending, and its `timestamp` and `expires` never decrease.
   readonly status: Status;
-  /** That of the commit; while pending, the lowest that the commit may have. */
+  /** The commit timestamp. While the transaction is pending, the lowest timestamp at which it may commit. */
   readonly timestamp: Timestamp;
-  /** From this time on, others may abort it while it is pending. Heartbeats raise it. */
+  /** From this time on, other transactions may abort this transaction if it is still pending. Heartbeats extend it. */
   readonly expires: Timestamp;
-  /** Once committed: its keys in other ranges, whose intents must be resolved before the record is removed. */
+  /**
+   * For a committed transaction, its keys in other ranges. Their intents must be resolved before the record is removed.
+   */
   readonly keys: readonly Bytes[];
-  /** Once a large transaction has committed: the spans that hold its intents, in any range. */
+  /** For a large committed transaction, the spans that hold its intents, in any range. */
   readonly spans?: readonly Span[] | undefined;
 };
 
-/** Records share the key space with users' keys, and need no escaping because a row can hold both. */
+/**
+ * The stored row of one key. Transaction records share the key space with user keys, and need no escaping because a row
+ * can hold both.
+ */
 export type Row = {
-  // Invariant: timestamps descend. A new one is above the range's threshold, which stays `retentionUs` behind the clock.
+  // Invariant: version timestamps descend. A new version is above the range's garbage collection threshold, which stays
+  // at least `retentionUs` behind the clock.
   readonly history: History | null;
-  // Invariant: it is above all versions, and no other write enters the row until it is resolved.
+  // Invariant: an intent is above all versions of the key, and the key accepts no other write until the intent is
+  // resolved.
   readonly intent: Intent | null;
-  // Invariant: it is created before its owner's `expires`, and removed only after that and once it has ended.
+  // Invariant: a record is created before `owner.expires`, and removed only after that time, once its transaction has
+  // ended.
   readonly record: TransactionRecord | null;
 };
 
@@ -46,7 +60,7 @@ export const EMPTY_ROW: Row = { history: null, intent: null, record: null };
 
 const VERSION = struct<Version>({ timestamp: UINT, written: UINT, value: VALUE });
 
-/** Each version follows a byte 1, and a byte 0 ends the list. */
+/** The encoding of a key's versions: each version is preceded by a byte 1, and a byte 0 ends the list. */
 const HISTORY: Shape<History | null> = {
   size: (history) => (history?.bytes ?? 0) + 1,
   write: (writer, history) => {
@@ -59,7 +73,7 @@ const HISTORY: Shape<History | null> = {
   read: (reader) => {
     const { offset } = reader;
     if (!reader.flag()) return null;
-    // The fields of VERSION, spelled out because a scan reads them for each row.
+    // Decode the newest version inline rather than with `VERSION.read`, for speed: a scan does this for every row.
     const timestamp = reader.uint("a timestamp");
     const written = reader.uint("a timestamp");
     const value = reader.flag() ? PRESENT_VALUE.read(reader) : null;
@@ -81,7 +95,9 @@ const RECORD_HEAD = struct<RecordHead>({
 });
 const SPANS = listOf(SPAN);
 
-/** A status of its own says that spans follow. */
+/**
+ * The encoding of a transaction record. The extra status "committed-in-spans" indicates that a list of spans follows.
+ */
 export const RECORD: Shape<TransactionRecord> = {
   size: (record) => RECORD_HEAD.size(record) + (record.spans === undefined ? 0 : SPANS.size(record.spans)),
   write: (writer, record) => {
@@ -102,13 +118,13 @@ export const ROW: Shape<Row> = struct<Row>({
   record: nullable(RECORD),
 });
 
-/** Adds a version that is newer than all others. */
+/** Returns a history with `version` added. That version must be newer than all in `older`. */
 export function withVersion(older: History | null, version: Version): History {
   const { timestamp, written, value } = version;
   return { timestamp, written, value, older, bytes: (older?.bytes ?? 0) + 1 + VERSION.size(version) };
 }
 
-/** From versions, newest first. */
+/** Builds a history from a list of versions, newest first. */
 export function historyOf(versions: readonly Version[]): History | null {
   return versions.reduceRight<History | null>(withVersion, null);
 }
@@ -120,7 +136,7 @@ export function versionAt(history: History | null, timestamp: Timestamp): Histor
   return version;
 }
 
-/** Whether the sweeper will have work with the row: it is more than one value. */
+/** True if the row will need background cleanup, because it holds anything other than a single live value. */
 export function isPending({ history, intent, record }: Row): boolean {
   return intent !== null || record !== null || history?.older !== null || history.value === null;
 }

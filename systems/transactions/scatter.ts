@@ -1,4 +1,4 @@
-/** Requests that span ranges. */
+/** Helpers that send transaction requests, including those whose keys span several ranges. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span } from "../ranges/keys.ts";
@@ -9,7 +9,7 @@ export async function send(router: Router, key: Bytes, request: Request): Promis
   return (await router.send(PROTOCOL, key, request)).response;
 }
 
-/** Returns a response of the kind that its request must have. */
+/** Narrows a response to the expected kind, and throws if it has another. */
 export function expected<Kind extends Response["kind"]>(
   response: Response,
   kind: Kind,
@@ -19,8 +19,8 @@ export function expected<Kind extends Response["kind"]>(
 }
 
 /**
- * Groups ascending items by range and calls `act` for all groups in parallel. It returns what is left of its group, as the
- * cached bounds may be stale.
+ * Groups items, which must be in key order, by range, and calls `act` on all groups in parallel. The cached range
+ * bounds may be stale, so `act` returns the items that it did not handle, and those are grouped again.
  */
 export async function scatter<T>(
   router: Router,
@@ -40,7 +40,7 @@ export async function scatter<T>(
   await Promise.all(groups.map(async (group) => scatter(router, await act(keyOf(group[0]!), group), keyOf, act)));
 }
 
-/** Divides items, in their order, into batches of at most `bytesMax`. A larger item is a batch of its own. */
+/** Divides items, in order, into batches of at most `bytesMax` bytes. A larger item gets a batch of its own. */
 export function batchesOf<T>(items: readonly T[], bytesOf: (item: T) => number, bytesMax: number): T[][] {
   const batches: T[][] = [];
   let bytes = Infinity;
@@ -56,7 +56,7 @@ export function batchesOf<T>(items: readonly T[], bytesOf: (item: T) => number, 
   return batches;
 }
 
-/** As `resolveIntents`, for all intents of the transaction within the spans. */
+/** Commits all intents of a transaction within the spans at `timestamp`, or discards them if that is null. */
 export async function resolveSpans(
   router: Router,
   txn: Bytes,
@@ -72,7 +72,10 @@ export async function resolveSpans(
   }
 }
 
-/** Turns a transaction's intents on ascending keys into versions at `timestamp`, or (null) discards them. */
+/**
+ * Commits a transaction's intents on the given keys at `timestamp`, or discards them if that is null. The keys must be
+ * in ascending order.
+ */
 export function resolveIntents(
   router: Router,
   txn: Bytes,

@@ -1,8 +1,9 @@
 /**
- * A leaseholder's part in locks: it grants them with their keys' newest values, and verifies them for commits.
+ * The leaseholder's side of locking: it grants locks together with their keys' newest values, and verifies locks for
+ * commits.
  *
- * A grant waits for the intents on its key. A write is accepted only while its lock is held. Within one range, one
- * request verifies the other locks, commits and releases. The leaseholder of the store's first key also detects
+ * A grant waits for the write intents on its key. A write is accepted only while its lock is held. Within one range, a
+ * single request verifies the other locks, commits and releases. The leaseholder of the store's first key also detects
  * deadlocks (deadlocks.ts).
  */
 import type { Bytes } from "../kit/byte-string.ts";
@@ -17,15 +18,21 @@ import { type LockHolder, lockOf } from "./lock-table.ts";
 import { type Blocker, type RequestOf, type Response, TRANSACTION_LIMITS } from "./protocol.ts";
 import { EMPTY_ROW, type Row } from "./rows.ts";
 
-/** A response ends after this many bytes of values. */
+/** A lock response takes no more keys once its values reach this many bytes. */
 const PAGE_BYTES = 262_144;
-/** More keys take one latch from the first to the last, since latches are compared pairwise. */
+/**
+ * A request with more keys than this takes one latch from its first key to its last, because latches are compared
+ * pairwise.
+ */
 const LATCHES_MAX = 16;
 const LIFE_US_MAX = 600_000_000;
 
 type Keys = RequestOf<"lock">["keys"];
 
-/** A waiter keeps its place between requests. The answer after a wait is given under the lease, like any other. */
+/**
+ * Handles a lock request, waiting up to `waitUs` for its first key. A waiter keeps its place in the queue between
+ * requests. The lease is checked again after the wait.
+ */
 export async function serveLock(holder: Leaseholder, request: RequestOf<"lock">): Promise<Response> {
   const { tenure, locks } = holder;
   const { locker, waitUs } = request;
@@ -75,7 +82,8 @@ function answer(holder: Leaseholder, rows: ReadRows<Row>, request: RequestOf<"lo
     if (since === undefined)
       return grants.length > 0 ? { kind: "granted", node, grants } : wait(holder, session, claim);
     const { history, intent } = rows.get(key) ?? EMPTY_ROW;
-    // Its owner may have committed, or may still do so with a lock that it has lost since.
+    // An intent blocks the response: its transaction may have committed, or may still commit even though it has lost
+    // its lock.
     if (intent !== null && (cutoff === null || intent.written <= Math.max(cutoff, since)))
       return grants.length > 0 ? { kind: "granted", node, grants } : blocked(rows, keys);
     const value = history?.value ?? null;
@@ -100,7 +108,10 @@ function blocked(rows: ReadRows<Row>, keys: Keys): Response {
   return { kind: "blocked", blockers: blockers.slice(0, BLOCKERS_MAX) };
 }
 
-/** It needs no lease, and concerns all ranges of the node. */
+/**
+ * Handles a session's heartbeat and lock releases. It needs no valid lease, and applies to the session's locks in all
+ * ranges of this node.
+ */
 export async function serveKeep({ locks, node }: Leaseholder, request: RequestOf<"keep">): Promise<Response> {
   demandLife(request.locker);
   locks.hear(request.locker, request.released);
@@ -117,7 +128,7 @@ export function serveVerify(holder: Leaseholder, request: RequestOf<"verify">): 
     "The locks of the range must come first.",
   );
   return tenure.read([], timestamp, (): Response => {
-    // The first copy of this request may have released the locks.
+    // If this request is a retry, the first copy may already have verified and released the locks.
     const isRepeated = locks.hasEnded(locker.session, txn);
     const lost = held.flatMap((lock, place) => (isRepeated || locks.isHeld(locker.session, lock) ? [] : [place]));
     if (timestamp !== null && lost.length === 0) protect(holder, txn, held, timestamp);
@@ -127,7 +138,10 @@ export function serveVerify(holder: Leaseholder, request: RequestOf<"verify">): 
   });
 }
 
-/** Why a commit in one phase cannot take place at `timestamp` with its locks, or null. */
+/**
+ * Checks the locks of a one-phase commit at `timestamp`. Returns the refusal to send, or null if the commit may
+ * proceed.
+ */
 export function checkLocks(
   holder: Leaseholder,
   request: RequestOf<"one-phase">,
@@ -143,7 +157,9 @@ export function checkLocks(
   return isHeld ? null : { kind: "refused", reason: "lock-lost" };
 }
 
-/** A commit in one phase releases its transaction's locks on this node. */
+/**
+ * Passes on the outcome of a one-phase commit. If it succeeded, first releases the transaction's locks on this node.
+ */
 export function releasing(
   holder: Leaseholder,
   { locking }: RequestOf<"one-phase">,
@@ -156,7 +172,10 @@ export function releasing(
   });
 }
 
-/** Writers that take no locks must not change these keys below the commit. */
+/**
+ * Adds the locked keys to the timestamp cache, so that writers that take no locks cannot write them below the commit
+ * timestamp.
+ */
 export function protect({ cache }: Leaseholder, txn: Bytes, locks: readonly HeldLock[], timestamp: Timestamp): void {
   for (const { key } of locks) cache.add(spanOf(key), timestamp, txn);
 }

@@ -1,4 +1,7 @@
-/** A leaseholder's reads at a timestamp, with their uncertainty intervals, and the refresh of earlier reads. */
+/**
+ * The leaseholder's side of reads: reads at a timestamp with an uncertainty interval, and refreshes, which revalidate
+ * earlier reads at a later timestamp.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, intersection, type Span } from "../ranges/keys.ts";
@@ -7,7 +10,7 @@ import { BLOCKERS_MAX, demand, heldItems, type Leaseholder, observeServed } from
 import type { Blocker, Entry, Observation, RequestOf, Response } from "./protocol.ts";
 import { type Row, type Version, versionAt } from "./rows.ts";
 
-/** A response ends after this many bytes, or after this many rows, deleted ones included. */
+/** A read response ends after this many bytes, or after `PAGE_ROWS` rows, including deleted rows. */
 const PAGE_BYTES = 262_144;
 const PAGE_ROWS = 4_096;
 
@@ -21,7 +24,8 @@ export function serveRead(holder: Leaseholder, request: RequestOf<"read">, call:
   return tenure.read([held], timestamp, (rows): Response => {
     if (timestamp < rows.threshold) return { kind: "refused", reason: "too-old" };
     const observation = observationOf(holder, request);
-    // What earlier tenures wrote was timed by other clocks, of which the observation says nothing.
+    // Values written in earlier lease periods were stamped by other nodes' clocks, so this node's observed timestamp
+    // does not bound them. The floor does.
     const writtenMax = Math.max(observation.timestamp, tenure.floor);
     const { entries, blockers, uncertain, span } = readPage(rows, held, request, writtenMax);
     if (uncertain > 0) return { kind: "uncertain", timestamp: uncertain, observation };
@@ -32,7 +36,10 @@ export function serveRead(holder: Leaseholder, request: RequestOf<"read">, call:
   });
 }
 
-/** This node's clock when the snapshot first came here. What the node wrote later cannot precede the snapshot. */
+/**
+ * Returns this node's clock reading from the snapshot's first visit here. A value that the node wrote later cannot
+ * precede the snapshot, so it is not uncertain.
+ */
 function observationOf({ node, tenure }: Leaseholder, { observations }: RequestOf<"read">): Observation {
   return observations.find((each) => each.node === node) ?? { node, timestamp: tenure.clock.now() };
 }
@@ -72,7 +79,10 @@ export function serveRefresh(holder: Leaseholder, request: RequestOf<"refresh">)
   );
 }
 
-/** Makes reads at `from` count as reads at `timestamp`, if they would give the same there. Otherwise says why not. */
+/**
+ * Refreshes reads made at `from`, so that they count as reads at `timestamp`. Returns null if the spans are unchanged
+ * in between, and otherwise a "refused" or "blocked" response.
+ */
 export function refresh(
   holder: Leaseholder,
   rows: ReadRows<Row>,

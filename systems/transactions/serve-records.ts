@@ -1,8 +1,8 @@
 /**
- * Transaction records: the one place where it is decided whether a transaction with intents commits.
+ * Serves requests on transaction records. The record alone decides whether a transaction with intents commits.
  *
  * A record is created by the first request that changes it, often the commit itself. A missing record counts as pending
- * before its owner's `expires`, and as aborted from then on. Records are kept until that time, so one that was removed is
+ * before its owner's `expires`, and as aborted from then on. Records are kept until that time, so a removed record is
  * never created again.
  */
 import type { RecordCause } from "../../checkers/transactions/record.ts";
@@ -21,7 +21,7 @@ type Change = Partial<TransactionRecord> & { readonly cause: RecordCause };
 type Access = {
   readonly owner: Owner;
   readonly by: Bytes;
-  /** Keys in this range whose intents the change resolves. */
+  /** The keys in this range whose intents are resolved together with the change of the record. */
   readonly keys?: readonly Bytes[];
   readonly call?: Call;
 };
@@ -33,7 +33,10 @@ export function serveHeartbeat(holder: Leaseholder, { owner, expires }: RequestO
   );
 }
 
-/** It is deduplicated, so that a late copy does not take the removed record of a committed transaction for an abort. */
+/**
+ * Commits a transaction's record. The request is deduplicated, so that a delayed copy does not find the record removed
+ * and report the transaction as aborted.
+ */
 export function serveCommit(holder: Leaseholder, request: RequestOf<"commit">, call: Call): Promise<Response> {
   const { owner, timestamp, spans } = request;
   admit(holder, timestamp);
@@ -57,7 +60,10 @@ export function serveRollback(holder: Leaseholder, request: RequestOf<"rollback"
   return changePending(holder, { owner, by: owner.id, keys }, () => ({ cause: "rollback", status: "aborted" }));
 }
 
-/** Only a younger transaction ever waits for an older one, so there is no deadlock. */
+/**
+ * Handles a push, which may abort a pending transaction or raise its timestamp. An older transaction always wins and
+ * only a younger one waits, so there is no deadlock.
+ */
 export function servePush(holder: Leaseholder, { owner, by, timestamp }: RequestOf<"push">): Promise<Response> {
   admit(holder, timestamp ?? 0);
   return changePending(holder, { owner, by: by?.id ?? "" }, (record, now) => {
@@ -73,7 +79,10 @@ function isOlder(a: Contender, b: Contender): boolean {
   return a.priority === b.priority ? a.id < b.id : a.priority < b.priority;
 }
 
-/** Applies what `decide` returns to the record, if that is pending. Answers with the record's status. */
+/**
+ * If the transaction's record is pending, applies the change that `decide` returns. Responds with the record's
+ * resulting status.
+ */
 function changePending(
   holder: Leaseholder,
   { owner, by, keys = [], call }: Access,

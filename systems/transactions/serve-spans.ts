@@ -1,4 +1,4 @@
-/** A leaseholder finds the intents of a large transaction, whose record has spans in place of keys. */
+/** Resolves the intents of a large transaction, whose record lists spans instead of keys, by scanning those spans. */
 import type { Bytes } from "../kit/byte-string.ts";
 import { intersection } from "../ranges/keys.ts";
 import { type Call, scanPending } from "../ranges/service.ts";
@@ -7,12 +7,15 @@ import type { RequestOf, Response } from "./protocol.ts";
 import { bytesOfValues } from "./rows.ts";
 import { serveResolve } from "./serve-writes.ts";
 
-/** One request looks at this many rows, or stops earlier with this many bytes of keys or of values. */
+/** Maximum number of rows that one request scans. It stops earlier at the following limits on key and value bytes. */
 const ROWS_MAX = 16_384;
 const KEY_BYTES_MAX = 262_144;
 const VALUE_BYTES_MAX = 4_194_304;
 
-/** Every intent of a committed transaction was applied before its commit, so the read misses none. */
+/**
+ * Finds and resolves a transaction's intents in the first part of a span. All intents of a committed transaction were
+ * applied before its commit, so the scan misses none.
+ */
 export async function serveResolveSpan(
   holder: Leaseholder,
   request: RequestOf<"resolve-span">,

@@ -1,4 +1,4 @@
-/** A leaseholder's writes: intents, their resolution, and commits in one phase. */
+/** The leaseholder's side of writes: writing intents, resolving them, and one-phase commits. */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { covers, spanOf } from "../ranges/keys.ts";
@@ -14,7 +14,7 @@ import { refresh } from "./serve-reads.ts";
 
 type Writing = { readonly txn: Bytes; readonly timestamp: Timestamp; readonly writes: readonly GuardedWrite[] };
 
-/** Writing an intent again changes nothing, so copies of this request need no deduplication. */
+/** Writes a transaction's intents in this range. That is idempotent, so the request needs no deduplication. */
 export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">): Promise<Response> {
   const { owner } = request;
   demandNearExpiry(holder, owner.expires);
@@ -40,7 +40,10 @@ export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">)
   );
 }
 
-/** A refusal goes through the log too. Otherwise a late copy of the request could commit what was reported as aborted. */
+/**
+ * Handles a one-phase commit. A refusal also goes through the Raft log, or a delayed copy of the request could commit a
+ * transaction that was reported as aborted.
+ */
 export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase">, call: Call): Promise<Response> {
   const { txn, writes, reads, timestamp: from } = request;
   const heldWrites = heldItems(holder, writes, ({ key }) => key);
@@ -49,7 +52,8 @@ export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase
     if (heldWrites.length < writes.length) return { kind: "declined" };
     const timestamp = place(holder, rows, request);
     if (typeof timestamp !== "number") return timestamp;
-    // Before the refresh: a transaction that is declined goes on at `from`, so it must have no reads above that.
+    // Check the locks before the refresh. A declined transaction continues at its original timestamp, so no read of it
+    // may be recorded above that.
     const refusal = checkLocks(holder, request, timestamp);
     if (refusal !== null || timestamp === from || reads.length === 0) return refusal ?? timestamp;
     if (heldReads.length < reads.length) return { kind: "declined" };
@@ -78,7 +82,10 @@ export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">)
   });
 }
 
-/** The lowest timestamp for the writes that is above the versions and the reads of their keys, or why there is none. */
+/**
+ * Returns the lowest timestamp for these writes that is above all versions and other transactions' reads of their keys.
+ * If the writes cannot proceed, returns the "refused" or "blocked" response instead.
+ */
 export function place(holder: Leaseholder, rows: ReadRows<Row>, writing: Writing): Timestamp | Response {
   const blockers: Blocker[] = [];
   const session = sessionOf(writing.txn);

@@ -17,19 +17,25 @@ import { serveIntents, serveOnePhase, serveResolve } from "./serve-writes.ts";
 import { type OldestNeeded, Sweeper } from "./sweeper.ts";
 import { TimestampCache } from "./timestamp-cache.ts";
 
-/** For the `services` of every node. Throws RangeError for an unknown or invalid option. */
+/**
+ * Returns the transaction service, to include in the `services` of every node. Throws RangeError for an unknown or
+ * invalid option.
+ */
 export function transactionService(options: Partial<ServiceLimits> = {}): AnyService {
   return serviceKeeping(options, (now) => now);
 }
 
-/** The service on a node that knows its clients' open transactions. */
+/**
+ * Returns a transaction service that also keeps the versions needed from `oldestNeeded` on. An embedded store uses this
+ * to protect its open transactions.
+ */
 export function serviceKeeping(
   options: Partial<ServiceLimits>,
   oldestNeeded: OldestNeeded,
   onOpen?: (holder: Leaseholder) => void,
 ): AnyService {
   const limits = serviceLimitsOf(options);
-  /** A random name for the clock of each running node. Host names would not tell two processes apart. */
+  /** A random id for the clock of each running node. Host names would not distinguish two processes on one host. */
   const nodes = new WeakMap<HybridClock, number>();
   const tables = new WeakMap<HybridClock, LockTable>();
   const caches = new WeakMap<HybridClock, Set<TimestampCache>>();
@@ -103,7 +109,10 @@ function serve(
   }
 }
 
-/** The record's leaseholder resolves the intents, so the coordinator may exit as soon as it has the answer. */
+/**
+ * Handles a commit or rollback of a transaction record, and starts resolving the transaction's intents. The coordinator
+ * may therefore exit as soon as it has the response.
+ */
 async function serveEnd(
   holder: Leaseholder,
   sweeper: Sweeper,

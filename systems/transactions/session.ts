@@ -1,4 +1,7 @@
-/** A session: one locker, with one transaction at a time, and locks of its own that outlast them. */
+/**
+ * Implements a session: an owner of locks that runs one transaction at a time, and may hold session-level locks across
+ * transactions.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import { ignoreExpected } from "../ranges/errors.ts";
 import { decodeText, type Encoding, encodeKey } from "./encoding.ts";
@@ -10,7 +13,10 @@ import { LockingAttempt } from "./locking-transaction.ts";
 import { TRANSACTION_LIMITS } from "./protocol.ts";
 import { type Isolation, isolationOf } from "./transaction.ts";
 
-/** `missed` counts the heartbeats since a leaseholder last confirmed it. */
+/**
+ * A session-level lock. `count` is the number of unmatched `lock` calls, and `missed` the number of heartbeats since a
+ * leaseholder last confirmed the lock.
+ */
 type Kept = { readonly grant: Grant; count: number; missed: number };
 
 export class LockingSession implements Session {
@@ -18,7 +24,7 @@ export class LockingSession implements Session {
   readonly encoding: Encoding;
   readonly recoversLocks: boolean;
   readonly #onLockLost: SessionOptions["onLockLost"];
-  /** By key, one for each mode. */
+  /** The session-level locks by key, with one entry per mode. */
   readonly #kept = new Map<Bytes, Kept[]>();
   #transaction: LockingAttempt | null = null;
   #transactions = 0;
@@ -30,7 +36,7 @@ export class LockingSession implements Session {
       throw new TransactionUsageError("The only options of a session are onLockLost and recoversLocks.");
     this.locker = new Locker(client, id, () => this.#confirm());
     this.encoding = encoding;
-    // An embedded store has no other node to lose a lock to.
+    // An embedded store needs no lock recovery, because no other node can take over its ranges.
     this.recoversLocks = recoversLocks === true && client.open === null;
     this.#onLockLost = onLockLost;
   }
@@ -49,7 +55,7 @@ export class LockingSession implements Session {
     return this.attempt(isolationOf(options));
   }
 
-  /** The previous one must be over. */
+  /** Starts a new transaction in this session. The previous transaction must have ended. */
   attempt(isolation: Isolation): LockingAttempt {
     this.#transaction = new LockingAttempt(this, `${this.locker.id}/${(++this.#transactions).toString(36)}`, isolation);
     return this.#transaction;
@@ -95,11 +101,11 @@ export class LockingSession implements Session {
     this.#transaction?.rollback();
     this.#kept.clear();
     this.locker.release([...this.locker.sessionLocks.values()]);
-    // A commit that is under way needs its heartbeats. They stop when it has released its locks.
+    // A commit in progress still needs the lock heartbeats. They stop by themselves once it has released its locks.
     if (this.#transaction?.isOver !== false) this.locker.close();
   }
 
-  /** Starts the session's one call for locks. */
+  /** Starts a lock call. Throws if the session already has one in progress, or would exceed its limit of locks. */
   acquire(wanted: Wanted): Promise<readonly Answer[]> {
     const { transactionLocks, sessionLocks } = this.locker;
     this.demandNoCall();
@@ -114,13 +120,16 @@ export class LockingSession implements Session {
     if (this.#call?.isRunning) throw new TransactionUsageError("Await the session's last call for locks.");
   }
 
-  /** Fails the running call, if it is one of this transaction. */
+  /** Fails the lock call in progress, if it belongs to the transaction `txn`. */
   interrupt(txn: Bytes): void {
     if (this.#call?.isRunning && this.#call.txn === txn)
       this.#call.fail(new TransactionUsageError("The transaction was rolled back."));
   }
 
-  /** A lock counts as lost once its leaseholder says so, or has been silent for as long as it would keep the lock. */
+  /**
+   * Verifies the session-level locks. A lock counts as lost if its leaseholder reports that, or has not responded for
+   * as long as a node keeps a lock without heartbeats.
+   */
   async #confirm(): Promise<void> {
     const all = [...this.#kept.values()].flat();
     for (const kept of all) if (++kept.missed > LOCK_HEARTBEATS_MISSED_MAX) this.#lose(kept.grant, true);

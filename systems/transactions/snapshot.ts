@@ -1,6 +1,7 @@
 /**
- * A coordinator's reads at one timestamp. If a range holds a version that is above the timestamp but may have been
- * committed before the snapshot was taken, the snapshot refreshes its earlier reads and moves up to that version.
+ * A coordinator's reads at one timestamp. A read may find an uncertain version: one above the timestamp that may have
+ * been committed before the snapshot was taken. The snapshot then refreshes its earlier reads and moves up to that
+ * version.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -17,12 +18,17 @@ export type Reading = { readonly span: Span; readonly entriesMax: number; readon
 
 export type Page = Extract<Response, { kind: "entries" }>;
 
-/** Of the nodes and of the pending transactions that a snapshot remembers. Forgetting one costs only time. */
+/**
+ * Maximum number of node clock readings, and of pending transactions, that a snapshot remembers. Forgetting one affects
+ * only performance.
+ */
 const REMEMBERED_MAX = 1_024;
 
 export class Snapshot {
   readonly #coordinator: Coordinator;
-  /** No version above it was committed before the snapshot was taken. */
+  /**
+   * The end of the uncertainty interval: no version above this timestamp was committed before the snapshot was taken.
+   */
   readonly #limit: Timestamp;
   readonly #reads: ReadSet;
   readonly #log: ReadSet | undefined;
@@ -32,7 +38,7 @@ export class Snapshot {
   #timestamp: Timestamp;
   #advancing: Promise<void> | null = null;
 
-  /** Its reads are also added to `log`. */
+  /** Takes a snapshot at the current time. If `log` is given, every span read is also added to it. */
   constructor(coordinator: Coordinator, log?: ReadSet) {
     const { clock } = coordinator.router;
     this.#coordinator = coordinator;
@@ -48,12 +54,12 @@ export class Snapshot {
     return this.#timestamp;
   }
 
-  /** What has been read, in ascending order. */
+  /** Returns the key spans read so far, in ascending order. */
   spans(): Span[] {
     return this.#reads.spans();
   }
 
-  /** Reads a span that is not empty, range after range. Several reads may run at once. */
+  /** Reads a non-empty span, one range after another. Several reads may run concurrently. */
   async read({ span, entriesMax, isBackward }: Reading, patience: Patience): Promise<Entry[]> {
     const entries: Entry[] = [];
     for (let rest: Span | null = span; rest !== null && entries.length < entriesMax; ) {
@@ -64,7 +70,10 @@ export class Snapshot {
     return entries;
   }
 
-  /** Moves the snapshot up. Rejects with TransactionRetryError if anything that it has read differs there. */
+  /**
+   * Moves the snapshot up to `timestamp`. Rejects with TransactionRetryError if anything read so far has changed by
+   * then.
+   */
   async advance(timestamp: Timestamp, patience: Patience): Promise<void> {
     const { router } = this.#coordinator;
     await scatter(
@@ -78,7 +87,10 @@ export class Snapshot {
     observeStep(this.#coordinator, { kind: "advance", timestamp });
   }
 
-  /** Takes over reads that were made since `from`, before any of its own. Rejects as `advance` does. */
+  /**
+   * Takes over reads that another transaction made at or after `from`, and checks that they are still valid. Must be
+   * called before this snapshot's own reads. Rejects with TransactionRetryError if any has changed.
+   */
   adopt(spans: readonly Span[], from: Timestamp, patience: Patience): Promise<void> {
     const timestamp = this.#timestamp;
     this.#timestamp = from;
@@ -86,7 +98,10 @@ export class Snapshot {
     return this.advance(timestamp, patience);
   }
 
-  /** Reads the first part of a span that is not empty. `signal` ends the waits that leave the snapshot as it is. */
+  /**
+   * Reads the first page of a non-empty span. `signal` cancels waits for a response or another transaction, but not a
+   * move of the snapshot's timestamp.
+   */
   async readPage(reading: Reading, patience: Patience, signal?: Cancellation): Promise<Page> {
     const { router, self } = this.#coordinator;
     const wait = <T>(work: Promise<T>): Promise<T> => signal?.interrupt(work) ?? work;
@@ -108,7 +123,7 @@ export class Snapshot {
       const response = await wait(sent);
       if (response.kind === "refused") throw new TransactionRetryError(response.reason);
       if (response.kind === "entries" || response.kind === "uncertain") this.#remember(response.observation);
-      // Another read is moving the snapshot, and its refresh does not cover this one.
+      // Retry if a concurrent read is moving or has moved the snapshot, because its refresh does not cover this read.
       if (this.#advancing !== null || this.#timestamp !== timestamp) continue;
       if (response.kind === "blocked") await wait(this.#getPast(response.blockers, timestamp, patience));
       else if (response.kind === "uncertain") await this.#leaveUncertainty(response.timestamp, patience);
@@ -123,7 +138,10 @@ export class Snapshot {
     return page;
   }
 
-  /** After a failure `#advancing` stays, so that every other read fails too. */
+  /**
+   * Moves the snapshot up to an uncertain version's timestamp. If that fails, `#advancing` stays set, so that all other
+   * reads fail too.
+   */
   #leaveUncertainty(timestamp: Timestamp, patience: Patience): Promise<void> {
     this.#coordinator.host.mark("txn.uncertain");
     this.#advancing = this.advance(timestamp, patience).then(() => {
@@ -132,7 +150,10 @@ export class Snapshot {
     return this.#advancing;
   }
 
-  /** Returns the spans, or parts of them, that lie beyond the range of `key`. */
+  /**
+   * Refreshes the spans in the range that holds `key`, and returns the spans or parts of spans that lie in later
+   * ranges.
+   */
   async #refresh(key: Bytes, spans: readonly Span[], timestamp: Timestamp, patience: Patience): Promise<Span[]> {
     const { router, self } = this.#coordinator;
     const from = this.#timestamp;
@@ -145,11 +166,15 @@ export class Snapshot {
     }
   }
 
-  /** Resolves the intents, or pushes their owners above `timestamp`, or else pauses. */
+  /**
+   * Clears intents that block a read: resolves them if their transactions have ended, or pushes those above
+   * `timestamp`. Backs off if an intent still blocks.
+   */
   async #getPast(blockers: readonly Blocker[], timestamp: Timestamp, patience: Patience): Promise<void> {
     const { router, self } = this.#coordinator;
     const cleared = obstaclesOf(blockers).map(async (obstacle) => {
-      // An intent in the uncertainty interval matters only if it has committed already.
+      // Do not push the owner of an intent in the uncertainty interval: that intent matters only if it has already
+      // committed.
       const lowest = await push(router, obstacle, obstacle.timestamp > timestamp ? null : self, timestamp + 1);
       if (lowest === null) return true;
       if (this.#pending.size === REMEMBERED_MAX) this.#pending.clear();
@@ -170,7 +195,7 @@ export class Snapshot {
   }
 }
 
-/** What is left of a span after its first part has been read, if anything. */
+/** Returns the rest of `span` after its first part, `read`, has been read. Returns null if nothing is left. */
 export function restOf(span: Span, read: Span, isBackward: boolean): Span | null {
   if (isBackward) return read.start === span.start ? null : { start: span.start, end: read.start };
   return read.end === span.end ? null : { start: read.end!, end: span.end };

@@ -1,4 +1,7 @@
-/** The reads of one statement: a snapshot, under the writes that the transaction had made when the statement began. */
+/**
+ * The reads of one statement. They see a snapshot, overlaid with the writes that the transaction had made when the
+ * statement began.
+ */
 import type { Bytes } from "../kit/byte-string.ts";
 import { spanOf } from "../ranges/keys.ts";
 import type { Cancellation } from "./cancellation.ts";
@@ -10,25 +13,27 @@ import type { Entry } from "./protocol.ts";
 import { type Page, type Reading, restOf, type Snapshot } from "./snapshot.ts";
 import { overlaid, type WriteBuffer } from "./write-buffer.ts";
 
-/** What a statement needs of its transaction. */
+/** The parts of a transaction that its statements use. */
 export type Reads = {
   readonly coordinator: Coordinator;
   readonly encoding: Encoding;
   readonly writes: WriteBuffer;
   demandOpen(): void;
-  /** A read has failed. Returns the error for the caller. */
+  /** Called when a read has failed. Returns the error to throw to the caller. */
   fail(error: unknown): unknown;
 };
 
 const FIRST_PAGE_SIZE = 256;
-/** The rows of larger pages would outlive a collection of the young generation. */
+/**
+ * Maximum number of entries per page. The rows of larger pages would survive V8's young-generation garbage collection.
+ */
 const PAGE_SIZE_MAX = 1_024;
-/** Of `getMany`, at a time. */
+/** Maximum number of concurrent requests of one `getMany` call. */
 const REQUESTS_MAX = 64;
 
 export class Statement implements Reader {
   readonly snapshot: Snapshot;
-  /** It sees the writes of earlier epochs. */
+  /** The write buffer's epoch when the statement began. The statement sees only the writes of earlier epochs. */
   readonly epoch: number;
   readonly #reads: Reads;
   readonly #signal: Cancellation | undefined;

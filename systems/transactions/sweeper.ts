@@ -1,6 +1,6 @@
 /**
- * A leaseholder's background work: it resolves the intents of transactions that have ended, recovers abandoned ones,
- * removes their records, and collects old versions.
+ * A leaseholder's background cleanup: it resolves the intents of finished transactions, aborts abandoned transactions,
+ * removes their records, and garbage-collects old versions.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -14,29 +14,40 @@ import { bestEffort, obstaclesOf, push } from "./recovery.ts";
 import { bytesOfValues, hasGarbage, isPending, type Row, type TransactionRecord } from "./rows.ts";
 import { resolveIntents, resolveSpans } from "./scatter.ts";
 
-/** One step of a sweep looks at this many rows or bytes, or stops earlier with this many rows that need work. */
+/**
+ * Maximum number of rows that one step of a sweep scans. It stops earlier after `BYTES_MAX` bytes, or `FOUND_MAX` rows
+ * that need work.
+ */
 const ROWS_MAX = 4_096;
 const BYTES_MAX = 4_194_304;
 const FOUND_MAX = 256;
 const STEP_PAUSE_US = 2_000;
-/** Transactions whose intents are being resolved or recovered at a time. The next sweep finds the others. */
+/**
+ * Maximum number of concurrent tasks that resolve or abort a transaction. The next sweep finds any that were left out.
+ */
 const TASKS_MAX = 256;
 
 type Found = { garbage: Bytes[]; removable: Bytes[]; unfinished: TransactionRecord[]; intents: Blocker[] };
 
-/** The lowest timestamp at which a client may still read, if that is known. Versions are kept from there on. */
+/**
+ * Returns the lowest timestamp at which a client may still read, or `now` if that is unknown. The versions needed from
+ * then on are kept.
+ */
 export type OldestNeeded = (now: Timestamp) => Timestamp;
 
 export class Sweeper {
   readonly #holder: Leaseholder;
   readonly #oldestNeeded: OldestNeeded;
-  /** The ids of committed transactions that have a record here and no intent left. */
+  /** The ids of committed transactions whose record is in this range and whose intents are all resolved. */
   readonly #resolved = new Set<Bytes>();
   readonly #tasks = new Set<string>();
-  /** Where the current sweep continues; null between sweeps. */
+  /** The key at which the current sweep continues, or null between sweeps. */
   #cursor: Bytes | null = null;
   #dueUs = 0;
-  /** The range's index at the start of the last sweep, unless that sweep has met a row that will need work. */
+  /**
+   * The range's log index at the start of the last sweep, or null if that sweep found a row that will need work. No
+   * sweep is needed while the index is unchanged.
+   */
   #tidyIndex: number | null = null;
 
   constructor(holder: Leaseholder, oldestNeeded: OldestNeeded) {
@@ -44,7 +55,7 @@ export class Sweeper {
     this.#oldestNeeded = oldestNeeded;
   }
 
-  /** Starts to resolve the intents of a transaction that has committed at `timestamp`, or (null) was aborted. */
+  /** Starts resolving the intents of a transaction that committed at `timestamp`, or was aborted if that is null. */
   finish(owner: Owner, timestamp: Timestamp | null, { keys, spans = [] }: Footprint): void {
     const { router, rows } = this.#holder.tenure;
     this.#start(`finish ${owner.id}`, async () => {
@@ -116,7 +127,10 @@ export class Sweeper {
     else found.unfinished.push(record);
   }
 
-  /** What the search found stays true: a record that has ended never changes, and garbage stays garbage. */
+  /**
+   * Proposes a cleanup command without rechecking the rows. That is safe, because a finished transaction's record never
+   * changes, and garbage stays garbage.
+   */
   async #write(command: Command & { readonly keys: readonly Bytes[] }): Promise<void> {
     if (command.keys.length > 0) await writeChecked(this.#holder, command.keys.map(spanOf), () => ({ command }));
   }

@@ -1,18 +1,19 @@
 /**
- * The timestamp cache: for each key, the highest timestamp at which it was read. A write must go above it. What the
- * cache forgets raises its floor, which holds for all keys.
+ * The timestamp cache records, for each key, the highest timestamp at which it was read. A write must get a higher
+ * timestamp. Evicting an entry raises the cache's floor, which applies to all keys.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span } from "../ranges/keys.ts";
 
 /**
- * `txn` is null if several transactions have read at this timestamp. `order` says which reads are the oldest: to keep
- * the Map in that order, a hot key would be deleted and set again, which lengthens its hash chain each time.
+ * A cached read. `txn` is null if several transactions read at this timestamp. `order` is a counter for evicting the
+ * oldest reads. The Map's own order is not used, because deleting and reinserting a hot key would lengthen its hash
+ * chain each time.
  */
 type Read = { readonly span: Span; readonly timestamp: Timestamp; readonly txn: Bytes | null; readonly order: number };
 
-/** Every write looks through all spans that are wider than one key. */
+/** Maximum number of cached reads of multi-key spans. It is small, because every write checks all of them. */
 const SPANS_MAX = 128;
 const NODE_ENTRIES_MAX = 131_072;
 
@@ -23,13 +24,16 @@ export class TimestampCache {
   #floor: Timestamp;
   #count = 0;
 
-  /** `floor` covers the reads that were served before this cache existed. */
+  /** `floor` must be at or above every read served before this cache was created. */
   constructor(floor: Timestamp, entriesMax: number) {
     this.#floor = floor;
     this.#entriesMax = entriesMax;
   }
 
-  /** Forgets entries if this cache has more than its share of those of a node. */
+  /**
+   * Evicts entries if this cache exceeds its equal share of the node's budget. `caches` holds all timestamp caches of
+   * the node.
+   */
   shareWith(caches: ReadonlySet<TimestampCache>): void {
     const share = Math.max(this.#entriesMax, NODE_ENTRIES_MAX) / caches.size;
     while (this.#points.size > share) this.#forgetOlderHalf(this.#points);
@@ -39,13 +43,14 @@ export class TimestampCache {
     const { start, end } = span;
     const read = { span, timestamp, txn, order: this.#count++ };
     if (end === `${start}\0`) this.#enter(this.#points, start, read, this.#entriesMax);
-    // U+0100 is in no byte string.
+    // U+0100 is a safe separator, because it cannot occur in a byte string.
     else this.#enter(this.#spans, `${start}\u0100${end ?? ""}`, read, SPANS_MAX);
   }
 
   /**
-   * At or above every read of the key by another transaction. A read of `txn` itself stands for the lower ones that it
-   * has replaced: a late copy of a request can ask to write below it.
+   * Returns a timestamp at or above every read of the key by other transactions. A cached read by `txn` itself counts
+   * as one tick lower rather than not at all: it may have replaced others' lower reads, and a delayed request may try
+   * to write below it.
    */
   highestRead(key: Bytes, txn: Bytes): Timestamp {
     let highest = this.#floor;
@@ -74,7 +79,10 @@ export class TimestampCache {
   }
 }
 
-/** A transaction may write at the timestamp of a read that only it has made. */
+/**
+ * Returns the timestamp that a write by `txn` must exceed, given a cached read. A transaction may write at the
+ * timestamp of a read that only it made.
+ */
 function boundFor(txn: Bytes, read: Read): Timestamp {
   return read.txn === txn ? read.timestamp - 1 : read.timestamp;
 }

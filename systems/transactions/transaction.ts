@@ -2,21 +2,22 @@
  * One attempt of a transaction, as the application sees it. The isolation levels differ only here.
  *
  * The protocol:
- * - Reads return the newest version at or below the snapshot's timestamp. The leaseholder enters them in its timestamp
+ * - Reads return the newest version at or below the snapshot's timestamp. The leaseholder records them in its timestamp
  *   cache, and places later writes above them. After a lease change, split or merge, the new cache starts above
  *   everything that was read before.
- * - A version up to the clock offset above the snapshot is uncertain, and causes a refresh (snapshot.ts). What a node
- *   wrote after the snapshot first visited it is not uncertain.
+ * - A version up to the maximum clock offset above the snapshot is uncertain, and causes a refresh, which revalidates
+ *   earlier reads at a later timestamp (snapshot.ts). What a node wrote after the snapshot first visited it is not
+ *   uncertain.
  * - A commit within one range takes one round of consensus. If its timestamp has to move and it has read other ranges,
- *   it continues like any other.
+ *   it falls back to two phases.
  * - A large commit in an embedded store with one range needs no intents, unless it is serializable and has read
- *   (commit-in-parts.ts).
+ *   something (commit-in-parts.ts).
  * - Any other commit writes intents to all ranges in parallel, refreshes its reads if it is serializable and the
  *   timestamp has moved, and commits its record (commit.ts). The record's leaseholder then turns the intents into
  *   versions.
- * - A transaction that meets an intent asks for its record (serve-records.ts). An older writer aborts the owner, and an
- *   older reader pushes it to a later timestamp; any reader may push an owner that needs no refresh. Otherwise it
- *   waits, so there is no deadlock.
+ * - A transaction that encounters an intent queries the record of the intent's owner (serve-records.ts). An older
+ *   writer aborts the owner, and an older reader pushes it to a later timestamp. Any reader may push an owner that
+ *   needs no refresh. Otherwise the younger transaction waits, so there is no deadlock.
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -30,35 +31,40 @@ import { type Reading, Snapshot } from "./snapshot.ts";
 import { ALL_KEYS, overlaid, WriteBuffer } from "./write-buffer.ts";
 
 /**
- * - `serializable`: as if the transactions ran one at a time.
+ * The isolation level of a transaction:
+ * - `serializable`: the result is as if the transactions ran one at a time.
  * - `snapshot`: all reads see one snapshot, and of two concurrent writers of a key at most one commits.
- * - `read-committed`: each read sees a new snapshot, and a write replaces whatever was committed in between.
+ * - `read-committed`: each read sees a new snapshot, and a write overwrites any value committed in the meantime.
  */
 export type Isolation = "serializable" | "snapshot" | "read-committed";
 
 /**
- * Reads see the transaction's own writes, and may run concurrently. A read that rejects with TransactionRetryError
- * ends the transaction. Any method fails with TransactionUsageError for an invalid argument.
+ * The reads and writes of a transaction. Reads see the transaction's own writes, and may run concurrently. A read that
+ * rejects with TransactionRetryError ends the transaction. Any method fails with TransactionUsageError for an invalid
+ * argument.
  */
 export type Operations = {
   readonly isolation: Isolation;
-  /** Null if the key has no value. */
+  /** Returns the key's value, or null if it has none. */
   get(key: string): Promise<string | null>;
   scan(options?: ScanOptions): Promise<{ readonly key: string; readonly value: string }[]>;
-  /** Writes are kept in the client until the commit. */
+  /** Writes a key. Writes are buffered in the client until the commit. */
   put(key: string, value: string): void;
   delete(key: string): void;
   /**
-   * Replaces a value by what `change` makes of it (null: none), and returns that. At every isolation level, the commit
-   * fails if another transaction writes the key in between.
+   * Reads a key, writes the result of `change`, and returns that result. Null means no value. At every isolation level,
+   * the commit fails if another transaction writes the key after this read.
    */
   update(key: string, change: (value: string | null) => string | null): Promise<string | null>;
 };
 
 export type Transaction = Operations & {
-  /** Resolves with the commit's timestamp. Rejects with TransactionRetryError or AmbiguousCommitError. */
+  /**
+   * Commits the transaction, and resolves with the commit timestamp. Rejects with TransactionRetryError or
+   * AmbiguousCommitError.
+   */
   commit(): Promise<Timestamp>;
-  /** Discards the writes. It does nothing once `commit` has been called or the transaction has ended. */
+  /** Discards the transaction's writes. Does nothing once `commit` has been called or the transaction has ended. */
   rollback(): void;
 };
 
@@ -68,12 +74,12 @@ export class Attempt implements Transaction {
   readonly isolation: Isolation;
   readonly #coordinator: Coordinator;
   readonly #encoding: Encoding;
-  /** Null under read committed. */
+  /** The transaction's snapshot. Null under read committed, where each read takes its own. */
   readonly #snapshot: Snapshot | null;
   readonly #writes = new WriteBuffer();
   #readsRunning = 0;
   #isOpen = true;
-  /** Why it has ended, if a read has failed. */
+  /** The error of the failed read that ended the transaction, or null. Later calls rethrow it. */
   #failure: unknown = null;
 
   constructor(coordinator: Coordinator, isolation: Isolation, encoding: Encoding) {
@@ -163,7 +169,10 @@ export class Attempt implements Transaction {
     this.#writes.set(key, value, since);
   }
 
-  /** `since` is the timestamp of the read, or null for the transaction's own write. */
+  /**
+   * Reads one key. The returned `since` is the timestamp of the read, or null if the value is the transaction's own
+   * write.
+   */
   async #readKey(key: Bytes): Promise<{ readonly value: Bytes | null; readonly since: Timestamp | null }> {
     this.#demandOpen();
     const own = this.#writes.get(key);
@@ -181,7 +190,8 @@ export class Attempt implements Transaction {
         try {
           return { entries: await snapshot.read(reading, patience), timestamp: snapshot.timestamp };
         } catch (error) {
-          // Under read committed a scan whose refresh fails starts again, since nothing else rests on its snapshot.
+          // Under read committed, restart a scan whose refresh hit a conflict, since no other read depends on its
+          // snapshot.
           if (this.#snapshot !== null || !(error instanceof TransactionRetryError && error.reason === "conflict"))
             throw error;
         }
@@ -204,7 +214,10 @@ export class Attempt implements Transaction {
   }
 }
 
-/** Throws TransactionUsageError for other options. */
+/**
+ * Returns the isolation level from a transaction's options (default: "serializable"). Throws TransactionUsageError for
+ * an unknown level or option.
+ */
 export function isolationOf(options: { readonly isolation?: Isolation }): Isolation {
   const { isolation = "serializable", ...others } = options;
   if (Object.keys(others).length === 0 && ISOLATIONS.includes(isolation)) return isolation;

@@ -1,4 +1,7 @@
-/** A transaction's writes, which stay in its client until the commit. Statements and savepoints divide them into epochs. */
+/**
+ * Buffers a transaction's writes in the client until the commit. Each statement and each savepoint starts a new epoch,
+ * by which writes can be hidden or undone.
+ */
 import { type Bytes, compareBytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { SortedMap } from "../kit/sorted-map.ts";
@@ -6,31 +9,34 @@ import type { Span } from "../ranges/keys.ts";
 import { TransactionLimitError } from "./errors.ts";
 import { type Entry, type GuardedWrite, TRANSACTION_LIMITS, type Write } from "./protocol.ts";
 
-/** The last write of a key in one epoch. */
+/** The last write of a key in one epoch. `older` is the key's last write in an earlier epoch. */
 export type Buffered = GuardedWrite & { readonly epoch: number; readonly older: Buffered | undefined };
 
 export const ALL_KEYS: Span = { start: "", end: null };
-/** More than the encoding adds to a key and its value. */
+/** An upper bound on the bytes that encoding adds to the key and value of one write. */
 const BYTES_PER_WRITE = 16;
 
 export class WriteBuffer {
   readonly #writes = new SortedMap<Buffered>();
-  /** The key of each `Buffered`, oldest first. */
+  /** The key of each buffered write, oldest first, for rolling back to a savepoint. */
   readonly #log: Bytes[] = [];
   #epoch = 0;
   #bytes = 0;
 
-  /** Begins an epoch, and returns it. */
+  /** Starts a new epoch of writes, and returns its number. */
   mark(): number {
     return ++this.#epoch;
   }
 
-  /** The last write before an epoch. */
+  /** Returns the key's last write before the given epoch, by default its latest write. */
   get(key: Bytes, epoch: number = Infinity): Buffered | undefined {
     return lastBefore(this.#writes.get(key), epoch);
   }
 
-  /** The `since` of a key's first write stays. Throws TransactionLimitError if the transaction would be too large. */
+  /**
+   * Buffers a write. A key keeps the precondition (`since`) of its first write. Throws TransactionLimitError if the
+   * transaction would become too large.
+   */
   set(key: Bytes, value: Bytes | null, since: Timestamp | null): void {
     const before = this.#writes.get(key);
     const replaced = before?.epoch === this.#epoch ? before : undefined;
@@ -44,7 +50,7 @@ export class WriteBuffer {
     if (replaced === undefined) this.#log.push(key);
   }
 
-  /** Undoes the writes from an epoch on. */
+  /** Undoes the writes of the given epoch and all later epochs. */
   rollBack(epoch: number): void {
     for (let key = this.#log.at(-1); key !== undefined; key = this.#log.at(-1)) {
       const write = this.#writes.get(key)!;
@@ -56,7 +62,7 @@ export class WriteBuffer {
     }
   }
 
-  /** The last writes before an epoch, in ascending order. */
+  /** Returns, for each key in the span in ascending order, its last write before the given epoch. */
   within(span: Span, epoch: number = Infinity): Buffered[] {
     const writes: Buffered[] = [];
     this.#writes.scan(span.start, span.end, (newest) => {
@@ -73,7 +79,7 @@ function lastBefore(newest: Buffered | undefined, epoch: number): Buffered | und
   return write;
 }
 
-/** Stored entries as they are after some writes, in ascending order. */
+/** Applies buffered writes to a list of stored entries, and returns the result in ascending key order. */
 export function overlaid(entries: readonly Entry[], writes: readonly Write[]): Entry[] {
   const written = new Set(writes.map(({ key }) => key));
   const added = writes.flatMap(({ key, value }) => (value === null ? [] : [{ key, value }]));

@@ -1,6 +1,7 @@
 /**
- * Only one process can open a directory. While it stays open, that process runs the requests of scripts, which reach it
- * through a Unix socket in the directory. A connection carries one request and one reply.
+ * Lets script commands use a notes directory that another process has open. Only one process can open a directory, so
+ * that process runs their requests, which it receives through a Unix socket in the directory. A connection carries one
+ * request and one reply.
  */
 import { once } from "node:events";
 import * as fs from "node:fs";
@@ -23,7 +24,10 @@ const MESSAGE = withVersion(FORMAT_VERSION, TEXT);
 const MESSAGE_BYTES_MAX = 268_435_456;
 const SILENCE_MS_MAX = 60_000;
 
-/** Resolves with a function that stops serving and waits for the requests that have begun. The caller has the lock. */
+/**
+ * Serves script requests on the directory's Unix socket. The caller must hold the directory's lock. Resolves with a
+ * function that stops serving and waits for the requests in progress.
+ */
 export async function serveRequests(directory: string, notebook: Notebook): Promise<() => Promise<void>> {
   const server = net.createServer({ allowHalfOpen: true }, (socket) => {
     socket.on("error", () => {});
@@ -33,7 +37,7 @@ export async function serveRequests(directory: string, notebook: Notebook): Prom
       .then((reply) => socket.end(seal(MESSAGE, JSON.stringify(reply))));
   });
   const { file, release } = socketIn(directory);
-  // The socket must never be open to other users, even in a directory that is.
+  // Make the socket inaccessible to other users, even if they can access the directory.
   const mask = process.umask(0o077);
   try {
     fs.rmSync(file, { force: true });
@@ -41,12 +45,16 @@ export async function serveRequests(directory: string, notebook: Notebook): Prom
   } finally {
     process.umask(mask);
   }
-  // Some file systems have no sockets. Scripts then report that the directory is in use.
+  // Ignore a failure to listen: some file systems do not support sockets. Scripts then report that the directory is in
+  // use.
   await once(server, "listening").catch(() => undefined);
   return () => new Promise<void>((resolve) => server.close(() => resolve())).finally(release);
 }
 
-/** The output of the request; null if no process serves the directory. Rejects with NotebookError or StartError. */
+/**
+ * Sends a request to the process that has the directory open, and returns its output. Returns null if no process serves
+ * the directory. Rejects with NotebookError or StartError.
+ */
 export async function forward(directory: string, request: Request): Promise<string | null> {
   if (!fs.existsSync(path.join(directory, SOCKET))) return null;
   const { file, release } = socketIn(directory);
@@ -86,7 +94,10 @@ async function receive<T>(socket: net.Socket): Promise<T> {
   return JSON.parse(unseal(MESSAGE, Buffer.concat(chunks))) as T;
 }
 
-/** The path of a socket is limited. On Linux, a descriptor of the directory gives a short one. */
+/**
+ * Returns the path of the directory's control socket, and a function to call when that path is no longer needed. Socket
+ * paths have a length limit, so a long path is replaced by one through /proc/self/fd (Linux only).
+ */
 function socketIn(directory: string): { readonly file: string; readonly release: () => void } {
   const file = path.resolve(directory, SOCKET);
   if (Buffer.byteLength(file) <= SOCKET_PATH_BYTES_MAX) return { file, release: () => {} };

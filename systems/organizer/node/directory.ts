@@ -1,4 +1,7 @@
-/** What all commands share: the directory, waiting for its lock, and the exit codes of errors. */
+/**
+ * Helpers shared by the `organize` commands: finding the notes directory, waiting for its lock, and mapping errors to
+ * exit codes.
+ */
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,7 +20,7 @@ export function directoryOf({ dataDir }: DirectoryArguments): string {
   return path.resolve(dataDir ?? (SEEDBED_NOTES || path.join(data, "seedbed", "notes")));
 }
 
-/** Repeats the attempt while another process has the directory, for at most `waitMs`. */
+/** Retries `attempt` for up to `waitMs` while it fails because another process has locked the directory. */
 export async function whenUnlocked<T>(waitMs: number, attempt: () => Promise<T>): Promise<T> {
   for (const deadlineMs = performance.now() + waitMs; ; await sleep(Math.random() * RETRY_MS_MAX)) {
     try {
@@ -28,7 +31,10 @@ export async function whenUnlocked<T>(waitMs: number, attempt: () => Promise<T>)
   }
 }
 
-/** Runs a command. A refusal ends it with exit code 64, and a directory that cannot be used with 69. */
+/**
+ * Runs a command and returns exit code 0. A NotebookError is rethrown as a UsageError (exit code 64), and a
+ * StorageError as a StartError (69).
+ */
 export async function exitCodeOf(work: () => Promise<unknown>): Promise<number> {
   try {
     await work();

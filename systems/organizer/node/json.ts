@@ -1,4 +1,7 @@
-/** Notes as a JSON document: a flat list in reading order, which keeps the times that Markdown lacks. */
+/**
+ * JSON import and export of notes, as a flat list in depth-first order. Unlike Markdown, it keeps creation and
+ * completion times.
+ */
 import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import { demandUniqueKeys, parseJson } from "../../../runtime/files/json-document.ts";
 import { escapeControls } from "../../../runtime/text/printable.ts";
@@ -20,7 +23,7 @@ export function writeJson(visits: readonly Visit[]): string {
   return escapeControls(`{"version":${VERSION},"notes":[${lines.join(",")}\n]}\n`);
 }
 
-/** Throws UsageError, whose message begins with `file`. */
+/** Parses and validates a JSON export of notes. Throws UsageError, with a message that begins with `file`. */
 export function readJson(text: string, file: string): NewNote[] {
   const refuse = (place: string, expected: string, found: unknown): never => {
     throw new UsageError(`${file}: ${place}: expected ${expected}, found ${quoted(found)}. Nothing was imported.`);

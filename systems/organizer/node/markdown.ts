@@ -1,16 +1,19 @@
 /**
- * Markdown outlines. A list item, a heading or a paragraph is a note; inline markup is part of its text. The writer
- * escapes only what would change the structure or be lost, so that the reader returns every text as it was.
+ * Markdown import and export of notes. Each list item, heading or paragraph is a note, and inline markup stays in its
+ * text. The writer escapes only what would change the structure or be lost, so that every text survives a round trip.
  */
 import { ID_PATTERN, type Status } from "../change.ts";
 import { linksOf, type NewNote, NotebookError, TEXT_LENGTH_MAX } from "../notebook.ts";
 import type { Visit } from "../outline.ts";
 
 type Block = { readonly depth: number; readonly status: Status; readonly lines: string[]; id?: string };
-/** An item that later lines may belong to. `column` is where its text begins. */
+/** An open list item, which later lines may continue or nest under. `column` is the column at which its text begins. */
 type Item = { readonly indent: number; readonly column: number; readonly block: Block };
 
-/** An escape takes up to eight characters. */
+/**
+ * Maximum length of an input line. It exceeds the limit of a note's text, because escaping turns one character into up
+ * to eight.
+ */
 const LINE_LENGTH_MAX = 10 * TEXT_LENGTH_MAX;
 const BULLET = /^([-*+•◦▪‣]|\d{1,9}[.)])([ \t]+|$)/;
 const CHECKBOX = /^\[([ xX])\](?:[ \t]+|$)/;
@@ -19,14 +22,20 @@ const UNDERLINE = /^(?:=+|-{2,})$/;
 const RULE = /^(?:[-*_][ \t]*){3,}$/;
 const FENCE = /^(?:`{3,}(?!.*`)|~{3,})/;
 const ANCHOR = new RegExp(` \\^(${ID_PATTERN})$`);
-/** An empty item below a line of text would underline it as a heading. */
+/**
+ * Placeholder for the text of an empty note. Markdown would parse a bare "-" below a line of text as a heading's
+ * underline.
+ */
 const EMPTY = "<!-- -->";
 const OPENS_BLOCK =
   /^(?:[-*+](?:[ \t]|$)|[-*_=:|][-*_=:| \t]*$|#{1,6}(?:[ \t]|$)|[<>]|```|~~~|\[[ xX]\]|\[.*\]:|\\[!-/:-@[-`{-~])/;
 const UNSAFE =
   /[^\P{Cc}\t\n]|[\u2028\u2029\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]|&(?=#)|^\s|\s$|[^\S\n](?=\n)|(?<=^|\n *)(?:[•◦▪‣]|[^\S \n])/gu;
 
-/** The checkbox of a task, which the screen and `list` show too. */
+/**
+ * Returns the checkbox prefix for a task, or "" for a plain note. Markdown export, the screen and `organize list` all
+ * use it.
+ */
 export function boxOf(status: Status): string {
   return status === "note" ? "" : status === "open" ? "[ ] " : "[x] ";
 }
@@ -36,7 +45,8 @@ export function writeMarkdown(visits: readonly Visit[]): string {
   const items = visits.map(({ note: { id, text, status }, depth }) => {
     const indent = "  ".repeat(depth);
     const safe = text.replace(UNSAFE, entityOf);
-    // GitHub's parser takes a task for completed if "[x]" occurs anywhere in its line.
+    // Escape "[x]" in an open task, because GitHub's parser treats a task as completed if that occurs anywhere in its
+    // line.
     const lines = (status === "open" ? safe.replace(/\[(?=x\])/gi, entityOf) : safe).split("\n");
     const [first, ...more] = lines.map(escapeLine);
     const head = `${indent}- ${boxOf(status)}${first || EMPTY}${linked.has(id) ? ` ^${id}` : ""}\n`;
@@ -61,7 +71,10 @@ function unescapeLine(line: string): string {
     .replace(/&#(\d{1,7});/g, (all, code) => (Number(code) > 0x10ffff ? all : String.fromCodePoint(Number(code))));
 }
 
-/** A heading or a title becomes the parent of what follows it. Throws NotebookError for a line beyond the limit. */
+/**
+ * Parses Markdown into notes. A heading, or a paragraph directly above a list, becomes the parent of what follows.
+ * Throws NotebookError if a line is too long.
+ */
 export function readMarkdown(text: string): NewNote[] {
   const reader = new Reader();
   const lines = text.split(/\r\n?|\n/);
@@ -74,7 +87,10 @@ export function readMarkdown(text: string): NewNote[] {
   return reader.blocks.map(({ lines, ...block }) => ({ ...block, text: lines.join("\n") }));
 }
 
-/** In text without bullets and headings, each line is a note, nested by its indentation. */
+/**
+ * Parses pasted text into notes. Text with bullets, headings or code fences is read as Markdown. Otherwise each line is
+ * a note, nested by its indentation.
+ */
 export function readPasted(text: string): NewNote[] {
   const lines = text.split(/\r\n?|\n/);
   const isMarkdown = lines.some((line) => [BULLET, HEADING, FENCE].some((start) => start.test(line.trimStart())));
@@ -83,12 +99,12 @@ export function readPasted(text: string): NewNote[] {
 
 class Reader {
   readonly blocks: Block[] = [];
-  /** The levels of the open headings. */
+  /** The levels of the headings that enclose the current line, outermost first. */
   #headings: number[] = [];
   #items: Item[] = [];
-  /** The latest block, if it is a paragraph outside of any list. */
+  /** The most recently parsed Markdown block if it is a paragraph outside any list, otherwise null. */
   #paragraph: Block | null = null;
-  /** The paragraph that stands above the current list. */
+  /** The paragraph directly above the current list, which becomes the parent of its items. Null if there is none. */
   #title: Block | null = null;
   #fence: { readonly mark: string; readonly column: number } | null = null;
   #blankCount = 0;
@@ -178,7 +194,7 @@ class Reader {
   }
 }
 
-/** Tabs stop at every fourth column. */
+/** Returns the column that follows `text`, with a tab stop at every fourth column. */
 function columnAfter(text: string): number {
   return [...text].reduce((column, character) => (character === "\t" ? column + 4 - (column % 4) : column + 1), 0);
 }

@@ -1,4 +1,4 @@
-/** Reads the flags of sync, and runs it on the production host. */
+/** Parses the sync flags of `seedbed organize`, and runs sync over the real network. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { UsageError } from "../../../runtime/command/errors.ts";
@@ -26,7 +26,7 @@ export type Network = { readonly sync: Sync; close(): Promise<unknown> };
 const LINGER_MS = 2_000;
 const POLL_MS = 10;
 
-/** Null if the flags ask for no sync. Throws UsageError. */
+/** Parses and validates the sync flags. Returns null if neither `--listen` nor `--peer` is given. Throws UsageError. */
 export function readNetwork(args: NetworkArguments): NetworkOptions | null {
   const listen = args.listen === undefined ? undefined : addressOf("--listen", args.listen);
   const peers = destinationsOf("--peer", args.peer);
@@ -43,7 +43,10 @@ export function readNetwork(args: NetworkArguments): NetworkOptions | null {
   return { listen, peers, clusterKey };
 }
 
-/** `warn` gets the host's warnings, such as that a peer has another key. Rejects with StartError. */
+/**
+ * Starts syncing the log with other devices. `warn` receives network warnings, such as a peer with a different cluster
+ * key. Rejects with StartError.
+ */
 export async function startNetwork(
   { listen, peers, clusterKey }: NetworkOptions,
   log: ChangeLog,
@@ -59,7 +62,7 @@ export async function startNetwork(
   void opened.ended.then(({ kind, error }) => (kind === "stopped" ? undefined : Promise.reject(error)));
   const sync = new Sync(opened.host, log, { port: listen?.port, peers });
   const close = async (): Promise<unknown> => {
-    // The last edits before a quit should reach the devices that are connected.
+    // Before closing, wait briefly for the last edits to reach the connected devices.
     const isSending = (): boolean => log.failure === null && [...sync.links].some(({ isSynced }) => !isSynced);
     for (let waitedMs = 0; waitedMs < LINGER_MS && isSending(); waitedMs += POLL_MS) await sleep(POLL_MS);
     sync.close();

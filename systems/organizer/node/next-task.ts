@@ -6,13 +6,14 @@ import { numberOf } from "./tags.ts";
 type Candidate = { readonly id: NoteId; weight: number };
 
 /**
- * The candidates are the open tasks below `top` that have no open task below them and no completed one above. A task
- * without `#prio` has that of its nearest ancestor, or else 1. `draw` is from 0 up to 1. Null if there is no candidate.
+ * Picks a task below `top`, or returns null if there is no candidate. Candidates are the open tasks with no open
+ * descendant and no completed ancestor. A task without a `#prio` tag inherits its nearest ancestor's priority, or else
+ * has 1. `draw` is a random number in [0, 1).
  */
 export function nextTask(outline: Outline, top: NoteId, draw: number): NoteId | null {
   const above = outline.lineageOf(top).map((id) => numberOf(outline.get(id)!, "prio"));
   const priorities = [above.find((priority) => priority !== null) ?? 1];
-  /** For each depth, the nearest open task above it. */
+  /** For each depth of the walk, the nearest ancestor that is an open task, or null. */
   const blocked: (Candidate | null)[] = [null];
   const candidates: Candidate[] = [];
   for (const { note, depth } of outline.walk(top, ({ status }) => typeof status !== "number")) {

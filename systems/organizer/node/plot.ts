@@ -5,14 +5,17 @@ import { dateOf } from "./days.ts";
 import { readQuery } from "./query.ts";
 import { dayOfNote, numberOf, tagOf } from "./tags.ts";
 
-/** `values` has the count of tasks or the mean of the entries for each bar; null where there is no entry. */
+/**
+ * The data of a bar chart from day `first` to day `last`. `values` holds each bar's number of tasks or mean tag value,
+ * or null for a bar without data.
+ */
 export type Series = {
   readonly first: number;
   readonly last: number;
   readonly barDays: number;
   readonly values: readonly (number | null)[];
   readonly isCount: boolean;
-  /** The tags that could not be read, such as "#weight=80,5". Their notes are in no bar. */
+  /** Tags whose value is not a number, such as "#weight=80,5". Their notes are left out of the chart. */
   readonly unreadable: readonly string[];
 };
 
@@ -21,7 +24,7 @@ const BARS_MAX = 31;
 const HEIGHT = 4;
 const BLOCKS = " ▁▂▃▄▅▆▇█";
 
-/** Throws NotebookError for invalid terms. */
+/** Computes the chart data for the terms of a `plot:` note. Throws NotebookError if the terms are invalid. */
 export function seriesOf(terms: string, notes: readonly Note[], today: number): Series {
   const [, subject, rest = ""] = /^(done|#[^\s=]+)(\s.*)?$/s.exec(terms.toLowerCase()) ?? [];
   if (subject === undefined) throw new NotebookError('A plot begins with "done" or with a tag, such as "#weight".');
@@ -57,7 +60,10 @@ export function plotLines(series: Series): string[] {
   return [...chartLines(series), `not plotted: ${first}${more} (write a number such as 80.5)`];
 }
 
-/** Counts rise from zero. Means rise from the lowest of them, whose bar is the smallest that is visible. */
+/**
+ * Draws a bar chart as lines of text. The axis starts at zero for counts. For means it starts at the lowest mean, which
+ * gets the smallest visible bar.
+ */
 function chartLines({ first, last, barDays, values, isCount }: Series): string[] {
   const known = values.filter((value) => value !== null);
   const span = `${dateOf(first)} to ${dateOf(last)}`;

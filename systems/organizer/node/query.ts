@@ -19,13 +19,13 @@ const STATES = new Map<string, Test>([
   ["task", ({ status }) => status !== "note"],
 ]);
 
-/** The kind and the terms of a note that is a query or a plot; null for any other. */
+/** If a note begins with "query:" or "plot:", returns that kind and the terms after it. Otherwise returns null. */
 export function viewOf({ text }: Note): { readonly kind: string; readonly terms: string } | null {
   const kind = text.startsWith("query:") ? "query" : text.startsWith("plot:") ? "plot" : null;
   return kind === null ? null : { kind, terms: text.slice(kind.length + 1).trim() };
 }
 
-/** Throws NotebookError for an invalid term. */
+/** Parses a search query. Throws NotebookError for an invalid term. */
 export function readQuery(text: string, today: number): Query {
   const days: { [name: string]: number } = {};
   const testOf = (term: string): Test => {

@@ -1,4 +1,7 @@
-/** What the commands for scripts do. A request is plain data, so that a process that has the directory open can run it. */
+/**
+ * Executes the non-interactive `organize` commands. A request is plain data, so that it can be sent to the process that
+ * has the directory open.
+ */
 import { quoted } from "../../../runtime/command/errors.ts";
 import { escapeControls } from "../../../runtime/text/printable.ts";
 import type { NoteId } from "../change.ts";
@@ -9,7 +12,7 @@ import { writeJson } from "./json.ts";
 import { boxOf, writeMarkdown } from "./markdown.ts";
 import { readQuery } from "./query.ts";
 
-/** `under` and `id` are ids, or unique beginnings of them. */
+/** The request of a non-interactive command. `under` and `id` are note ids, or unique prefixes of ids. */
 export type Request = { readonly under?: string | undefined } & (
   | { readonly kind: "add" | "import"; readonly notes: readonly NewNote[] }
   | { readonly kind: "done"; readonly id: string }
@@ -23,7 +26,10 @@ export type Request = { readonly under?: string | undefined } & (
 
 const ID_LENGTH_MIN = 3;
 
-/** Resolves with the output once all changes are saved. Rejects with NotebookError or StorageError. */
+/**
+ * Executes a request, and resolves with its output once all changes are saved. Rejects with NotebookError or
+ * StorageError.
+ */
 export async function perform(notebook: Notebook, request: Request): Promise<string> {
   const output = outputOf(notebook, request);
   await notebook.log.saved();

@@ -1,4 +1,4 @@
-/** The commands for scripts: each reads its arguments, and runs one request. */
+/** The non-interactive `organize` commands. Each parses its arguments and runs one request. */
 import * as fs from "node:fs";
 import { quoted, shownPath, UsageError } from "../../../runtime/command/errors.ts";
 import { extensionOf, MIB, readTextFile } from "../../../runtime/files/text-file.ts";
@@ -45,7 +45,7 @@ export function doneCommand(args: DirectoryArguments & { readonly taskId: string
 }
 
 export function importCommand(args: FormatArguments & { readonly file: string }): Promise<number> {
-  // The parser of arguments turns "-" into the empty text.
+  // The argument parser turns "-" into an empty string.
   if (args.file === "") throw new UsageError("import needs the name of a file. For standard input, give /dev/stdin.");
   const format = formatOf(args.format ?? (extensionOf(args.file) === ".json" ? "json" : "markdown"));
   const text = readTextFile(args.file, { bytesMax: FILE_BYTES_MAX });
@@ -76,7 +76,7 @@ function run(args: DirectoryArguments, request: Request): Promise<number> {
     try {
       process.stdout.write(await perform(notebook, request));
     } finally {
-      // What was saved stays saved. A failure here must not make a script repeat it.
+      // Ignore errors on close: the changes are already saved, and a failure would make a script repeat them.
       await close().catch(() => undefined);
     }
   };

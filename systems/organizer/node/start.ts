@@ -16,7 +16,7 @@ import { showScreen } from "./screen/terminal.ts";
 type ScreenArguments = DirectoryArguments &
   NetworkArguments & { readonly directory: string | undefined; readonly color: boolean | undefined };
 
-/** Long enough for a script's command to finish. */
+/** Time to wait for the directory's lock: long enough for a non-interactive command to finish. */
 const WAIT_MS = 3_000;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -27,7 +27,7 @@ export function screenCommand(args: ScreenArguments): Promise<number> {
   const { stdin, stdout, env } = process;
   if (stdin.isTTY !== true || stdout.isTTY !== true || env["TERM"] === "dumb")
     throw new UsageError("organize needs a terminal. In a script, use organize add, list, done, import or export.");
-  // The log is replayed once, and on Node 20 optimizing that code costs more than it saves.
+  // Delay V8's optimizer on Node 20: the log is replayed only once, so optimizing that code costs more than it saves.
   if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=600000");
   let session: Session | null = null;
   const warn = (message: string): void => session?.report(message);
@@ -63,7 +63,10 @@ export function syncCommand(args: DirectoryArguments & NetworkArguments): Promis
   });
 }
 
-/** `stop` is aborted by the first signal. A second one ends the process at once. */
+/**
+ * Opens the directory, serves script requests and sync while `work` runs, and returns the exit code. The first
+ * termination signal aborts `stop`. A repeated SIGINT or SIGTERM ends the process at once.
+ */
 function whileOpen(
   directory: string,
   options: NetworkOptions | null,
@@ -75,7 +78,7 @@ function whileOpen(
     const { log } = opened.notebook;
     const stopping = new AbortController();
     const stop = (signal: string): void => {
-      // A terminal that closes sends SIGHUP more than once.
+      // Keep handling SIGHUP, because a closing terminal sends it more than once.
       if (signal !== "SIGHUP") process.off(signal, stop);
       stopping.abort();
     };

@@ -1,4 +1,4 @@
-/** Tags are part of a note's text: `#name` or `#name=value`. They are derived from it, and never stored. */
+/** Parses tags, which are written in a note's text as `#name` or `#name=value` and are not stored separately. */
 import type { Note } from "../outline.ts";
 import { dateOf, dayOf, readDate, readDay } from "./days.ts";
 
@@ -6,7 +6,10 @@ export const TAG: RegExp = /(?<=^|\s)#(\p{L}[\p{L}\p{M}\p{N}_/-]*)(?:=(\S*[^\s.,
 
 const NONE: readonly string[] = [];
 
-/** The values of a tag in lower case; "" where it has none. `name` is in lower case. Merged edits can repeat a tag. */
+/**
+ * Returns the lower-case value of each occurrence of a tag in a note, or "" for an occurrence without a value. Merged
+ * edits can repeat a tag. `name` must be in lower case.
+ */
 export function valuesOf({ text }: Note, name: string): readonly string[] {
   if (!text.includes("#")) return NONE;
   const lowered = text.toLowerCase();
@@ -17,24 +20,27 @@ export function valuesOf({ text }: Note, name: string): readonly string[] {
   return values;
 }
 
-/** Of a repeated tag, the last value counts. */
+/** Returns the value of a tag's last occurrence in a note, or undefined if the note lacks the tag. */
 export function tagOf(note: Note, name: string): string | undefined {
   return valuesOf(note, name).at(-1);
 }
 
-/** Null unless the tag's value is a decimal number. */
+/** Returns a tag's value as a number, or null if the tag is missing or not a decimal number. */
 export function numberOf(note: Note, name: string): number | null {
   const value = tagOf(note, name);
   return value !== undefined && /^[-+]?(\d{1,15}(\.\d+)?|\.\d+)$/.test(value) ? Number(value) : null;
 }
 
-/** The earliest, so that a second date cannot hide a deadline. */
+/**
+ * Returns a note's due day, or null. Of several `#due` tags the earliest counts, so that a second tag cannot hide a
+ * deadline.
+ */
 export function dueDayOf(note: Note): number | null {
   const days = valuesOf(note, "due").flatMap((value) => readDate(value) ?? []);
   return days.length === 0 ? null : Math.min(...days);
 }
 
-/** Replaces a relative day in `#due` or `#date` by its date, which still holds tomorrow. */
+/** Replaces relative days in `#due` and `#date` tags, such as "tomorrow", with absolute dates. */
 export function withDates(text: string, today: number): string {
   return text.replace(TAG, (all, name: string, value: string = "") => {
     if (!/^(due|date)$/i.test(name)) return all;
@@ -43,13 +49,16 @@ export function withDates(text: string, today: number): string {
   });
 }
 
-/** The day of `#date=`, or else of the completion, or else of the creation. Null for a completion at an unknown time. */
+/**
+ * Returns the day that a note belongs to: its `#date` tag, else its completion day if it is done, else its creation
+ * day. Returns null if that time is unknown.
+ */
 export function dayOfNote(note: Note): number | null {
   const ms = typeof note.status === "number" ? note.status : note.createdMs;
   return readDate(tagOf(note, "date")) ?? (ms === 0 ? null : dayOf(ms));
 }
 
-/** The text with this tag at its end, or without it if `value` is null. */
+/** Removes a tag from a text and, unless `value` is null, appends it with the new value. */
 export function withTag(text: string, name: "prio" | "due", value: string | null): string {
   const rest = text.replace(new RegExp(`(^|\\s)#${name}=\\S*`, "gi"), "");
   return value === null ? rest : `${rest}${rest === "" ? "" : " "}#${name}=${value}`;

@@ -1,16 +1,16 @@
-/** The names and values that callers give to a collection, as byte strings. */
+/** Helpers of the collections: limits, validation, and conversion of names and values to byte strings. */
 import { type Bytes, bytesOfArray, bytesOfText } from "../../kit/byte-string.ts";
 import { bytesUpTo, type Shape } from "../../kit/shape.ts";
 import { MAY_TAKE_EFFECT, RangesError } from "../errors.ts";
 
-/** A string stands for its UTF-8 bytes. */
+/** A value to store. A string is stored as its UTF-8 bytes. */
 export type Data = string | Uint8Array;
 
-/** Of a value, a chunk or a log entry. */
+/** Maximum size of a key's value, an object's chunk or a log's entry. */
 export const VALUE_BYTES_MAX = 262_144;
 export const VALUE: Shape<Bytes> = bytesUpTo(VALUE_BYTES_MAX);
 
-/** A response takes no more rows once it has this many bytes. */
+/** Size at which a page of results is full. No more rows are added to a response once it has this many bytes. */
 export const PAGE_BYTES = 262_144;
 /** An upper bound on what a row adds to a response besides its key and value. */
 export const ROW_OVERHEAD_BYTES = 8;
@@ -42,7 +42,7 @@ export function requireInteger(
 const ORDINAL_BYTES = 6;
 export const ORDINAL_MAX = 0xffff_ffff_ffff;
 
-/** Six bytes that sort as the numbers do. */
+/** Encodes an integer as six big-endian bytes, so that byte order equals numeric order. */
 export function bytesOfOrdinal(ordinal: number): Bytes {
   let bytes = "";
   for (let rest = ordinal; bytes.length < ORDINAL_BYTES; rest = Math.floor(rest / 256))
@@ -50,14 +50,14 @@ export function bytesOfOrdinal(ordinal: number): Bytes {
   return bytes;
 }
 
-/** The ordinal at the end of a key. */
+/** Decodes the integer in the last six bytes of a key. */
 export function ordinalOf(key: Bytes): number {
   let ordinal = 0;
   for (let i = key.length - ORDINAL_BYTES; i < key.length; i++) ordinal = ordinal * 256 + key.charCodeAt(i);
   return ordinal;
 }
 
-/** Narrows a response to the kind that its request has. */
+/** Narrows a response to the expected kind, and throws if it has another. */
 export function expectKind<Response extends { readonly kind: string }, Kind extends Response["kind"]>(
   response: Response,
   kind: Kind,
@@ -66,7 +66,7 @@ export function expectKind<Response extends { readonly kind: string }, Kind exte
   return response as Response & { readonly kind: Kind };
 }
 
-/** For a step that changes nothing visible: its failure is never ambiguous for the caller. */
+/** Awaits a step that has no effect visible to the caller, and so reports an "ambiguous" error as "unavailable". */
 export async function withoutEffect<T>(step: Promise<T>): Promise<T> {
   try {
     return await step;

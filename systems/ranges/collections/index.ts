@@ -1,4 +1,4 @@
-/** The three kinds of collection: their services for the nodes, and their clients. */
+/** The key-value, object and log collections: the services that run on the nodes, and their clients. */
 import type { AnyService } from "../service.ts";
 import { kvService } from "./kv-service.ts";
 import { type LogServiceOptions, logService } from "./log-service.ts";
@@ -18,7 +18,10 @@ export { OBJECT_BYTES_MAX, type ObjectCollection, objectCollection, type Upload 
 
 export type CollectionOptions = ObjectServiceOptions & LogServiceOptions;
 
-/** For a node's `services`. Throws RangeError for an invalid option. */
+/**
+ * Returns the key-value, object and log services, to pass as a node's `services`. Throws RangeError for an invalid
+ * option.
+ */
 export function collectionServices(options: CollectionOptions = {}): AnyService[] {
   return [kvService(), objectService(options), logService(options)];
 }

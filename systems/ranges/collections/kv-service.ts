@@ -1,11 +1,11 @@
-/** The key-value collection on the nodes: one row for each key. */
+/** The server side of the key-value collection, which stores one row per key. */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { FLAG, listOf, nullable, struct, UINT, union } from "../../kit/shape.ts";
 import { intersection, KEY, PREFIXES, type Span, spanOf, WHOLE_KEY } from "../keys.ts";
 import type { Protocol, ReadRows, Service } from "../service.ts";
 import { PAGE_BYTES, ROW_OVERHEAD_BYTES, VALUE } from "./data.ts";
 
-/** A value of null is an absent key. */
+/** A write to one key. A null `value` deletes the key, and a null `expected` requires that the key is absent. */
 type Change =
   | { readonly kind: "set"; readonly value: Bytes | null }
   | { readonly kind: "swap"; readonly expected: Bytes | null; readonly value: Bytes | null };
@@ -20,7 +20,7 @@ type Pair = { readonly key: Bytes; readonly value: Bytes };
 export type KvResponse =
   | { readonly kind: "value"; readonly value: Bytes | null }
   | { readonly kind: "changed"; readonly isChanged: boolean }
-  /** `next` is where the scan continues, or null at its end. */
+  /** A page of a scan. `next` is the key at which the scan continues, or null if it is complete. */
   | { readonly kind: "page"; readonly pairs: readonly Pair[]; readonly next: Bytes | null };
 
 type KvCommand = { readonly key: Bytes; readonly change: Change };
@@ -53,7 +53,8 @@ export function kvService(): Service<Bytes, KvRequest, KvResponse, KvCommand> {
           const span = intersection(tenure.bounds, { start: key, end: request.end });
           return tenure.read([span], null, (rows) => readPage(rows, span, request));
         }
-        // A comparison that fails is a command too: a late copy of the request must not succeed.
+        // Even a swap whose comparison fails goes through the Raft log, so that its result is recorded and a delayed
+        // duplicate cannot succeed.
         return tenure.write([], () => ({ command: { key, change: request } }), call);
       },
     }),

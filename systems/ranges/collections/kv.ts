@@ -8,20 +8,28 @@ import { KV_PROTOCOL, type KvRequest, type KvResponse } from "./kv-service.ts";
 
 export type KvEntry = { readonly key: string; readonly value: Uint8Array };
 
-/** The keys from `start` (default: the first) up to, but without, `end`; at most `limit` of them (default: 1,000). */
+/**
+ * The bounds of a scan: keys from `start` (default: the first key) up to but excluding `end`, at most `limit` of them
+ * (default: 1,000).
+ */
 export type KvScan = { readonly start?: string; readonly end?: string; readonly limit?: number };
 
-/** Operations on one key are linearizable. Every call may reject with RangesError. */
+/**
+ * A client of the key-value collection. Operations on one key are linearizable. Every call may reject with RangesError.
+ */
 export type KvCollection = {
-  /** Null if the key is absent. */
+  /** Returns the key's value, or null if the key is absent. */
   get(key: string): Promise<Uint8Array | null>;
   put(key: string, value: Data): Promise<void>;
   delete(key: string): Promise<void>;
-  /** Sets the value if it is `expected`, and returns whether it was. Null stands for an absent key in both places. */
+  /**
+   * Sets the key to `value` if its current value is `expected`, and returns whether it did. For both arguments, null
+   * means an absent key.
+   */
   compareAndSwap(key: string, expected: Data | null, value: Data | null): Promise<boolean>;
   /**
-   * Entries in the order of their keys' UTF-8 bytes. A scan is not a snapshot: each key, present or absent, is read at
-   * some instant during the call, and no earlier than the keys before it.
+   * Returns entries in the order of their keys' UTF-8 bytes. A scan is not a snapshot: each key, present or absent, is
+   * read at some instant during the call, and no earlier than the keys before it.
    */
   scan(scan?: KvScan): Promise<KvEntry[]>;
 };
@@ -63,7 +71,10 @@ export function kvCollection(router: Router): KvCollection {
   };
 }
 
-/** An ignored option, such as the `prefix` of a transaction's scan, would return keys that the caller did not ask for. */
+/**
+ * Rejects unknown scan options. Ignoring an option, such as the `prefix` that transactional scans accept, would return
+ * keys that the caller did not request.
+ */
 function requireScan(scan: KvScan): void {
   const options = SCAN_OPTIONS.join(", ");
   if (typeof scan !== "object" || scan === null)

@@ -16,8 +16,9 @@ export const ARCHIVE = "a";
 export const TAIL = "t";
 
 /**
- * The log has the offsets from `first` up to `next`. Those from `recent` are in the tail, where they take `bytes`. The
- * archive has nothing below `swept`.
+ * The head row of a log. The log holds the offsets from `first` up to but excluding `next`. Entries from offset
+ * `recent` on are in the tail, where they take `bytes`, and older entries are in the archive. Archived entries below
+ * `swept` have been deleted.
  */
 export type Tail = {
   readonly kind: "tail";
@@ -32,7 +33,10 @@ export type LogRow = Tail | { readonly kind: "entry"; readonly value: Bytes };
 
 type Append = { readonly kind: "append"; readonly value: Bytes };
 type Trim = { readonly kind: "trim"; readonly before: number };
-/** Entries for the archive, from the offset of the request's key. */
+/**
+ * A request to write entries to a log's archive, starting at the offset in the request's key. It has no effect after
+ * `deadline`.
+ */
 type Store = { readonly kind: "store"; readonly values: readonly Bytes[]; readonly deadline: Timestamp };
 
 export type LogRequest =
@@ -40,14 +44,19 @@ export type LogRequest =
   | Trim
   | Store
   | Sweep
-  /** To the tail. If there is no entry at `from`, it waits up to `waitUs` for one. */
+  /**
+   * Reads entries from a log's tail. If there is no entry at `from` yet, the read waits up to `waitUs` for an append.
+   */
   | { readonly kind: "read"; readonly from: number; readonly limit: number; readonly waitUs: number }
-  /** To the archive. */
+  /** Reads up to `limit` entries from a log's archive, starting at the offset in the request's key. */
   | { readonly kind: "load"; readonly limit: number };
 
 export type LogResponse =
   | { readonly kind: "count"; readonly count: number }
-  /** The values start at `from` or `first`, whichever is larger. There are none if that offset is in the archive. */
+  /**
+   * The response to a read of a log's tail. `values` starts at offset `from` or `first`, whichever is larger, and is
+   * empty if that offset is in the archive.
+   */
   | { readonly kind: "read"; readonly first: number; readonly next: number; readonly values: readonly Bytes[] }
   | { readonly kind: "loaded"; readonly values: readonly Bytes[] }
   | Swept;
@@ -57,7 +66,10 @@ export type LogChange =
   | Trim
   | Store
   | Sweep
-  /** The archive has received, or has dropped, the entries before this offset. */
+  /**
+   * Records in a log's tail that the entries below `before` were copied to the archive ("archived"), or deleted from it
+   * ("swept").
+   */
   | { readonly kind: "archived" | "swept"; readonly before: number };
 
 export type LogCommand = { readonly key: Bytes; readonly change: LogChange };
@@ -91,7 +103,7 @@ export const LOG_COMMAND: Shape<LogCommand> = struct<LogCommand>({
   change: union<LogChange>({ ...CHANGES, archived: { before: UINT }, swept: { before: UINT } }),
 });
 
-/** The start of every key of a log: the length of its name, and the name. */
+/** Returns the prefix that all keys of a log share: the length of the log's name, followed by the name. */
 export function stemOfName(name: Bytes): Bytes {
   return String.fromCharCode(name.length) + name;
 }
@@ -130,7 +142,10 @@ export function applyLogCommand(rows: Rows<LogRow>, { key, change }: LogCommand,
   return { kind: "count", count: first };
 }
 
-/** Returns how many of the entries this range has taken. */
+/**
+ * Writes entries to a log's archive, and returns how many were stored. It stops at the end of this range, and stores
+ * none after the deadline.
+ */
 function store(rows: Rows<LogRow>, key: Bytes, { values, deadline }: Store, at: Applying): number {
   if (at.timestamp > deadline) return 0;
   let count = 0;

@@ -1,4 +1,7 @@
-/** The log collection on the nodes. The leaseholder of a tail moves entries to the archive, and sweeps trimmed ones. */
+/**
+ * The server side of the log collection. The leaseholder of a log's tail moves old entries to the log's archive, and
+ * deletes trimmed entries from the archive.
+ */
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Timestamp } from "../../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../errors.ts";
@@ -26,9 +29,15 @@ import {
 import { prepareSweep, sweep, workThrough } from "./sweep.ts";
 
 export type LogServiceOptions = {
-  /** A tail of this size moves to the archive. Appends wait while it has 16 times as much. Default: 64 KiB. */
+  /**
+   * Size at which the entries in a log's tail are moved to its archive. Appends wait while the tail is 16 times this
+   * size. Default: 64 KiB.
+   */
   readonly tailBytes?: number;
-  /** How long a write to the archive may take. Trimmed entries are deleted after this time. Default: 5 s. */
+  /**
+   * How long a write to a log's archive may take. Trimmed entries are deleted only after this time has passed. Default:
+   * 5 s.
+   */
   readonly archiveUs?: number;
 };
 
@@ -58,11 +67,14 @@ export function logService({
 class LogHandler implements Handler<LogRequest, LogResponse> {
   readonly #tenure: LogTenure;
   readonly #options: Required<LogServiceOptions>;
-  /** The tails that may need background work. */
+  /** The keys of the log tails that may need archiving or cleanup. */
   readonly #tails: Set<Bytes> = new Set();
-  /** By tail: the trimmed offsets that can be swept once no write of them can reach the archive. */
+  /**
+   * Planned deletions of trimmed entries, by tail key. Offsets below `before` may be deleted after the time `after`,
+   * when no delayed write of them can still reach the archive.
+   */
   readonly #sweeps: Map<Bytes, { readonly before: number; readonly after: Timestamp }> = new Map();
-  /** The readers that wait for an append, and their tails. */
+  /** The reads that are waiting for an append: each one's wake-up function, mapped to the key of its log's tail. */
   readonly #waiters: Map<() => void, Bytes> = new Map();
 
   constructor(tenure: LogTenure, options: Required<LogServiceOptions>) {
@@ -145,7 +157,8 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
     const planned = this.#sweeps.get(key);
     if (planned === undefined) {
       const { swept, first } = this.#tailAt(key);
-      // Whoever read these entries for the archive did so before the trim, and so has an earlier deadline.
+      // Schedule the deletion for after a new deadline. Any write of these entries to the archive began before the
+      // trim, so its deadline is earlier.
       if (swept < first) this.#sweeps.set(key, { before: first, after: this.#deadline() });
     } else if (clock.now() > planned.after) {
       const { before, after } = planned;
@@ -174,7 +187,7 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   }
 }
 
-/** Whether a request was sent to the kind of key that it needs. */
+/** True if the key is of the kind that the request needs: a log's tail key, or a key in its archive. */
 function suits(request: LogRequest, key: Bytes): boolean {
   const stem = stemOf(key);
   const isArchived = (each: Bytes): boolean => each === entryKey(stem, ARCHIVE, ordinalOf(each));
@@ -187,7 +200,7 @@ function tailSpan(key: Bytes): Span {
   return { start: key, end: entryKey(stemOf(key), TAIL, ORDINAL_MAX) };
 }
 
-/** One page of the consecutive entries that this range has from an offset on. */
+/** Returns one page of a log's consecutive entries from offset `from`, as far as this range holds them. */
 function valuesFrom(
   rows: ReadRows<LogRow>,
   stem: Bytes,

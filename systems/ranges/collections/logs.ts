@@ -16,35 +16,47 @@ import {
 
 export type LogEntry = { readonly offset: number; readonly value: Uint8Array };
 
-/** The log had the offsets from `first` up to, but without, `next`. */
+/**
+ * The result of a read: some entries, and the log's bounds at that time, from offset `first` up to but excluding
+ * `next`.
+ */
 export type LogPage = { readonly first: number; readonly next: number; readonly entries: readonly LogEntry[] };
 
-/** Delivers each entry once and in order. Use either `for await` or `poll`. */
+/** A subscription to a log, which delivers each entry once and in order. Use either `for await` or `poll`. */
 export type Subscription = AsyncIterable<LogEntry> & {
-  /** The next entries, or none after a short wait. After a RangesError the subscription can continue. */
+  /**
+   * Returns the next entries, or an empty list if none arrives within a short wait. The subscription stays usable after
+   * a RangesError.
+   */
   poll(): Promise<readonly LogEntry[]>;
-  /** Ends the iteration, after the poll that is under way. */
+  /** Ends the `for await` iteration, once the poll in progress has finished. */
   close(): void;
 };
 
-/** Operations on one log are linearizable, and its offsets have no gaps. Every call may reject with RangesError. */
+/**
+ * A client of the log collection. Operations on one log are linearizable, and its offsets have no gaps. Every call may
+ * reject with RangesError.
+ */
 export type LogCollection = {
-  /** Returns the entry's offset. A log starts at 0. */
+  /** Appends an entry, and returns its offset. The first entry of a log has offset 0. */
   append(name: string, value: Data): Promise<number>;
   /**
-   * Consecutive entries from `from`, or from `first` if that is larger: at least one if there is any, and at most
-   * `limit` (default: 1,000).
+   * Returns consecutive entries from offset `from`, or from the log's first offset if that is larger. The result has at
+   * least one entry if any exists there, and at most `limit` (default: 1,000).
    */
   read(name: string, from: number, limit?: number): Promise<LogPage>;
-  /** Drops the entries below an offset, and returns the log's first offset. Later entries keep theirs. */
+  /**
+   * Deletes the entries below the offset `before`, and returns the log's new first offset. The remaining entries keep
+   * their offsets.
+   */
   trim(name: string, before: number): Promise<number>;
-  /** Follows a log from an offset. It rejects with TrimmedError rather than skip an entry. */
+  /** Subscribes to a log from an offset. The subscription rejects with TrimmedError rather than skip an entry. */
   subscribe(name: string, from: number): Subscription;
 };
 
-/** The entry that a subscription needs next has been trimmed. */
+/** Thrown when the next entry that a subscription needs has been trimmed from the log. */
 export class TrimmedError extends Error {
-  /** The first offset that the log still has. */
+  /** The first offset that remains in the log. */
   readonly first: number;
   constructor(offset: number, first: number) {
     super(`The entry at offset ${offset} has been trimmed; the log starts at ${first}.`);
@@ -54,12 +66,15 @@ export class TrimmedError extends Error {
 }
 
 const READ_LIMIT = 1_000;
-/** How often a read starts again, if each time a trim overtakes it. */
+/** Maximum attempts of one read. A read restarts if its entries are trimmed while it runs. */
 const READS_MAX = 8;
 
 type Send = (key: Bytes, request: LogRequest) => Promise<LogResponse>;
 
-/** `waitUs` is how long a poll waits for an entry. Keep it below the router's `attemptUs`. Default: 200 ms. */
+/**
+ * Returns a client of the log collection. `waitUs` is how long a poll waits for an entry (default: 200 ms), and should
+ * be below the router's `attemptUs`.
+ */
 export function logCollection(router: Router, options: { readonly waitUs?: number } = {}): LogCollection {
   const waitUs = requireInteger("waitUs", options.waitUs ?? 200_000, 1, 1_000_000);
   const send: Send = async (key, request) => (await router.send(LOG_PROTOCOL, key, request)).response;
@@ -104,7 +119,7 @@ function subscription(from: number, readFrom: (offset: number) => Promise<LogPag
   const poll = async (): Promise<readonly LogEntry[]> => {
     const start = offset;
     const { first, entries } = await readFrom(start);
-    // A concurrent poll has delivered these.
+    // A concurrent poll has already delivered these entries.
     if (offset !== start) return [];
     if (first > offset) throw new TrimmedError(offset, first);
     offset += entries.length;

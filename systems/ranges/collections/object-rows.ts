@@ -1,6 +1,7 @@
 /**
- * The rows of the object collection, and the commands that change them. An object has one head, which names its visible
- * version, and chunks that may lie in other ranges. The head lists every other version until its chunks are gone.
+ * The rows of the object collection, and the commands that change them. An object has one head row, which names its
+ * visible version, and chunk rows that may lie in other ranges. The head also lists every other version until that
+ * version's chunks are deleted.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Timestamp } from "../../kit/hybrid-clock.ts";
@@ -12,12 +13,15 @@ import { applySweep, SWEEP_FIELDS, type Sweep, type Swept } from "./sweep.ts";
 
 export const HEAD = "h";
 export const CHUNK = "c";
-/** Of one name: uploads, and versions that wait to be collected. */
+/** Maximum number of hidden versions per object: uploads in progress, plus old versions awaiting garbage collection. */
 export const HIDDEN_MAX = 1_024;
 
 export type Version = { readonly id: Bytes; readonly chunks: number; readonly size: number; readonly checksum: number };
 
-/** A version that is not visible. Only an open one can be committed. Its chunks are collected after `due`. */
+/**
+ * A version of an object that is not visible: an upload in progress (`isOpen`), which can still be committed, or a
+ * replaced or abandoned version. Its chunks are garbage-collected after `due`.
+ */
 export type Hidden = { readonly id: Bytes; readonly isOpen: boolean; readonly due: Timestamp };
 
 export type Head = { readonly kind: "head"; readonly visible: Version | null; readonly hidden: readonly Hidden[] };
@@ -28,7 +32,7 @@ type Store = { readonly kind: "store"; readonly bytes: Bytes; readonly deadline:
 
 export type ObjectRequest =
   | { readonly kind: "begin" | "find" | "load" }
-  /** Null deletes the object. */
+  /** Makes an uploaded version the visible version of the object. A null `version` deletes the object. */
   | { readonly kind: "commit"; readonly version: Version | null }
   | Store
   | Sweep;
@@ -40,7 +44,10 @@ export type ObjectResponse =
   | { readonly kind: "loaded"; readonly bytes: Bytes | null }
   | Swept;
 
-/** The leaseholder's settings are part of a change, since every replica must apply it alike. */
+/**
+ * A replicated change to an object's rows. It carries the leaseholder's settings (`uploadUs`, `keepUs`), so that every
+ * replica applies it identically.
+ */
 export type ObjectChange =
   | { readonly kind: "begin"; readonly uploadUs: number }
   | { readonly kind: "commit"; readonly version: Version | null; readonly keepUs: number }
@@ -113,7 +120,7 @@ export function applyObjectCommand(
   const head = headOf(rows.get(key));
   if (change.kind === "begin") {
     if (head.hidden.length >= HIDDEN_MAX) return { kind: "refused" };
-    // No other command has this place in a log, so no other version has this id.
+    // The range id and log index identify this command, so they make a unique version id.
     const id = bytesOfOrdinal(at.range) + bytesOfOrdinal(at.index);
     const deadline = Math.min(at.timestamp + change.uploadUs, Number.MAX_SAFE_INTEGER);
     rows.put(key, { ...head, hidden: [...head.hidden, { id, isOpen: true, due: deadline }] });
@@ -134,7 +141,10 @@ function committed(head: Head, { version, keepUs }: ObjectChange & { kind: "comm
   return { kind: "head", visible: version, hidden };
 }
 
-/** Null if the version is not in the state that the collector saw: a commit came first. */
+/**
+ * Returns the head row after garbage collection abandons an open upload, or forgets a closed version. Returns null if
+ * the version is no longer in that state, for example because it was committed first.
+ */
 function collected(head: Head, { kind, id }: ObjectChange & { kind: "abandon" | "forget" }): Head | null {
   const version = head.hidden.find((each) => each.id === id);
   if (version?.isOpen !== (kind === "abandon")) return null;

@@ -1,4 +1,7 @@
-/** The object collection on the nodes. The leaseholder of a head collects the chunks of its hidden versions. */
+/**
+ * The server side of the object collection. The leaseholder of an object's head row garbage-collects the chunks of its
+ * abandoned and replaced versions.
+ */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { RangesError } from "../errors.ts";
 import { spanOf } from "../keys.ts";
@@ -25,7 +28,9 @@ import { prepareSweep, sweep, workThrough } from "./sweep.ts";
 export type ObjectServiceOptions = {
   /** An upload that is not committed within this time is abandoned. Default: 10 minutes. */
   readonly uploadUs?: number;
-  /** How long the chunks of a replaced or deleted object stay, for its readers. Default: 10 s. */
+  /**
+   * How long the chunks of a replaced or deleted object are kept, so that reads in progress can finish. Default: 10 s.
+   */
   readonly keepUs?: number;
 };
 
@@ -55,7 +60,7 @@ function isPending(row: ObjectRow): boolean {
 class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
   readonly #tenure: ObjectTenure;
   readonly #options: Required<ObjectServiceOptions>;
-  /** The heads that may have hidden versions. */
+  /** The keys of the objects that may have uploads or old versions to garbage-collect. */
   readonly #heads: Set<Bytes> = new Set();
 
   constructor(tenure: ObjectTenure, options: Required<ObjectServiceOptions>) {
@@ -99,7 +104,8 @@ class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
     for (const { id, isOpen, due } of headOf(rows.get(key)).hidden) {
       if (clock.now() <= due) continue;
       if (isOpen) {
-        // The head's log decides between this and a commit.
+        // The client may be committing this upload concurrently. The order in the Raft log decides whether the commit
+        // or the abandonment wins.
         const { kind } = await this.#write(key, { kind: "abandon", id });
         host.sometimes(kind === "done", "objects: an upload is abandoned");
         host.sometimes(kind === "refused", "objects: a commit overtakes the collector");

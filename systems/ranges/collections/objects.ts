@@ -24,31 +24,46 @@ import {
   type Version,
 } from "./object-rows.ts";
 
-/** Nothing of an upload is visible before `commit`. If a call fails, so do all later ones. */
+/**
+ * An upload of one object in several writes. Nothing is visible before `commit`. Once a call fails, all later calls
+ * fail too.
+ */
 export type Upload = {
-  /** Adds data at the end. */
+  /** Appends data to the object that is being uploaded. */
   write(data: Data): Promise<void>;
-  /** Replaces the object, after the earlier writes. */
+  /** Waits for the earlier writes, then atomically replaces the object with the uploaded data. */
   commit(): Promise<void>;
 };
 
-/** Operations on one name are linearizable, and see whole objects. Every call may reject with RangesError. */
+/**
+ * A client of the object collection. Operations on one name are linearizable, and never see part of an object. Every
+ * call may reject with RangesError.
+ */
 export type ObjectCollection = {
-  /** Null if there is no such object. */
+  /** Returns the object's contents, or null if there is no such object. */
   get(name: string): Promise<Uint8Array | null>;
   put(name: string, data: Data): Promise<void>;
-  /** Starts to write an object piece by piece. The chunks of an upload that is never committed are collected. */
+  /**
+   * Starts an upload, which writes an object in several parts. The chunks of an upload that is never committed are
+   * garbage-collected.
+   */
   upload(name: string): Promise<Upload>;
   delete(name: string): Promise<void>;
 };
 
 export const OBJECT_BYTES_MAX = 268_435_456;
-/** How many versions a reader tries, if each is collected while it reads. */
+/**
+ * Maximum attempts of one read. A read restarts if its version of the object is replaced and garbage-collected while it
+ * runs.
+ */
 const READS_MAX = 8;
 
 type Send = (key: Bytes, request: ObjectRequest) => Promise<ObjectResponse>;
 
-/** `chunkBytes` is the largest chunk that this client writes. Default: 32 KiB. */
+/**
+ * Returns a client of the object collection. `chunkBytes` is the maximum size of the chunks that it writes (default: 32
+ * KiB).
+ */
 export function objectCollection(router: Router, options: { readonly chunkBytes?: number } = {}): ObjectCollection {
   const chunkBytes = requireInteger("chunkBytes", options.chunkBytes ?? 32_768, 1, VALUE_BYTES_MAX);
   const send: Send = async (key, request) => (await router.send(OBJECT_PROTOCOL, key, request)).response;
@@ -82,7 +97,7 @@ async function begin(send: Send, key: Bytes, chunkBytes: number): Promise<Upload
       requireDone(await withoutEffect(send(chunkKey(id, version.chunks++), { kind: "store", bytes: chunk, deadline })));
     }
   };
-  // Each call waits for the one before it, and fails if that did.
+  // Calls on the upload are chained: each waits for the previous call, and fails if that call failed.
   let last = Promise.resolve();
   let isEnded = false;
   const enqueue = (step: () => Promise<void>): Promise<void> => {
@@ -113,7 +128,10 @@ async function read(send: Send, key: Bytes): Promise<Uint8Array | null> {
   throw new RangesError("unavailable", `The object was replaced ${READS_MAX} times while it was read.`);
 }
 
-/** Null if a chunk is missing or wrong. */
+/**
+ * Reads and joins the chunks of an object version. Returns null if a chunk is missing, or the size or checksum is
+ * wrong.
+ */
 async function load(send: Send, { id, chunks, size, checksum }: Version): Promise<Uint8Array | null> {
   const parts: Uint8Array[] = [];
   for (let i = 0; i < chunks; i++) {

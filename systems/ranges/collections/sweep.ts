@@ -1,6 +1,7 @@
 /**
- * Deleting a span of rows in all ranges that hold it. Rows that can be swept are written with a deadline, and a range
- * refuses them after it. A sweep comes after every such deadline, so a delayed write cannot leave a row behind.
+ * A sweep deletes a span of rows from all ranges that hold part of it. Every write of such rows carries a deadline,
+ * after which ranges reject it. A sweep runs only after all those deadlines, so a delayed write cannot leave a row
+ * behind.
  */
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { HybridClock, Timestamp } from "../../kit/hybrid-clock.ts";
@@ -11,12 +12,15 @@ import type { Applying, Protocol, Router, Rows } from "../service.ts";
 import { expectKind } from "./data.ts";
 
 export type Sweep = { readonly kind: "sweep"; readonly end: Bytes; readonly after: Timestamp };
-/** The rows before `end` are gone. */
+/** The response to a sweep request: the rows before `end` have been deleted, and the sweep continues from there. */
 export type Swept = { readonly kind: "swept"; readonly end: Bytes };
 
 export const SWEEP_FIELDS: Fields<Omit<Sweep, "kind">> = { end: KEY, after: UINT };
 
-/** The router's clock must be past `after`. */
+/**
+ * Deletes the rows from `start` to `request.end`, one range at a time. The router's clock must already be past
+ * `request.after`.
+ */
 export async function sweep<Request, Response extends { readonly kind: string }>(
   router: Router,
   protocol: Protocol<Request | Sweep, Response | Swept>,
@@ -29,7 +33,10 @@ export async function sweep<Request, Response extends { readonly kind: string }>
   }
 }
 
-/** Moves the leaseholder's clock past the deadlines, so that the sweep and all later commands are after them. */
+/**
+ * Advances the leaseholder's clock to `after`, so that the sweep and all later commands follow the deadlines of earlier
+ * writes. Throws RetryError if that time is too far ahead.
+ */
 export function prepareSweep(clock: HybridClock, { after }: Sweep): void {
   if (!clock.update(after)) throw new RetryError("The sweep is too early.");
 }
@@ -41,7 +48,7 @@ export function applySweep<Row>(rows: Rows<Row>, start: Bytes, { end }: Sweep, a
   return { kind: "swept", end: span.end! };
 }
 
-/** Returns the rows that it deleted. */
+/** Deletes the rows from `start` up to but excluding `end`, and returns them. */
 export function deleteRows<Row>(rows: Rows<Row>, start: Bytes, end: Bytes): Row[] {
   const found = new Map<Bytes, Row>();
   rows.scan({ start, end }, (key, row) => void found.set(key, row));
@@ -50,8 +57,8 @@ export function deleteRows<Row>(rows: Rows<Row>, start: Bytes, end: Bytes): Row[
 }
 
 /**
- * One round of background work on a set of keys. A key that needs none leaves the set. Any other goes to its back first,
- * so one that keeps failing does not hold up the rest.
+ * Runs one round of background work on a set of keys. A key that needs no work is removed from the set. Each other key
+ * moves to the end of the set before its work runs, so that a key that keeps failing cannot starve the rest.
  */
 export async function workThrough(keys: Set<Bytes>, needsWork: NeedsWork, work: Work): Promise<void> {
   for (const key of [...keys]) {

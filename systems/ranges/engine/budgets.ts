@@ -1,11 +1,14 @@
-/** The limits on what all replicas of a node keep in memory: decoded rows, and what they have not saved. */
+/** Memory budgets shared by all replicas of a node: for cached and prefetched rows, and for unsaved changes. */
 import type { Timers } from "../../../sim/host.ts";
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Item } from "../sorted-rows.ts";
 
-/** What the objects of a row or a log entry take. */
+/** Estimated memory overhead of the JavaScript objects for one row or log entry. */
 export const OVERHEAD_BYTES = 256;
-/** A larger row counts as this. Otherwise a few huge rows that are in use would be written or read for each request. */
+/**
+ * Maximum size that one row counts against a memory budget. Without this cap, a few huge rows in use would force a save
+ * or a cache miss on every request.
+ */
 const ROW_BYTES_MAX = 1_048_576;
 
 export function weightOf({ bytes }: Item): number {
@@ -14,7 +17,10 @@ export function weightOf({ bytes }: Item): number {
 
 type Generation = Map<object, Map<Bytes, Item>>;
 
-/** Two generations: when the young one has half of the budget, the old one is dropped. So a table that is gone ages out. */
+/**
+ * A cache of decoded rows in two generations. When the young generation reaches half of the budget, it replaces the old
+ * generation. The rows of a table that no longer exists thus age out.
+ */
 export class RowCache {
   readonly #bytesMax: number;
   #young: Generation = new Map();
@@ -43,7 +49,9 @@ export class RowCache {
   }
 }
 
-/** The current items of the latest request with many keys. It reads them in order, so they need no hash table. */
+/**
+ * The rows prefetched for the latest request with many keys. That request reads them in order, so an array suffices.
+ */
 export class Prefetched {
   #table: object | null = null;
   #items: Item[] = [];
@@ -57,7 +65,10 @@ export class Prefetched {
     return this.#items.length === count && this.get(table, first) !== undefined;
   }
 
-  /** Finds only the next item, the latest and the first. */
+  /**
+   * Returns the prefetched row for `key` only if it is the next, the most recently read, or the first of the prefetched
+   * rows.
+   */
   get(table: object, key: Bytes): Item | undefined {
     if (table !== this.#table) return undefined;
     const items = this.#items;
@@ -67,7 +78,10 @@ export class Prefetched {
     return items[this.#at];
   }
 
-  /** Must follow every change of a row. Returns whether `old` is the latest item. */
+  /**
+   * Must be called for every change of a row. If `old` is the most recently read prefetched row, it replaces that row
+   * and returns true. Otherwise it discards the table's prefetched rows.
+   */
   replace(table: object, old: Item, item: Item): boolean {
     if (table !== this.#table) return false;
     const isLatest = this.#items[this.#at] === old;
@@ -91,7 +105,10 @@ export class Unsaved {
     this.#bytesMax = bytesMax;
   }
 
-  /** Records what a replica holds now. It is called from `apply`, so saves are requested in a later event. */
+  /**
+   * Records a replica's current unsaved bytes. If the total exceeds the budget, it requests saves from the largest
+   * replicas in a later event, because it is called while a command is being applied.
+   */
   set(saver: Saver, bytes: number): void {
     this.#total += bytes - (this.#bytes.get(saver) ?? 0);
     if (bytes === 0) this.#bytes.delete(saver);

@@ -1,4 +1,7 @@
-/** The rows of the option `isChecked`: each read from the engine is compared with a copy in memory. */
+/**
+ * The row table used with the engine option `isChecked`. It compares every read from the storage engine with a copy of
+ * the rows in memory.
+ */
 import type { Host } from "../../../sim/host.ts";
 import { type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
 import { encode } from "../../kit/shape.ts";

@@ -1,8 +1,9 @@
 /**
- * The LSM tree that all replicas of a node share, and what happens when it fails.
+ * The storage engine: the LSM tree that all replicas of a node share, and the handling of its failures.
  *
- * A failure ends the boot, and leaves a file that makes the next boot read every block before it starts a replica. Only
- * that check declares the engine damaged, so a passing error of the disk costs a restart and no replica.
+ * After a failure the node exits, and leaves a marker file that makes the next boot verify every block before it starts
+ * a replica. Only that verification declares the engine damaged, so a transient disk error costs a restart but no
+ * replica.
  */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
@@ -21,7 +22,10 @@ import type { EngineSettings } from "./options.ts";
 export type KeySpan = { readonly start: Bytes; readonly end: Bytes; readonly isBackward?: boolean };
 
 const SUSPECT = "SUSPECT";
-/** A row has all versions of a key, and one batch all changes of a range, so the tree's own limits are too low. */
+/**
+ * Size limit for values and batches in the LSM tree. The tree's default limits are too low, because one row holds all
+ * versions of a key, and one batch all changes of a range.
+ */
 const BYTES_MAX = 1_073_741_824;
 /** The free space that flushes and compactions may need after a save. */
 const MARGIN_BYTES = 67_108_864;
@@ -39,7 +43,7 @@ export class Engine {
   readonly #parts: LsmParts;
   readonly #reader: SyncReader;
   #hasFailed = false;
-  /** Of the last write, unless that is in a table. */
+  /** Monotonic time of the last write, or null if a flush of the memtables has started since then. */
   #writtenUs: number | null = null;
 
   private constructor(host: Host, folder: string, settings: EngineSettings, parts: LsmParts) {
@@ -52,10 +56,13 @@ export class Engine {
     this.#reader = new SyncReader(parts.tree);
   }
 
-  /** Creates or recovers the engine. Rejects with DiskError, and with RangeError for the files of another version. */
+  /**
+   * Creates or recovers the storage engine. If its files are corrupt, it resolves with a description of the damage
+   * instead. Rejects with DiskError, or with RangeError for files of another format version.
+   */
   static async open(host: Host, folder: string, settings: EngineSettings): Promise<Engine | { damage: string }> {
     const disk = { ...host.disk, ...diskWaitingForSpace(host) };
-    // The tree's rare paths are for its own scenarios to reach.
+    // Disable the LSM tree's `sometimes` assertions: its own scenarios are responsible for reaching them.
     const own = { ...host, disk, sometimes: () => undefined };
     const isSuspect = (await listFolder(host.disk, folder))?.includes(SUSPECT) === true;
     try {
@@ -73,12 +80,15 @@ export class Engine {
     }
   }
 
-  /** The boot is about to end. A command may be half applied, so no row may be read or saved any more. */
+  /**
+   * True once the engine has failed and the node is about to exit. A command may be half applied, so no more rows may
+   * be read or saved.
+   */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** Throws RetryError once the engine has failed, as the reads do. */
+  /** Throws RetryError if the engine has failed. */
   checkHealthy(): void {
     if (this.#hasFailed) throw new RetryError("The engine has failed.");
   }
@@ -87,7 +97,10 @@ export class Engine {
     return this.#read((bytes) => this.#reader.get(bytes, snapshot), arrayOfBytes(key));
   }
 
-  /** Each call of the result gives the next entry. It must not be used after an `await`. */
+  /**
+   * Starts a scan, and returns a function that yields the next entry on each call, or undefined at the end. That
+   * function must not be called after an `await`.
+   */
   scan(span: KeySpan, snapshot?: Snapshot): () => Entry | undefined {
     const scan = this.openScan(span, snapshot);
     const { pool } = this.#parts.tree;
@@ -98,7 +111,7 @@ export class Engine {
     };
   }
 
-  /** As `scan`, for `next`, which copies nothing. */
+  /** Starts a scan to be stepped with `next`. Unlike `scan`, it does not copy keys and values. */
   openScan({ start, end, isBackward = false }: KeySpan, snapshot?: Snapshot): SyncScan {
     return this.#reader.scan({ start: arrayOfBytes(start), end: arrayOfBytes(end), isReverse: isBackward }, snapshot);
   }
@@ -111,14 +124,20 @@ export class Engine {
     return this.#parts.db.snapshot();
   }
 
-  /** Atomic, and in the order of the calls. It never settles if the engine fails. */
+  /**
+   * Writes a batch atomically. Batches are applied in the order of the calls. The promise never settles if the engine
+   * fails.
+   */
   async write(writes: readonly LsmWrite[], { sync }: { readonly sync: boolean }): Promise<void> {
     if (this.#hasFailed) return never();
     await this.#parts.db.write(writes, { sync }).catch(this.#stop);
     this.#writtenUs = this.#host.clock.monotonicUs();
   }
 
-  /** Runs work that reads. It never settles if the engine fails. */
+  /**
+   * Runs `work`, which may read from the engine. If the engine fails, the promise never settles, since the node is
+   * about to exit.
+   */
   async guard<T>(work: () => T | Promise<T>): Promise<T> {
     try {
       return await work();
@@ -132,7 +151,10 @@ export class Engine {
     return hasRoom(this.#host.disk, 2 * bytes + MARGIN_BYTES);
   }
 
-  /** Recovery moves the tree's log into a table. Doing that now lets the node restart on a full disk. */
+  /**
+   * Flushes the memtables when the engine is idle or the disk is nearly full. Recovery would otherwise have to write
+   * that table, and could not on a full disk.
+   */
   tick(): void {
     const { disk, clock } = this.#host;
     if (this.#writtenUs === null || disk.freeBytes === undefined) return;
@@ -153,7 +175,7 @@ export class Engine {
 
   readonly #stop = (error: unknown): Promise<never> => {
     if (!(error instanceof StorageError)) throw error;
-    // A timer, because a read may come from a synchronous handler.
+    // Exit from a timer, because the failing read may have been called from a synchronous handler.
     if (!this.#hasFailed) this.#host.timers.after(0, () => this.#exit(error));
     this.#hasFailed = true;
     return never();
@@ -172,7 +194,7 @@ export class Engine {
   }
 }
 
-/** Every block is verified when it is read. */
+/** Reads the whole LSM tree, which verifies the checksum of every block. */
 async function readAll({ db }: LsmParts): Promise<void> {
   const cursor = db.iterator();
   try {

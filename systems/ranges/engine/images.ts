@@ -1,4 +1,6 @@
-/** A range's snapshot, in the bytes of `StateCodec`, as it is read from the engine and written to it piece by piece. */
+/**
+ * Streams a range's Raft snapshot out of and into the storage engine, piece by piece, in the format of `StateCodec`.
+ */
 import { arrayOfBytes, type Bytes, bytesOfArray } from "../../kit/byte-string.ts";
 import { ByteReader, ByteWriter, concatenate } from "../../kit/bytes.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
@@ -10,12 +12,18 @@ import type { Engine } from "./engine.ts";
 import { endOf, NO_VALUE, PENDING, prefixOf, ROWS, readHead, SPACE_BYTES, type Space } from "./layout.ts";
 import { isPending } from "./stored-rows.ts";
 
-/** Hundreds of ranges may be in transfer at a time, and each holds one piece. */
+/**
+ * Returns the size of one piece of a streamed snapshot. It is small, because hundreds of ranges may be in transfer at
+ * once, each holding one piece in memory.
+ */
 function pieceBytesOf({ settings }: Engine): number {
   return Math.ceil(settings.unsavedBytes / 256);
 }
 
-/** Each piece is a scan of its own, so a slow transfer keeps no memtable alive. */
+/**
+ * Yields a range's snapshot in pieces. Each piece uses a separate scan, so that a slow transfer does not keep a
+ * memtable in memory.
+ */
 export async function* readImage(engine: Engine, space: Space, snapshot: Snapshot): AsyncGenerator<Uint8Array> {
   yield await engine.guard(() => readHead(engine, space.range, snapshot)!.front);
   const end = endOf(ROWS, space);
@@ -36,20 +44,23 @@ export async function* readImage(engine: Engine, space: Space, snapshot: Snapsho
   while (start !== null) yield await engine.guard(() => readPiece(start!));
 }
 
-/** Turns the bytes of a snapshot, cut anywhere, into writes to an empty space. */
+/** Parses an incoming snapshot, in chunks of any size, into engine writes to an empty storage area of the range. */
 export class ImageParser {
   readonly #context: Pick<NodeContext, "codec" | "services">;
   readonly #space: Space;
   readonly #pieceBytes: number;
   #parts: Uint8Array[] = [];
   #length = 0;
-  /** What could not be parsed is tried again when it has doubled. */
+  /**
+   * The buffered length at which to parse next. It is at least twice the length left unparsed, so that a large
+   * incomplete row is not parsed again for every chunk.
+   */
   #dueLength: number;
   #front: { readonly bytes: Uint8Array; readonly descriptor: Descriptor } | null = null;
   #rowsLeft = 0;
   #rowBytes = 0;
   #lastKey: Bytes | undefined = undefined;
-  /** Why the rest could not be parsed. Usually it is only incomplete. */
+  /** The error that stopped the last parse, or null. Usually it only means that the data is still incomplete. */
   #error: DecodeError | null = null;
 
   constructor(context: Pick<NodeContext, "codec" | "services">, engine: Engine, space: Space) {
@@ -59,14 +70,20 @@ export class ImageParser {
     this.#dueLength = this.#pieceBytes;
   }
 
-  /** Never throws: the bytes have not been verified yet. */
+  /**
+   * Adds a chunk of the snapshot, and returns the writes that are ready. It does not throw for malformed data, because
+   * the snapshot's checksum has not been verified yet.
+   */
   add(bytes: Uint8Array): LsmWrite[] {
     this.#parts.push(bytes);
     this.#length += bytes.length;
     return this.#length < this.#dueLength ? [] : this.#parse();
   }
 
-  /** The last writes, the front and the size of the rows. Throws DecodeError unless the bytes were a whole state. */
+  /**
+   * Returns the remaining writes, the encoded state without rows (`front`), and the total size of the rows. Throws
+   * DecodeError unless the chunks formed exactly one complete snapshot.
+   */
   finish(): { writes: LsmWrite[]; front: Uint8Array; bytes: number } {
     const writes = this.#parse();
     if (this.#error !== null) throw this.#error;

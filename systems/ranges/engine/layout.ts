@@ -1,9 +1,10 @@
 /**
- * What the engine holds. A range's rows are on one of two sides, and a snapshot is received on the other.
+ * The layout of keys in the storage engine. Each range has two storage areas, called sides. Its rows are on one side,
+ * and an incoming snapshot is written to the other. Numbers in parentheses are lengths in bytes.
  *
- *     "h", range (4)                       the head: all of the replica's state but its rows, with Raft's position
+ *     "h", range (4)                       the head: the replica's state without its rows, and its Raft position
  *     "r", range (4), side (1), whole key  a row
- *     "p", range (4), side (1), whole key  empty; the row is pending (`Service.isPending`)
+ *     "p", range (4), side (1), whole key  an empty value that marks the row as pending (`Service.isPending`)
  */
 import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
 import { byteStringOf, getU32 } from "../../kit/bytes.ts";
@@ -17,11 +18,14 @@ import type { Engine } from "./engine.ts";
 export const ROWS = "r";
 export const PENDING = "p";
 export const HEADS = "h";
-/** Of a key before its whole key. */
+/** Length of a stored key's prefix: kind (1 byte), range (4), side (1). */
 export const SPACE_BYTES = 6;
 export const NO_VALUE: Uint8Array = new Uint8Array(0);
 
-/** `front` is encoded as in a snapshot, and `bytes` is the size of the rows. */
+/**
+ * The stored header of a replica. `side` is the storage area that holds its rows, `bytes` their total size, and `front`
+ * the rest of its state, encoded as in a snapshot.
+ */
 export type StoredHead = {
   readonly member: number;
   readonly side: number;
@@ -40,7 +44,10 @@ function nameOf(range: number): Bytes {
   return String.fromCharCode(range >>> 24, (range >>> 16) & 255, (range >>> 8) & 255, range & 255);
 }
 
-/** What the keys of a space begin with. Those of the next side follow them. */
+/**
+ * Returns the prefix of the stored keys of one kind, for one range and side. The keys of the next side sort directly
+ * after these keys.
+ */
 export function prefixOf(kind: typeof ROWS | typeof PENDING, { range, side }: Space): Bytes {
   return kind + nameOf(range) + String.fromCharCode(side);
 }
@@ -58,7 +65,10 @@ export function headWrite(range: number, head: StoredHead | null): LsmWrite {
   return { key: arrayOfBytes(HEADS + nameOf(range)), value: head === null ? null : encode(HEAD, head) };
 }
 
-/** None for an empty space, since every range delete slows reads for a while. */
+/**
+ * Returns the writes that delete all rows in one storage area of a range. Empty spans are skipped, because each range
+ * deletion slows reads for a while.
+ */
 export function spaceDeletes(engine: Engine, space: Space): LsmWrite[] {
   return ([ROWS, PENDING] as const).flatMap((kind): LsmWrite[] => {
     const start = prefixOf(kind, space);
@@ -68,7 +78,10 @@ export function spaceDeletes(engine: Engine, space: Space): LsmWrite[] {
   });
 }
 
-/** Removes all of a replica that has stopped, after the writes that it has begun. */
+/**
+ * Deletes all data of a stopped replica from the engine. The deletion is ordered after any writes that the replica had
+ * started.
+ */
 export function removeRange(engine: Engine, range: number): Promise<void> {
   return engine.guard(async () => {
     await engine.write([headWrite(range, null)], { sync: true });
@@ -79,7 +92,7 @@ export function removeRange(engine: Engine, range: number): Promise<void> {
   });
 }
 
-/** Removes what an interrupted creation, snapshot or destruction has left. */
+/** Deletes engine data left behind by a crash while a replica was being created, destroyed or sent a snapshot. */
 export function removeOrphans(engine: Engine, holdings: ReadonlyMap<number, Holding>): Promise<void> {
   return engine.guard(async () => {
     const sides = new Map<number, number>();
@@ -102,7 +115,10 @@ export function removeOrphans(engine: Engine, holdings: ReadonlyMap<number, Hold
   });
 }
 
-/** Of the run's current entry, whose key begins with the byte of its family. */
+/**
+ * Returns the range store's key for the current entry of an engine scan. It strips the LSM tree's column family byte
+ * and the storage prefix.
+ */
 export function wholeKeyOf({ keys, keyStart, keyEnd }: Run): Bytes {
   return byteStringOf(keys, keyStart + 1 + SPACE_BYTES, keyEnd);
 }

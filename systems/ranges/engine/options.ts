@@ -1,4 +1,4 @@
-/** The settings of a node's engine, with their defaults. */
+/** The options of a node's storage engine, with their defaults. */
 import type { Host } from "../../../sim/host.ts";
 import { crc32OfRange } from "../../kit/checksum.ts";
 import { settingsOf } from "../../lsm/options.ts";
@@ -17,7 +17,7 @@ const DEFAULTS: EngineSettings = {
   isChecked: false,
 };
 
-/** Throws RangeError for the first option that is invalid. */
+/** Validates the engine's options and fills in the defaults. Throws RangeError for the first invalid option. */
 export function engineSettingsOf({ disk }: Pick<Host, "disk">, options: EngineOptions): EngineSettings {
   if (typeof options !== "object" || options === null) throw new RangeError("The option engine must be an object.");
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(DEFAULTS, name));

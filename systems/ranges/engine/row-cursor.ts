@@ -1,4 +1,7 @@
-/** Steps through the keys of a span in order: those in the engine, and the changes that hide them. */
+/**
+ * A cursor over the keys of a span, which merges the rows in the storage engine with the unsaved changes that override
+ * them.
+ */
 import type { Bytes } from "../../kit/byte-string.ts";
 import type { Run } from "../../lsm/read/run.ts";
 import type { SyncScan } from "../../lsm/read/sync-reader.ts";
@@ -7,13 +10,15 @@ import type { Item, SortedRows } from "../sorted-rows.ts";
 import type { Engine } from "./engine.ts";
 import { wholeKeyOf } from "./layout.ts";
 
-/** It reads twice as many changes ahead each time, up to this many. */
+/**
+ * Maximum number of unsaved changes that the cursor reads ahead. The count doubles with each read, up to this limit.
+ */
 const READ_AHEAD_MAX = 256;
 
 export class RowCursor {
-  /** Null at the end. */
+  /** The cursor's current key, or null at the end of the span. */
   key: Bytes | null = null;
-  /** The key's change. Without one, its value is the current entry of `run`. */
+  /** The unsaved change of the current key. If it is null, the value is the current entry of the engine scan `run`. */
   change: Item | null = null;
   run: Run | null = null;
   readonly #engine: Engine;
@@ -34,7 +39,7 @@ export class RowCursor {
     this.advance(true);
   }
 
-  /** `isStale` says that rows were changed since the last step. */
+  /** Moves to the next key. Pass `isStale` if rows changed since the last step, so that the read-ahead is discarded. */
   advance(isStale: boolean): void {
     if (isStale) this.#readChanges(1);
     else if (this.change !== null && ++this.#at === this.#ahead.length)

@@ -1,8 +1,8 @@
 /**
- * A replica's state machine on the node's engine. Each save is one batch with the changed rows and the head.
+ * The Raft state machine of a replica that keeps its rows in the node's storage engine.
  *
- * A command changes memory only. A range compacts its log after a save, and a restart applies only the entries after
- * the last one.
+ * Applying a command changes only memory. A save writes the changed rows and the replica's header as one atomic batch.
+ * Raft compacts its log after a save, and a restart replays only the entries after the last save.
  */
 import { never } from "../../kit/nested-life.ts";
 import { decode, encode } from "../../kit/shape.ts";
@@ -26,10 +26,10 @@ export class StoredMachine implements DurableMachine {
   readonly #engine: Engine;
   readonly #machine: RangeMachine;
   readonly #owner: Owner;
-  /** Those of the open images. */
+  /** The engine snapshots that are pinned by open Raft snapshot transfers. */
   readonly #snapshots: Set<Snapshot> = new Set();
   #rows: StoredRows | null = null;
-  /** The memory of the entries that Raft keeps until the next save. */
+  /** Estimated memory of the Raft log entries applied since the last save, which Raft must keep until the next save. */
   #logBytes = 0;
   #isClosed = false;
 
@@ -73,7 +73,7 @@ export class StoredMachine implements DurableMachine {
 
   save(position: Uint8Array): Promise<void> {
     const { range, member } = this.#owner;
-    // Every group begins with a snapshot, so a replica that has applied an entry has rows.
+    // `#rows` is set: every Raft group starts from a snapshot, which is loaded before any entry is applied.
     const rows = this.#rows!;
     const front = encode(FRONT, frontOf(this.#machine.state!, rows.count));
     this.#forgetUnsaved();
@@ -116,7 +116,9 @@ export class StoredMachine implements DurableMachine {
     };
   }
 
-  /** The replica has stopped. No write begins from now on. */
+  /**
+   * Called when the replica stops. Releases its engine snapshots, and prevents further writes of an incoming snapshot.
+   */
   close(): void {
     this.#isClosed = true;
     this.#rows?.retire();

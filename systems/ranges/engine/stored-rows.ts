@@ -1,4 +1,7 @@
-/** The rows of a range in the engine. Changes stay in memory until they are saved, and a miss blocks on the disk. */
+/**
+ * The rows of a range in the storage engine. Changes stay in memory until they are saved, and a cache miss reads from
+ * the disk synchronously.
+ */
 import type { Bytes } from "../../kit/byte-string.ts";
 import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import type { LsmWrite } from "../../lsm/types.ts";
@@ -11,19 +14,22 @@ import type { Engine } from "./engine.ts";
 import { endOf, NO_VALUE, PENDING, prefixOf, ROWS, SPACE_BYTES, type Space } from "./layout.ts";
 import { RowCursor } from "./row-cursor.ts";
 
-/** An item without a row, and of no bytes, stands for an absent key. */
+/** An unsaved change to one row. A deletion has an undefined `row` and 0 `bytes`. */
 type Change = Item & {
-  /** Whether the engine may have the key's row, and its pending mark, once the writes so far are done. */
+  /**
+   * True if the engine may hold a row for this key once all started writes finish. `isMarked` means the same for the
+   * key's entry in the index of pending rows.
+   */
   isStored: boolean;
   isMarked: boolean;
   isSaving: boolean;
-  /** It is one of many in its request, so it would only displace others from the cache. */
+  /** True if the change belongs to a request with many keys. Caching such rows would only evict more useful rows. */
   isBulk: boolean;
 };
 
 export type Size = { readonly count: number; readonly bytes: number };
 
-/** A prefetch counts its work in steps of a scan, and stops where lookups are cheaper. */
+/** Cost of a point lookup, in scan steps. A prefetch scans only as long as that is cheaper than looking up each key. */
 const STEPS_PER_LOOKUP = 16;
 const STEPS_PER_SEEK = 64;
 const PREFETCHED_BYTES_MAX = 2_097_152;
@@ -33,7 +39,10 @@ export class StoredRows implements RowTable {
   readonly #engine: Engine;
   readonly #services: Services;
   readonly #rowsPrefix: Bytes;
-  /** Names these rows in the cache. That has what the engine holds, so a change hides it. */
+  /**
+   * The identity under which this table's rows are cached. The cache holds only saved rows, so unsaved changes take
+   * precedence over it.
+   */
   #name: object = {};
   #changes: SortedRows = new SortedRows([]);
   #changeCount = 0;
@@ -60,7 +69,7 @@ export class StoredRows implements RowTable {
   get bytes(): number {
     return this.#bytes;
   }
-  /** The memory of the changes that no save has taken. */
+  /** Estimated memory of the changes made since the last save began. */
   get unsavedBytes(): number {
     return this.#unsavedBytes;
   }
@@ -128,26 +137,32 @@ export class StoredRows implements RowTable {
     for (const item of right.items) this.put(item);
   }
 
-  /** The engine is about to delete these rows. Work of an ended tenure may still read them, and gets RetryError. */
+  /**
+   * Called before the engine deletes these rows. Later reads, by work left over from an ended lease period, throw
+   * RetryError.
+   */
   retire(): void {
     this.#isRetired = true;
   }
 
-  /** Writes the changes so far, atomically with `head`. They stay readable meanwhile. One save at a time. */
+  /**
+   * Writes all unsaved changes to the engine, atomically with the replica's header. The changes stay readable during
+   * the write. Only one save may run at a time.
+   */
   async save(head: LsmWrite): Promise<void> {
     const saved = this.#changes.items as Change[];
     this.#unsavedBytes = 0;
     await this.#engine.write([...this.#take(saved), head], { sync: true });
     const single = saved.filter(({ isBulk }) => !isBulk);
     const isBulk = 2 * single.length < saved.length;
-    // A new name empties the cache of the rows that the save has outdated.
+    // A new cache identity invalidates all cached rows of this table, including those that the save has made stale.
     if (isBulk) this.#name = {};
     for (const { key, row, bytes } of isBulk ? single : saved) this.#engine.cache.set(this.#name, { key, row, bytes });
     this.#changes = new SortedRows((this.#changes.items as Change[]).filter(({ isSaving }) => !isSaving));
   }
 
   #take(changes: readonly Change[]): LsmWrite[] {
-    // One buffer for all keys and values: an array for each would cost more than the rest of the save.
+    // Use one buffer for all keys and values: allocating an array for each would cost more than the rest of the save.
     const buffer = new ArrayBuffer(
       changes.reduce((sum, { key, bytes }) => sum + 2 * (SPACE_BYTES + key.length) + bytes, 0),
     );
@@ -159,7 +174,7 @@ export class StoredRows implements RowTable {
       return since(writer.length - SPACE_BYTES - key.length);
     };
     const pendingPrefix = prefixOf(PENDING, this.space);
-    // Apart, since the tree inserts ascending keys faster.
+    // Collect the pending marks and the rows separately, because the LSM tree inserts ascending keys faster.
     const [marks, writes]: [LsmWrite[], LsmWrite[]] = [[], []];
     for (const change of changes) {
       const { key, row } = change;
@@ -207,7 +222,9 @@ export class StoredRows implements RowTable {
     return { key, row, bytes: key.length + end - start };
   }
 
-  /** `old` is the key's present item. */
+  /**
+   * Records an unsaved change to a key. `old` must be the key's current item, and an undefined `row` deletes the key.
+   */
   #change(key: Bytes, row: unknown, bytes: number, old: Item | Change): void {
     const isChange = "isStored" in old;
     const isStored = isChange ? old.isStored : old.row !== undefined;
@@ -220,7 +237,8 @@ export class StoredRows implements RowTable {
     if (isChange && !old.isSaving) this.#unsavedBytes -= weightOf(old);
     if (row === undefined && !isStored) {
       this.#changes.delete(key);
-      // It may stay among the prefetched items, and does not count as unsaved.
+      // This deletion needs no save. It may remain among the prefetched rows, so mark it as not counted in the unsaved
+      // bytes.
       change.isSaving = true;
     } else {
       this.#changes.put(change);
@@ -234,7 +252,10 @@ export class StoredRows implements RowTable {
     return items;
   }
 
-  /** Visits the changes and the engine's entries of one kind, in order. `visit` may replace rows. */
+  /**
+   * Visits, in key order, the unsaved changes merged with the engine's rows or pending rows. `visit` may overwrite
+   * rows.
+   */
   #merge(kind: typeof ROWS | typeof PENDING, span: Span, visit: Visit, isBackward: boolean): void {
     if (span.end !== null && span.end <= span.start) return;
     for (const cursor = this.#open(kind, span, isBackward); cursor.key !== null; ) {

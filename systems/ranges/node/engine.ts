@@ -1,4 +1,4 @@
-/** The engine of `seedbed serve ranges` and `seedbed serve sql`. */
+/** The storage engine options of `seedbed serve ranges` and `seedbed serve sql`. */
 import { crc32 } from "node:zlib";
 import type { EngineOptions } from "../options.ts";
 

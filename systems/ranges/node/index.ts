@@ -25,28 +25,28 @@ export { PREFIXES, RangesError, wholeKey } from "../index.ts";
 export type ConnectOptions = {
   /** The servers' `--cluster-name`. Default: "seedbed". */
   readonly cluster?: string;
-  /** The text of the servers' `--cluster-key-file`. */
+  /** The contents of the servers' `--cluster-key-file`. */
   readonly clusterKey?: string | undefined;
-  /** The servers' `--max-offset`, which this machine's clock must keep too. Default: 250 ms. */
+  /** The servers' `--max-offset`. This machine's clock must stay within that bound too. Default: 250 ms. */
   readonly offsetUsMax?: number;
 } & Pick<RouterOptions, "timeoutUs">;
 
 const OPTIONS: readonly string[] = ["cluster", "clusterKey", "offsetUsMax", "timeoutUs"];
 
-/** Each of the four parts has its own keys. */
+/** A connection to a range store cluster. `kv`, `objects`, `logs` and `transactions` each have a separate key space. */
 export type RangesClient = {
   readonly kv: KvCollection;
   readonly objects: ObjectCollection;
   readonly logs: LogCollection;
   readonly transactions: TransactionClient;
   readonly admin: Admin;
-  /** Lets the process exit. Requests that are under way reject, and so do later ones. */
+  /** Closes the connection, so that the process can exit. Requests in progress and later requests reject. */
   close(): void;
 };
 
 /**
- * `addresses` are the "host:port" of some nodes; the client learns of the others. Rejects with RangeError for a
- * malformed argument, and with RangesError if the cluster does not answer.
+ * Connects to a cluster. `addresses` gives the "host:port" of some of its nodes, and the client discovers the rest.
+ * Rejects with RangeError for a malformed argument, and with RangesError if the cluster does not respond.
  */
 export async function connect(
   addresses: string | readonly string[] = ADDRESS,
@@ -68,7 +68,7 @@ export async function connect(
   }).catch((error: unknown) => {
     throw error instanceof StartError && error.code === "options" ? new RangeError(error.message) : error;
   });
-  // The host would end silently, and every call would hang.
+  // Rethrow uncaught errors in the process. Otherwise the client's host would stop silently, and every call would hang.
   host.onUncaught((error) => {
     process.nextTick(() => {
       throw error;

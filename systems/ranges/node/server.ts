@@ -1,4 +1,7 @@
-/** `seedbed serve ranges`: a node with the three collections and transactions, and its administration over HTTP. */
+/**
+ * The server of `seedbed serve ranges`: a node with the key-value, object, log and transaction services, and an HTTP
+ * API for administration.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { never } from "../../kit/nested-life.ts";
@@ -21,15 +24,18 @@ import { SERVED_ENGINE } from "./engine.ts";
 
 export type RangesServerOptions = {
   readonly cluster: string;
-  /** Other nodes of the cluster. A node with data remembers them. */
+  /** Addresses of other nodes of the cluster. Optional for a node that has data, since it remembers its peers. */
   readonly contacts: readonly string[];
-  /** Whether a node without data founds a new cluster. */
+  /** Whether a node without data creates a new cluster instead of joining one. */
   readonly isNew: boolean;
   readonly offsetUsMax: number;
   readonly limits: Partial<RangeLimits>;
 };
 
-/** Two requests in a row fit into the time that the HTTP listener gives a handler. */
+/**
+ * Timeout of each administrative request to the store. Two in sequence fit within the HTTP listener's timeout for a
+ * handler.
+ */
 const ADMIN_US = 2_000_000;
 
 /** Whether a node has started in this data directory before. */

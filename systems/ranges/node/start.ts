@@ -14,7 +14,7 @@ type RangesArguments = NodeArguments & { readonly join: readonly string[]; reado
     Record<"replicas" | "splitBytes" | "maxOffset" | "deadAfter", string | undefined>
   >;
 
-/** Neighbours merge below this share of the size at which a range splits. */
+/** The size below which neighbouring ranges merge, as a fraction of the size at which a range splits. */
 const MERGE_SHARE = RANGE_LIMITS.mergeBytes / RANGE_LIMITS.splitBytes;
 const SPLIT_BYTES_MAX = 64 << 20;
 
@@ -35,7 +35,10 @@ export async function start(args: RangesArguments, defaults: NodeDefaults): Prom
   return 0;
 }
 
-/** A node that has lost its directory must not found a second cluster, so `--init` cannot stay on a command line. */
+/**
+ * Decides whether this node creates a new cluster. `--init` is rejected once the node has data: if it stayed on the
+ * command line, a node that lost its directory would create a second cluster.
+ */
 function isFounder(hasInit: boolean, contacts: readonly string[], { directory, peer }: ServerOptions): boolean {
   if (hasInit && contacts.length > 0) throw new UsageError("--init founds a new cluster, so it cannot have --join.");
   if (hasNodeData(directory)) {

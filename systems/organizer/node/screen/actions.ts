@@ -1,4 +1,7 @@
-/** What keys do to the session and to the notes. Each throws NotebookError with a message for the footer. */
+/**
+ * The actions that key presses perform on the screen's state and the notes. An action that cannot be performed throws
+ * NotebookError, whose message is shown in the footer.
+ */
 import type { NoteId } from "../../change.ts";
 import { linksOf, NotebookError, type Target } from "../../notebook.ts";
 import { type Note, ROOT } from "../../outline.ts";
@@ -14,7 +17,10 @@ export function onNote(action: (session: Session, note: Note, key: string) => un
   return (session, key) => action(session, session.selected ?? refuse("No note is selected. Enter adds one."), key);
 }
 
-/** For an action on the tree around a note: a result is first selected in its own place. */
+/**
+ * Wraps an action that depends on the selected note's position in the tree. If the selection is a search or query
+ * result, the note is first selected in the outline itself.
+ */
 export function inPlace(action: (session: Session, note: Note, key: string) => unknown): Action {
   return onNote((session, note, key) => {
     if (session.view === "trash") refuse("Restore the note first, with r.");
@@ -23,7 +29,7 @@ export function inPlace(action: (session: Session, note: Note, key: string) => u
   });
 }
 
-/** In the map, the notes above and below are those of the same column. */
+/** Moves the selection to the next or previous note. In the mind map, it moves within the same column. */
 export function step(session: Session, direction: 1 | -1): void {
   const { rows, index, view } = session;
   let next = index + direction;
@@ -83,7 +89,7 @@ export function afterSelection(session: Session): Target {
   return id === undefined ? { parent: session.focus } : { parent: session.outline.parentOf(id)!, after: id };
 }
 
-/** The note after a task is a task too. */
+/** Opens a draft for a new note at `target`. A note inserted after a task becomes a task too. */
 export function startNote(session: Session, target: Target): void {
   const before = session.outline.get(target.after ?? "")?.status ?? "note";
   session.folds.set(target.parent, false);
@@ -94,14 +100,14 @@ export function startEdit(session: Session, { id, text, ops }: Note): void {
   session.draft = new Draft({ kind: "edit", id, version: ops.length }, text);
 }
 
-/** The parent of a note, and the sibling before it. */
+/** Returns a note's place: its parent, and its previous sibling (null if it is the first child). */
 export function placeOf({ outline }: Session, id: NoteId): Target {
   const parent = outline.parentOf(id)!;
   const siblings = outline.childrenOf(parent);
   return { parent, after: siblings[siblings.findIndex((note) => note.id === id) - 1]?.id ?? null };
 }
 
-/** One level deeper for "tab", and otherwise one level up. */
+/** Returns the place to which a note moves when it is indented (`key` is "tab") or outdented (any other key). */
 export function shifted({ outline, focus }: Session, { parent, after }: Target, key: string): Target {
   if (key !== "tab")
     return parent === focus
@@ -134,7 +140,7 @@ export function moveMarked(session: Session, key: string): void {
   session.marked = null;
 }
 
-/** With several links, the targets are listed. */
+/** Jumps to the note that the selected note links to. If it has several links, their targets are listed instead. */
 export function followLink(session: Session, { text }: Note): void {
   const targets = linksOf(text).filter((id) => session.outline.get(id) !== undefined);
   if (targets.length > 1) Object.assign(session, { view: "search", search: `id:${targets.join()}` }).select(0);

@@ -1,4 +1,4 @@
-/** The keys outside of a draft. The help is derived from this table. */
+/** The key bindings that apply while no text is being typed. The help screen is generated from this table. */
 import {
   type Action,
   complete,
@@ -28,7 +28,7 @@ import {
 } from "./actions.ts";
 import { Draft } from "./draft.ts";
 
-/** The keys, their name in the help, what the help says, and the action. */
+/** A key binding: the key names separated by spaces, their label and description in the help screen, and the action. */
 type Binding = readonly [keys: string, label: string, about: string, action: Action];
 
 export const BINDINGS: readonly Binding[] = [

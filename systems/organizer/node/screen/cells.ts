@@ -1,7 +1,10 @@
-/** Text as a terminal shows it: characters of one or two cells, and control characters as escapes. */
+/**
+ * Measures, truncates and wraps text for a terminal, where a character takes up to two cells. Control characters are
+ * escaped.
+ */
 import { escapeControls } from "../../../../runtime/text/printable.ts";
 
-/** A flag, or a character with its marks and the emoji that are joined to it. */
+/** Matches one grapheme cluster: a flag emoji, or a character with its combining marks and joined emoji. */
 const CLUSTER = /\p{RI}\p{RI}|[^\n](?:[\p{M}\p{Emoji_Modifier}]|\u200d\p{Extended_Pictographic})*|\n/gu;
 const WIDE =
   /^[\u1100-\u115f\u2329\u232a\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe10-\ufe19\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{16fe0}-\u{1b2ff}\u{1f200}-\u{1f265}\u{20000}-\u{3fffd}\p{Emoji_Presentation}]|^\p{Emoji}\ufe0f/u;
@@ -12,12 +15,12 @@ export function clustersOf(text: string): string[] {
   return text.match(CLUSTER) ?? [];
 }
 
-/** Safe to print. Line feeds stay. */
+/** Escapes tabs and other control characters, except line feeds, so that the text is safe to print. */
 export function shown(text: string): string {
   return escapeControls(text).replaceAll("\t", "⇥");
 }
 
-/** Of text that is `shown`, without line feeds. */
+/** Returns the width of a text in terminal cells. The text must already be escaped, and have no line feeds. */
 export function widthOf(text: string): number {
   return PLAIN.test(text) ? text.length : clustersOf(text).reduce((sum, cluster) => sum + cellsOf(cluster), 0);
 }
@@ -27,7 +30,7 @@ function cellsOf(cluster: string): number {
   return INVISIBLE.test(cluster) ? 0 : WIDE.test(cluster) ? 2 : 1 + (cluster.match(/\p{Mc}/gu)?.length ?? 0);
 }
 
-/** Any text as one safe line of at most `width` cells. An ellipsis marks a cut. */
+/** Escapes a text and fits it on one line of at most `width` terminal cells. A truncated text ends with an ellipsis. */
 export function fitted(text: string, width: number): string {
   if (width <= 0) return "";
   const head = text.slice(0, 16 * width);
@@ -44,7 +47,10 @@ export function fitted(text: string, width: number): string {
 
 export type Wrapped = { readonly lines: string[]; readonly row: number; readonly column: number };
 
-/** Any text as safe lines of at most `width` cells, broken after spaces, and the place of the offset `cursor`. */
+/**
+ * Escapes a text and wraps it at spaces into lines of at most `width` terminal cells. Also returns the row and column
+ * of the text offset `cursor`.
+ */
 export function wrapped(text: string, width: number, cursor: number = 0): Wrapped {
   const lines = [""];
   let cells = 0;

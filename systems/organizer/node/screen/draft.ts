@@ -3,20 +3,23 @@ import type { NoteId, Status } from "../../change.ts";
 import { NotebookError, type Target, TEXT_LENGTH_MAX } from "../../notebook.ts";
 import { clustersOf } from "./cells.ts";
 
-/** `version` is that of the note's text when the draft began. */
+/** What a draft (the text being typed) is for. `version` is the version of the note's text when editing began. */
 export type Purpose =
   | { readonly kind: "new"; readonly target: Target; readonly status: Status }
   | { readonly kind: "edit"; readonly id: NoteId; readonly version: number }
   | { readonly kind: "due"; readonly id: NoteId }
   | { readonly kind: "search" };
 
-/** No cluster that people type is longer. */
+/**
+ * Assumed maximum length of a typed grapheme cluster, in UTF-16 code units. It limits how much text is scanned to find
+ * the next character.
+ */
 const CLUSTER_LENGTH_MAX = 32;
 
 export class Draft {
   purpose: Purpose;
   text: string;
-  /** An offset in `text`, between two clusters. */
+  /** The cursor's offset in `text`, always between two grapheme clusters. */
   cursor: number;
 
   constructor(purpose: Purpose, text: string = "") {
@@ -25,7 +28,7 @@ export class Draft {
     this.cursor = text.length;
   }
 
-  /** Throws NotebookError if the text would be too long. */
+  /** Inserts text at the cursor. Throws NotebookError if the result would be too long for a note. */
   insert(text: string): void {
     if (this.text.length + text.length > TEXT_LENGTH_MAX)
       throw new NotebookError(`A note can have at most ${TEXT_LENGTH_MAX} characters.`);

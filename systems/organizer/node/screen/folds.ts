@@ -1,4 +1,4 @@
-/** Which notes are collapsed. That belongs to one device, so it is stored next to the changes and never sent. */
+/** The set of collapsed notes. It is local to one device, so it is stored next to the change log but never synced. */
 import type { Store } from "../../../storage/store.ts";
 import type { NoteId } from "../../change.ts";
 
@@ -7,7 +7,7 @@ const PREFIX = "fold/";
 export class Folds {
   readonly #ids: Set<NoteId> = new Set();
   readonly #store: Store;
-  /** Counts the changes of the set. */
+  /** Incremented whenever a note is collapsed or expanded, so that cached rows can be invalidated. */
   version = 0;
 
   private constructor(store: Store) {
@@ -30,7 +30,7 @@ export class Folds {
     if (isFolded) this.#ids.add(id);
     else this.#ids.delete(id);
     this.version += 1;
-    // A failure stops the store, and the next change of a note reports it.
+    // Ignore a write error here: it stops the store, so the next change to a note reports it.
     this.#store.write([{ key: PREFIX + id, value: isFolded ? "" : null }]).catch(() => undefined);
   }
 }

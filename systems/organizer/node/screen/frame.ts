@@ -1,4 +1,7 @@
-/** Lays out the screen as lines. Every text passes through cells.ts, so no note can control the terminal. */
+/**
+ * Renders the screen as lines of text. All text is escaped by cells.ts, so that a note cannot send control sequences to
+ * the terminal.
+ */
 import { addressText } from "../../../kit/single-port.ts";
 import { type Note, ROOT } from "../../outline.ts";
 import { boxOf } from "../markdown.ts";
@@ -100,10 +103,13 @@ function mapOf(session: Session, screen: Screen): string[] {
   return mapLines(session.rows, { ...screen, selected: session.index, labelOf, highlight });
 }
 
-/** `draft` is shown in the place of the row at `index`. */
+/** The rows to display, and the index of the selected row. If `draft` is not null, it is shown in place of that row. */
 type Listing = { readonly rows: readonly Row[]; readonly index: number; readonly draft: Draft | null };
 
-/** Null if the draft's place is not on the screen, as when another device has just deleted it. */
+/**
+ * Returns the rows with the draft of a new or edited note in its place. Returns null if that place is not in the view,
+ * for example because another device has just deleted it.
+ */
 function withDraft(session: Session): Listing | null {
   const { rows, index, draft } = session;
   const { purpose } = draft!;
@@ -119,7 +125,7 @@ function withDraft(session: Session): Listing | null {
   return { rows: rows.toSpliced(end, 0, { depth }), index: end, draft };
 }
 
-/** The selected row is shown in full, and every other in one line. */
+/** Renders the visible rows. The selected row is wrapped in full, and every other row is cut to one line. */
 function listOf(session: Session, { rows, index, draft }: Listing, screen: Screen): Frame {
   const row = rows[index];
   if (row === undefined)
@@ -189,7 +195,7 @@ function draftFrame({ text, cursor }: Draft, prompt: string, width: number): Fra
   };
 }
 
-/** At most `height` lines, with the cursor among them. */
+/** Cuts a frame to at most `height` lines, keeping the cursor's line visible. */
 function clipped({ lines, cursor }: Frame, height: number): Frame {
   const start = Math.max(0, (cursor?.row ?? 0) - height + 1);
   return { lines: lines.slice(start, start + height), cursor: cursor && lowered(cursor, -start) };

@@ -1,4 +1,4 @@
-/** The screen that `?` shows. */
+/** The help screen, which the `?` key opens. */
 import { BINDINGS } from "./bindings.ts";
 import { fitted } from "./cells.ts";
 

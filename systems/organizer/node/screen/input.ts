@@ -1,4 +1,4 @@
-/** Passes keys and pasted text to the help, the draft or the bindings. */
+/** Dispatches key presses and pasted text to the help screen, the text being typed, or the key bindings. */
 import { StorageError } from "../../../storage/store.ts";
 import { NotebookError } from "../../notebook.ts";
 import { readPasted } from "../markdown.ts";
@@ -7,7 +7,7 @@ import { BINDINGS } from "./bindings.ts";
 import type { Draft } from "./draft.ts";
 import type { Session } from "./session.ts";
 
-/** `key` is a character, or a name such as "enter" or "ctrl-w". */
+/** Handles a key press. `key` is a character, or a name such as "enter" or "ctrl-w". */
 export function press(session: Session, key: string): void {
   attempt(session, () => {
     const name = key === " " ? "space" : key;
@@ -18,7 +18,10 @@ export function press(session: Session, key: string): void {
   });
 }
 
-/** Pasted text is never taken for keys. In a draft it is inserted, and otherwise it is added as an outline. */
+/**
+ * Handles pasted text, which is never interpreted as key presses. It is inserted into the open draft, or else parsed as
+ * an outline and added as notes.
+ */
 export function paste(session: Session, text: string): void {
   attempt(session, () => {
     const { draft } = session;
@@ -33,7 +36,7 @@ export function paste(session: Session, text: string): void {
   });
 }
 
-/** Keeps the text of a draft. A question that is still open is dropped. */
+/** Quits the screen. A note that is being typed is saved, and an open prompt for a due date is discarded. */
 export function quit(session: Session): void {
   session.isQuitting = true;
   if (session.draft?.purpose.kind !== "due") attempt(session, () => session.finishDraft());

@@ -1,4 +1,4 @@
-/** How a note reads on the screen. */
+/** The text and the warning that the screen shows for a note. */
 import { linksOf } from "../../notebook.ts";
 import type { Note, Outline } from "../../outline.ts";
 import { dueDayOf, numberOf, tagOf, valuesOf } from "../tags.ts";
@@ -6,7 +6,7 @@ import { fitted } from "./cells.ts";
 
 const LINK_WIDTH_MAX = 30;
 
-/** The text, in which each link shows the beginning of its target. */
+/** Returns a note's text with each `[[id]]` link replaced by the start of the linked note's text. */
 export function textWithLinks(outline: Outline, { text }: Note): string {
   const labelOf = (id: string): string => {
     const target = outline.get(id);
@@ -16,7 +16,7 @@ export function textWithLinks(outline: Outline, { text }: Note): string {
   return [...new Set(linksOf(text))].reduce((all, id) => all.split(`[[${id}]]`).join(labelOf(id)), text);
 }
 
-/** What needs the user's attention; empty if nothing does. */
+/** Returns the warning to show next to a note, such as "overdue", or "" if there is none. */
 export function warningOf(outline: Outline, note: Note, today: number): string {
   if (outline.isChangedInTrash(note.id)) return "changed after its deletion";
   if (note.status !== "open") return "";

@@ -1,28 +1,31 @@
-/** The mind map: the tree from left to right, one leaf in each line, and each parent halfway between its children. */
+/**
+ * Renders the mind map: the tree of notes from left to right, with one leaf per line and each parent centred between
+ * its children.
+ */
 import type { Note } from "../../outline.ts";
 import { fitted, widthOf } from "./cells.ts";
 import type { Row } from "./rows.ts";
 
-/** `lines` are those of its children. */
+/** A node of the mind map, with its column and line. `lines` holds the line numbers of its children. */
 type Branch = { readonly note: Note | undefined; readonly column: number; line: number; readonly lines: number[] };
 
 export type MapOptions = {
   readonly width: number;
   readonly height: number;
   readonly selected: number;
-  /** Of the centre for undefined. */
+  /** Returns the label of a note, or of the map's root if `note` is undefined. */
   readonly labelOf: (note: Note | undefined) => string;
   readonly highlight: (text: string) => string;
 };
 
 const COLUMN_WIDTH_MAX = 24;
 const LEAF_WIDTH_MIN = 16;
-/** By the arms of a junction: up 1, down 2, left 4, right 8. */
+/** Box-drawing characters, indexed by a bit mask of their arms: up 1, down 2, left 4, right 8. */
 const JUNCTIONS = "   │ ┘┐┤ └┌├─┴┬┼";
 
 const layouts = new WeakMap<readonly Row[], readonly Branch[]>();
 
-/** The part of the map around the selected row. */
+/** Renders the part of the mind map around the selected row. */
 export function mapLines(rows: readonly Row[], { width, height, selected, labelOf, highlight }: MapOptions): string[] {
   const branches = layouts.get(rows) ?? layOut(rows);
   layouts.set(rows, branches);
@@ -37,7 +40,7 @@ export function mapLines(rows: readonly Row[], { width, height, selected, labelO
   const widthMax = Math.min(COLUMN_WIDTH_MAX, width - 4);
   const labelAt = (branch: Branch, cells: number): string =>
     fitted(`${branch === current ? ">" : " "}${labelOf(branch.note)}`, cells);
-  // A leaf takes the rest of its line, so it does not widen its column.
+  // A leaf of the mind map may use the rest of its line, so its label does not count towards the column's width.
   const cellsOf = (branch: Branch): number => (branch.lines.length === 0 ? 0 : widthOf(labelAt(branch, widthMax)));
   const widths = columns.map((column) => 3 + Math.max(...column.map(cellsOf)));
   let first = 0;
@@ -72,7 +75,7 @@ function junctionAt(column: readonly Branch[], line: number): string {
   return JUNCTIONS[arms.reduce((bits, hasArm, i) => bits + (Number(hasArm) << i), 0)]!;
 }
 
-/** The centre, then a branch for each row. */
+/** Assigns a column and a line to each node of the mind map. Returns the root, followed by one node per row. */
 function layOut(rows: readonly Row[]): Branch[] {
   const branches: Branch[] = [{ note: undefined, column: 0, line: 0, lines: [] }];
   const path = [...branches];

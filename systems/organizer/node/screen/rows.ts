@@ -8,7 +8,10 @@ import type { Folds } from "./folds.ts";
 
 export type View = "outline" | "map" | "trash" | "search";
 
-/** A row without a note is a line of text, and cannot be selected. `query` is the note whose result this row is. */
+/**
+ * A row of the screen. A row without a `note` is plain text, and cannot be selected. For a query result, `query` is the
+ * id of the note that holds the query.
+ */
 export type Row = { readonly depth: number; readonly note?: Note; readonly query?: NoteId; readonly text?: string };
 
 export type Scope = { readonly view: View; readonly focus: NoteId; readonly search: string; readonly today: number };
@@ -32,7 +35,7 @@ export function rowsOf(outline: Outline, folds: Folds, { view, focus, search, to
   return rows;
 }
 
-/** The rows below a query or a plot. */
+/** Returns the rows shown below a `query:` or `plot:` note: its matches, or the lines of its chart. */
 function resultsOf(outline: Outline, visit: Visit, today: number): Row[] {
   const { kind, terms } = viewOf(visit.note)!;
   const depth = visit.depth + 1;

@@ -1,4 +1,4 @@
-/** The state of the screen: the view, the selection and the draft. It has no terminal. */
+/** The state of the organizer's screen: the view, the selection and the text being typed. It does no terminal I/O. */
 import type { NoteId } from "../../change.ts";
 import { type Notebook, NotebookError } from "../../notebook.ts";
 import { type Note, type Outline, ROOT, TRASH } from "../../outline.ts";
@@ -14,21 +14,21 @@ export class Session {
   readonly outline: Outline;
   readonly folds: Folds;
   readonly sync: Sync | null;
-  /** Called when something other than a key has changed the screen. */
+  /** Called when the screen needs redrawing for a reason other than a key press. */
   onChange: () => void = () => {};
   view: View = "outline";
   focus: NoteId = ROOT;
   search = "";
   draft: Draft | null = null;
-  /** The note that the next move or link refers to. */
+  /** The note that the user has marked as the subject of the next move or link, or null. */
   marked: NoteId | null = null;
-  /** Shown until the next key. */
+  /** A message that the footer shows until the next key press. Empty if there is none. */
   message = "";
-  /** The first line of the help that is shown; null while it is closed. */
+  /** The scroll position of the help screen, or null while the help is closed. */
   helpTop: number | null = null;
-  /** The first row on the screen. */
+  /** The index of the first row that is visible on the screen. */
   top = 0;
-  /** The number of rows on the screen. */
+  /** The number of rows that fit on the screen. */
   pageRows = 1;
   isQuitting = false;
   #rows: readonly Row[] = [];
@@ -48,7 +48,10 @@ export class Session {
     return dayOf(this.notebook.nowMs());
   }
 
-  /** When the rows change, the selection follows its note, or else stays where it is. */
+  /**
+   * The rows of the current view, recomputed when needed. The selection then follows its note, or keeps its index if
+   * that note is gone.
+   */
   get rows(): readonly Row[] {
     if (!this.outline.isPresent(this.focus)) this.focus = ROOT;
     const { view, focus, search, today } = this;
@@ -81,12 +84,12 @@ export class Session {
     return this.#changedInTrash.count;
   }
 
-  /** Selects the nearest note from this row on, in `direction`. */
+  /** Selects the row at `index`. If that row has no note, selects the nearest note in `direction`. */
   select(index: number, direction: 1 | -1 = 1): void {
     if (this.rows.length > 0) this.#settle(index, direction);
   }
 
-  /** Selects a note in its own place, and changes the view, the focus and the folds as far as that needs. */
+  /** Selects a note at its position in the tree, changing the view and focus and expanding its ancestors as needed. */
   reveal(id: NoteId): void {
     const above = this.outline.lineageOf(id).slice(1);
     if (!this.outline.isPresent(id)) this.view = "trash";
@@ -101,7 +104,10 @@ export class Session {
     this.onChange();
   }
 
-  /** Applies and closes the draft, and returns the note that it has added. If this throws, the draft stays. */
+  /**
+   * Applies and closes the text being typed. Returns the id of the note that this added, or null. If it throws, the
+   * draft stays open.
+   */
   finishDraft(): NoteId | null {
     if (this.draft === null) return null;
     const { purpose } = this.draft;
@@ -117,7 +123,10 @@ export class Session {
     return added;
   }
 
-  /** Tagging a note with a priority or a due date makes it a task. */
+  /**
+   * Sets a note's priority or due date tag, or removes it if `value` is null. Setting a tag turns a plain note into an
+   * open task.
+   */
   setTaskTag(id: NoteId, name: "prio" | "due", value: string | null): void {
     const note = this.outline.get(id)!;
     this.notebook.edit(id, withTag(note.text, name, value));

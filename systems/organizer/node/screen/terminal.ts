@@ -7,16 +7,22 @@ import { paste, press, quit } from "./input.ts";
 import type { Session } from "./session.ts";
 
 const CSI = "\u001b[";
-/** The alternate screen, bracketed paste, and no wrapping: a terminal may measure a character differently. */
+/**
+ * Escape sequences that enable the alternate screen and bracketed paste, and disable line wrapping, since the terminal
+ * may compute character widths differently.
+ */
 const ENTER = `${CSI}?1049h${CSI}?2004h${CSI}?7l`;
 const LEAVE = `${CSI}0m${CSI}?7h${CSI}?2004l${CSI}?25h${CSI}?1049l`;
 const PASTE_END = `${CSI}201~`;
 const PASTE_LENGTH_MAX = 1_000_000;
 const ESCAPE_TIMEOUT_MS = 50;
-/** Due dates and plots depend on the day. */
+/** Interval between redraws while idle. Due dates and plots change with the current day. */
 const REFRESH_MS = 60_000;
 
-/** Settles when the user quits, the terminal closes or `stop` is aborted. The terminal is then as it was before. */
+/**
+ * Runs the full-screen interface until the user quits, the terminal closes or `stop` is aborted. It then restores the
+ * terminal.
+ */
 export async function showScreen(session: Session, hasColor: boolean, stop: AbortSignal): Promise<void> {
   const { stdin, stdout } = process;
   let drawn: readonly string[] = [];
@@ -48,10 +54,11 @@ export async function showScreen(session: Session, hasColor: boolean, stop: Abor
       stdin.setRawMode(false);
       fs.writeSync(stdout.fd, LEAVE);
     } catch {
-      // The terminal is gone.
+      // The terminal has closed, so there is nothing to restore.
     }
   };
-  // The monitor runs before an uncaught error is printed, so its message stays visible.
+  // Restore the terminal on every exit. "uncaughtExceptionMonitor" fires before Node prints the error, so the message
+  // stays visible.
   process.on("exit", restore).on("uncaughtExceptionMonitor", restore).prependListener("unhandledRejection", restore);
   emitKeypressEvents(stdin, { escapeCodeTimeout: ESCAPE_TIMEOUT_MS } as unknown as Interface);
   stdin.setRawMode(true).on("keypress", onKey).on("end", onEnd).on("error", onEnd);
@@ -65,7 +72,7 @@ export async function showScreen(session: Session, hasColor: boolean, stop: Abor
   if (pending !== null) clearImmediate(pending);
   stdin.off("keypress", onKey).pause();
   restore();
-  // A draft that could not be saved stays on the terminal.
+  // Print a draft that could not be saved, so that the user does not lose the text.
   if (session.draft !== null && session.draft.purpose.kind !== "due")
     stdout.write(`Not saved: ${shown(session.draft.text)}\n`);
 }
@@ -94,7 +101,10 @@ function keyReader(session: Session, onHandled: () => void): (text: string | und
   };
 }
 
-/** Node reads a character right after Esc as one key with Alt. No key needs Alt, so those are two keys. */
+/**
+ * Converts a Node keypress event to key names. Node reports Esc followed by a character as one Alt key. No binding uses
+ * Alt, so that is split into two keys.
+ */
 function namesOf({ sequence = "", name = "", ctrl, shift, meta }: Key): string[] {
   const rest = sequence.replaceAll("\u001b", "");
   if (rest === "") return [...sequence].map(() => "escape");
