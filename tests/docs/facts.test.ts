@@ -156,7 +156,7 @@ const MANUAL = new Map(pageNames().flatMap((page) => (/^docs\/(?!api)/.test(page
 
 test.each(Object.entries(COMMON_SETTINGS))("the setting %s is described on the right page", (name, setting) => {
   const pages = [...MANUAL.keys()].filter((page) => MANUAL.get(page).includes(`\`${name}\``));
-  if (isCorrection(name, setting)) expect(pages).toEqual(["docs/reference/store.md"]);
+  if (isCorrection(name, setting)) expect(pages).toEqual(["docs/reference/editions.md"]);
   else expect(pages).toContain("docs/simulation/scenarios.md");
 });
 

@@ -61,7 +61,7 @@ test("no other source file reads a setting, and only deprecated members have the
 
 test("some code asks for each behaviour, and the manual lists each setting", () => {
   expect(BEHAVIOURS.filter((name) => !OTHERS.some(([, text]) => text.includes(name)))).toEqual([]);
-  expect(SETTINGS.filter((name) => !readPage("docs/reference/store.md").includes(`\`${name}\``))).toEqual([]);
+  expect(SETTINGS.filter((name) => !readPage("docs/reference/editions.md").includes(`\`${name}\``))).toEqual([]);
 });
 
 test("only the record of editions reads a definition's edition", () => {
