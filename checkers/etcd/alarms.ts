@@ -1,8 +1,11 @@
-/** Which alarms the log has raised, and what each has to refuse. */
+/** A model of etcd's alarms. It tracks which alarms the log has raised, and checks which commands they must refuse. */
 import type { EtcdAppliedRecord } from "./record.ts";
 import { type Fields, partsOf, plain } from "./requests.ts";
 
-/** Workloads raise alarms in the name of this member, which does not exist. CORRUPT from any other is a finding. */
+/**
+ * A member id that does not exist, under which workloads raise alarms on purpose. A CORRUPT alarm for any other member
+ * is a violation.
+ */
 export const DRILL_MEMBER = "9999";
 
 const REFUSALS = {
@@ -12,10 +15,10 @@ const REFUSALS = {
 const CHANGES: readonly string[] = ["put", "delete_range", "txn", "compaction", "lease_grant", "lease_revoke"];
 
 export class AlarmModel {
-  /** Members, by alarm. */
+  /** The ids of the members for which each alarm is active. */
   readonly #raised = { NOSPACE: new Set<unknown>(), CORRUPT: new Set<unknown>() };
 
-  /** What is wrong with the next entry of the log; null: nothing. */
+  /** Processes the next log entry. Returns a description of the rule that the entry violates, or null. */
   judge({ kind, request, refused }: EtcdAppliedRecord): string | null {
     if (kind === "alarm") return this.#change(request as Fields);
     const alarm = this.#alarmAgainst(kind, request);

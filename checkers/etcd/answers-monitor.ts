@@ -1,6 +1,6 @@
 /**
- * Judges every request that reaches a member. A response fits the log, a refusal has a cause, and a running member
- * responds in time, also during faults.
+ * A monitor that checks every request that reaches an etcd member. A response must be consistent with the log, a
+ * refusal must have a cause, and a running member must respond in time, even during faults.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import { CONFIRMED, ENVELOPE_BYTES, type Exchange, isCommand, isOfGroup, keepsQuota, LOCAL, TIMED } from "./call.ts";
@@ -16,14 +16,14 @@ type Call = Omit<EtcdAskedRecord, "request"> & {
   readonly request: Fields;
   readonly member: MemberView;
   readonly askedUs: number;
-  /** The member executes it in the state at this index, or in a later one. */
+  /** The oldest log index whose state the member may use to execute the request. */
   readonly index: number;
-  /** What the member had applied then. */
+  /** The member's applied index when the request arrived. */
   readonly applied: number;
-  /** Since when a response is due within `withinUs`. Infinite: none is. */
+  /** The time from which the member has `withinUs` to respond. Infinity means that no response is due. */
   dueFromUs: number;
   readonly withinUs: number;
-  /** Of the last response of a stream. */
+  /** For a streaming call, the revision in its latest response. */
   revision?: number;
 };
 
@@ -50,13 +50,16 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
   readonly #group: GroupView;
   readonly #limits: EtcdLimits;
   readonly #open: Map<string, Call> = new Map();
-  /** The keys by which any lock or campaign has waited. */
+  /** Every key with which a lock request or an election campaign has queued so far. */
   readonly #places: Set<string> = new Set();
-  /** By member: when it was last asked to change the group or its leader. */
+  /** The time at which each member last received a request to change the membership or transfer leadership. */
   readonly #reconfiguredUs: Map<MemberView, number> = new Map();
-  /** What each hash of the keys stands for. */
+  /** Maps each hash that `hashkv` returned to the revision and the compacted revision that it was computed for. */
   readonly #hashes: Map<number, string> = new Map();
-  /** A slow engine shows a part of an entry before the entry is observed: these responses get a second look. */
+  /**
+   * Responses that did not match the log, to be checked again after the next entry. A slow storage engine can expose
+   * part of an entry's effect before the monitor observes that entry.
+   */
   #doubts: { readonly index: number; readonly judge: () => void }[] = [];
   #sweptUs = 0;
   #judged = 0;
@@ -102,11 +105,12 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
 
   #patienceOf(method: string, request: Fields, isRead: boolean): number {
     const { requestTimeoutUs, confirmTimeoutUs } = this.#limits;
-    // A member notices an overdue confirmation at its next Raft timer.
+    // Allow twice the timeout, because a member notices an overdue read confirmation only at its next Raft timer.
     const confirmUs = 2 * confirmTimeoutUs;
     if (LOCAL.includes(method)) return 0;
     if (isRead || method === "lease/timetolive") return confirmUs;
-    // One that is under way when the turn comes, and another one.
+    // Once a lock or campaign is first in the queue, allow two read confirmations: one already in progress, and a new
+    // one.
     if (WAITING.includes(method))
       return this.#places.has(placeOf(request)) || !("lease" in request) ? Infinity : 2 * confirmUs;
     return isCommand(method, request) ? confirmUs + requestTimeoutUs : Infinity;
@@ -164,7 +168,9 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     if (refused === null) this.#followSeries(call, response);
   }
 
-  /** What can be decided from the request and the member's role. */
+  /**
+   * Checks the parts of a response or refusal that depend on the request and the member's Raft state, not on the log.
+   */
   #isRightNow(call: Call, response: Fields, refused: Refusal | null, leader: number, timeUs: number): boolean {
     const { method, request, bytes, member } = call;
     const { hosts, clusterId, operationsMax, requestBytesMax, hasForwarding } = this.#limits;
@@ -188,7 +194,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     return hostOfMember(this.#group.leaders.get(term) ?? 0, this.#limits);
   }
 
-  /** A member that gives a request up needs a reason in its role, its load or the time that has passed. */
+  /** True if the member's role, its load or the elapsed time justifies a transient refusal, such as a timeout. */
   #hasCause(call: Call, refused: Refusal, leader: number, timeUs: number): boolean {
     const { method, request, member, askedUs } = call;
     const { requestTimeoutUs, confirmTimeoutUs, hasForwarding, isThrottled } = this.#limits;
@@ -217,8 +223,8 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
   }
 
   /**
-   * True if the member restored a snapshot while the command waited for the log. The snapshot may cover the command, so
-   * the member had to report at once that its fate is unknown.
+   * True if the member restored a snapshot while the command was pending, and then took more than a tick to refuse it.
+   * The snapshot may include the command, so the member must report at once that the outcome is unknown.
    */
   #isOvertaken({ member, askedUs, applied, bytes }: Call, timeUs: number): boolean {
     const { size } = this.#store.at(applied);
@@ -227,7 +233,10 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     return wasProposed && member.imageUs > askedUs && member.imageUs + this.#limits.tickUs < timeUs;
   }
 
-  /** True if the member applied this very put while it waited. A session may have sent it to other members, too. */
+  /**
+   * True if the member applied this put while the request was pending. Always false with sessions, because the client
+   * may then have sent the same put to other members too.
+   */
   #wasApplied({ method, request, member, index }: Call): boolean {
     if (method !== "kv/put" || !("value" in request) || this.#limits.hasSessions) return false;
     const applied = this.#store.since(index).filter((state) => state.index > index && state.index <= member.applied);
@@ -245,13 +254,17 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     if (isCommand(method, request))
       return followsEntry(exchange) && keepsQuota(call, refused, store.since(call.applied), this.#limits.quotaBytes);
     const revision = numberOf(fieldsIn(response["header"])["revision"]);
-    // The member polls for the end of a transfer, and may be restoring a snapshot then.
+    // Accept any old revision for a leadership transfer: the member polls for its end, and may be restoring a snapshot
+    // when it responds.
     const oldest = method === "maintenance/transfer-leadership" ? 1 : store.at(index).revision;
     if (refused === null && (revision < oldest || revision > store.last.revision)) return false;
     return RULES[method]?.(exchange) ?? refused === null;
   }
 
-  /** Hashes tell revisions apart, and an observer hears of each leader and proclamation once. */
+  /**
+   * Checks rules that span several responses: different revisions have different hashes, and an election's observer
+   * receives each new leader and proclamation exactly once.
+   */
   #followSeries(call: Call, response: Fields): void {
     const revision = numberOf(fieldsIn(response["header"])["revision"]);
     if (call.method === "maintenance/hashkv") {

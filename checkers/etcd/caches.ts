@@ -1,4 +1,6 @@
-/** A cache that follows a watch holds, at any revision that it claims, what the store lists at that revision. */
+/**
+ * Checks client caches that follow a watch. At the revision that a cache reports, it must equal the store's contents.
+ */
 import type { HistoryEvent } from "../history.ts";
 import { pairOperations } from "../history.ts";
 import { canonicalText } from "../values.ts";
@@ -7,8 +9,9 @@ import { type Fields, listOf, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
 /**
- * Operations of the history may have `compared: { prefix, revision, cached, listed }`, `listed` null where the store no
- * longer knows. `judged`: how many were compared.
+ * Checks each operation whose output has `compared: { prefix, revision, cached, listed }`, where `cached` is the
+ * cache's contents and `listed` is the store's. Skips it if `listed` is null, which means that the store no longer has
+ * that revision. The result's `judged` is the number of comparisons.
  */
 export function judgeCaches(events: readonly HistoryEvent[]): {
   readonly violations: readonly Violation[];
@@ -29,7 +32,7 @@ export function judgeCaches(events: readonly HistoryEvent[]): {
   return { violations, judged };
 }
 
-/** The keys of which the two lists hold different records. */
+/** Returns the keys whose records differ between the two lists, or that only one list has. */
 function differences(left: readonly Fields[], right: readonly Fields[]): readonly string[] {
   const textsOf = (kvs: readonly Fields[]): ReadonlyMap<string, string> =>
     new Map(kvs.map((kv) => [textOf(kv["key"]), canonicalText(kv)]));

@@ -1,4 +1,4 @@
-/** A request at a member, and what the rules for its response may consult. */
+/** Describes a request to an etcd member for the rules that check its response, and classifies etcd's methods. */
 import type { RaftConfigurationRecord } from "../raft/record.ts";
 import { METHOD_OF, type StoreState } from "./commands-monitor.ts";
 import type { EtcdLimits, GroupView, MemberView } from "./group.ts";
@@ -6,14 +6,14 @@ import { onlyReads, type Refusal } from "./refusals.ts";
 import { type Fields, partsOf } from "./requests.ts";
 import type { RevisionLog } from "./revision-log.ts";
 
-/** A request, and how it ended. */
+/** A request, its response or refusal, and the context that a rule needs to check them. */
 export type Exchange = {
   readonly method: string;
   readonly request: Fields;
-  /** Empty if it was refused. */
+  /** The response, which is empty if the request was refused. */
   readonly response: Fields;
   readonly refused: Refusal | null;
-  /** The states in which the member may have executed it, oldest first; at least one. */
+  /** The store states in which the member may have executed the request, oldest first. Never empty. */
   readonly states: readonly StoreState[];
   readonly log: RevisionLog;
   readonly member: Pick<MemberView, "state">;
@@ -21,20 +21,20 @@ export type Exchange = {
   readonly limits: EtcdLimits;
 };
 
-/** Whether the response or refusal is one that the request may get. */
+/** Returns true if the response or refusal is valid for the request. */
 export type Rule = (exchange: Exchange) => boolean;
 
 const COMMANDS: readonly string[] = Object.values(METHOD_OF);
 
-/** True for a request that becomes exactly one entry of the log. */
+/** True if the request becomes exactly one entry of the Raft log. */
 export function isCommand(method: string, request: Fields): boolean {
   return COMMANDS.includes(method) && !(method === "kv/txn" && onlyReads(request));
 }
 
-/** A member answers these from its own state, however old. */
+/** The methods that a member serves from its local state, however stale that is. */
 export const LOCAL: readonly string[] = ["status", "hash", "hashkv", "defragment"].map((name) => `maintenance/${name}`);
 
-/** Any member answers these after the leader has confirmed that its state is current. */
+/** The read methods that any member serves once the leader has confirmed that the member's state is current. */
 export const CONFIRMED: readonly string[] = [
   "kv/range",
   "lease/leases",
@@ -43,15 +43,15 @@ export const CONFIRMED: readonly string[] = [
   "maintenance/snapshot",
 ];
 
-/** Only the leader knows the answer to these. */
+/** The methods that depend on lease timers, which only the leader keeps. */
 export const TIMED: readonly string[] = ["lease/keepalive", "lease/timetolive"];
 
-/** A command is at most this much longer or shorter than its request. */
+/** Maximum difference in size between an encoded request and the log command that is made from it. */
 export const ENVELOPE_BYTES: number = 64;
 
 /**
- * A member raises NOSPACE exactly for a command that adds records and does not fit. `states` begin with the one that the
- * member had when the request came.
+ * True if the outcome respects the storage quota: a member refuses with NOSPACE exactly those commands that add records
+ * and do not fit. `states` starts with the member's state when the request arrived.
  */
 export function keepsQuota(
   { method, request, bytes }: Pick<Exchange, "method" | "request"> & { readonly bytes: number },

@@ -1,6 +1,7 @@
 /**
- * Judges the client library by the responses that it got. It returns what a member sent for its request, repeats exactly
- * what is safe to repeat, goes where a refusal points, and gives up at its deadline, no sooner and no later.
+ * A monitor that checks the etcd client library against the responses that it received. The library must return what a
+ * member sent, retry exactly the requests that are safe to retry, follow leader hints, and give up at its deadline,
+ * neither earlier nor later.
  */
 import type { Monitor, Violation } from "../monitor.ts";
 import { isCommand } from "./call.ts";
@@ -17,7 +18,7 @@ export type ClientLimits = {
   readonly hasSessions: boolean;
 };
 
-/** A request as a member has decoded it, and the response before it was encoded. */
+/** A request as a member decoded it, and the member's response before encoding. */
 type Served = { readonly method: string; readonly request: object; response?: object };
 
 const READS = /^kv.(range|txn)|^lease.(keepalive|timetolive|leases)|^maintenance.(hash|status)|^cluster.member.list/;
@@ -53,9 +54,9 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
   readonly violations: Violation[] = [];
   readonly #limits: ClientLimits;
   readonly #open: Map<string, Served> = new Map();
-  /** By client. */
+  /** The requests that members have received, by the client's host. */
   readonly #served: Map<string, Served[]> = new Map();
-  /** By client: the malformed requests that it has sent and no member has rejected yet. */
+  /** For each client, the number of deliberately malformed requests that no member has rejected yet. */
   readonly #garbled: Map<string, number> = new Map();
   #judged = 0;
 
@@ -81,7 +82,7 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
       const next = attempts[i + 1];
       if (isRead && (waitedUs ?? 0) > attemptTimeoutUs * (1 + DRIFT)) return `waited too long for member ${server}`;
       if (hasSession && !needsSession) return "used a session needlessly";
-      // A session is opened by a grant, which may fail.
+      // The client opens a session with a lease grant, so that attempt has no session yet. The grant may fail.
       const isOpening = needsSession && !hasSession && attempt.method === "lease/grant";
       if (needsSession && i === 0 && !hasSession && !isOpening) return "did not open a session";
       if (before !== undefined && before.error === "" && !hasSession) return "did not use the session that it opened";
@@ -114,7 +115,7 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
     if (!isOver && last.error === "") return "ignored its response";
     if (!isOver && !isFinal(last) && (isRead || last.hasSession || !isInDoubt(last)))
       return "gave up before its deadline";
-    // The attempts of a grant cannot be told from those that open its session.
+    // Leave out lease grants without a session: they cannot be distinguished from the grants that open the session.
     const own = attempts.filter((each) => each.method === method && (each.hasSession || !this.#opens(each)));
     if (outcome.kind === "unknown")
       return isRead || !attempts.some(isInDoubt) ? "has an unknown outcome, though nothing can have happened" : null;
@@ -141,7 +142,7 @@ function isFinal({ error }: EtcdAttempt): boolean {
   return error !== null && !TRANSIENT.some((name) => REFUSALS[name][1] === error);
 }
 
-/** The request was sent, and no response says what became of it. */
+/** True if the attempt's outcome is unknown: the request was sent, and got no response or a timeout error. */
 function isInDoubt({ waitedUs, error }: EtcdAttempt): boolean {
   return waitedUs !== null && (error === null || error === REFUSALS.timeout[1]);
 }

@@ -1,4 +1,4 @@
-/** The responses and refusals that requests about members and their status may get. */
+/** The rules for valid responses and refusals to requests about membership, leadership and member status. */
 import type { RaftConfigurationRecord } from "../raft/record.ts";
 import type { Exchange, Rule } from "./call.ts";
 import type { StoreState } from "./commands-monitor.ts";
@@ -65,7 +65,10 @@ function listed({ members }: Fields, id: unknown): Fields | undefined {
   return listOf(members).find(({ ID }) => ID === id);
 }
 
-/** Only the leader knows which members are up, so "no-quorum" is always possible. */
+/**
+ * True if a membership change either took effect or was refused with "no-quorum". That refusal is always accepted,
+ * because only the leader knows which members are up.
+ */
 function changes(exchange: Exchange, isDone: () => boolean): boolean {
   return exchange.refused === "no-quorum" || (answered(listsMembers)(exchange) && isDone());
 }

@@ -1,7 +1,7 @@
 /**
- * Every command of the log is refused exactly if a model refuses it, and is answered as the model answers it. The model's
- * state after each entry is kept for the monitors that judge responses. Keys come from log-monitor.ts, which has to hear
- * each record first.
+ * A monitor that executes every command of the log on a model. The store must refuse exactly the commands that the
+ * model refuses, and otherwise return the model's result. The model's state after each entry is kept for the monitors
+ * that check responses. The keys come from log-monitor.ts, which must receive each observation first.
  */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
@@ -9,7 +9,7 @@ import { type Holdings, obstacleOf, type Refusal, refusalIn } from "./refusals.t
 import { type Fields, fieldsIn, isEqual, listOf, numberOf, plain, textOf } from "./requests.ts";
 import type { RevisionLog } from "./revision-log.ts";
 
-/** Seconds. `remaining` is the last checkpoint; 0: the whole time to live. */
+/** A lease, with times in seconds. `remaining` is the time left at its last checkpoint; 0 means the full `ttl`. */
 export type LeaseState = { readonly ttl: number; readonly remaining: number; readonly nonce: string };
 
 export type Entry = {
@@ -23,16 +23,16 @@ export type Entry = {
 export type StoreState = Omit<Holdings, "leases"> & {
   readonly index: number;
   readonly entry: Entry | null;
-  /** The bytes in the engine, as the member reports them; null: not known. */
+  /** The size of the storage engine's data in bytes, as the member reports it. Null if unknown. */
   readonly size: number | null;
   readonly leases: ReadonlyMap<string, LeaseState>;
-  /** Oldest first. */
+  /** The active alarms, oldest first. */
   readonly alarms: readonly Fields[];
   /** The records of members that were added, by id. */
   readonly members: ReadonlyMap<string, Fields>;
 };
 
-/** The method that asks for each kind of command. */
+/** The API method that produces each kind of log command. */
 export const METHOD_OF: { readonly [kind: string]: string } = {
   put: "kv/put",
   delete_range: "kv/deleterange",
@@ -45,7 +45,10 @@ export const METHOD_OF: { readonly [kind: string]: string } = {
 
 const TTL_MAX = 9_000_000_000;
 
-/** A refusal, or what changes besides the keys and, if the model knows it, the answer without its header. */
+/**
+ * The model's outcome for a command: a refusal, or the changes to state other than keys. `answer` is the expected
+ * response without its header, if the model can predict it.
+ */
 type Effect = Refusal | (Partial<StoreState> & { readonly answer?: Fields });
 type LastCommand = { readonly sequence: number; readonly entry: Entry };
 type Keys = { readonly log: RevisionLog; readonly violations: readonly unknown[] };
@@ -61,7 +64,7 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
   readonly #keys: Keys;
   readonly #ttlMin: number;
   readonly #states: StoreState[];
-  /** By the lease of the session. */
+  /** The last executed command of each session, by the id of the session's lease. */
   readonly #sessions: Map<string, LastCommand> = new Map();
 
   constructor(keys: Keys, ttlMin: number) {
@@ -75,13 +78,13 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
     return this.#keys.log;
   }
 
-  /** False once the store and the model have parted: nothing can be judged by the model then. */
+  /** False once the store has diverged from the model. From then on, the model cannot be used to check anything. */
   get isSound(): boolean {
     return this.violations.length === 0 && this.#keys.violations.length === 0;
   }
 
   get last(): StoreState {
-    return this.#states.at(-1)!; // there is a first one
+    return this.#states.at(-1)!; // the initial state is always present
   }
 
   judged(): number {
@@ -89,10 +92,10 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
   }
 
   at(index: number): StoreState {
-    return this.#states[this.#placeOf(index)]!; // a place in the list
+    return this.#states[this.#placeOf(index)]!; // the initial state has index 0, so a state is always found
   }
 
-  /** The state at an index, and all later ones. */
+  /** Returns the store's state at the log index, followed by all later states. */
   since(index: number): readonly StoreState[] {
     return this.#states.slice(this.#placeOf(index));
   }
@@ -136,7 +139,10 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
     return `was answered with ${JSON.stringify(found)} instead of ${JSON.stringify(expected)}`;
   }
 
-  /** Null for a command that is new in its session. */
+  /**
+   * Returns the outcome for a command that repeats an earlier one of its session, or whose session has ended or
+   * advanced. Returns null for a new command.
+   */
   #recall(lease: string, sequence: number, kind: string): Effect | null {
     if (!this.last.leases.has(lease)) return "no-session";
     const last = this.#sessions.get(lease);
@@ -145,7 +151,7 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
   }
 
   #effectOf({ kind, request, refused }: Entry, nonce: string): Effect {
-    // alarms.ts judges these.
+    // Accept refusals that are due to an alarm, because alarms.ts checks them.
     if (refused === "no-space" || refused === "corrupt") return refused;
     const state = this.last;
     switch (kind) {
@@ -211,7 +217,7 @@ function alarm({ action, ...named }: Fields, { alarms }: StoreState): Effect {
   return { alarms: action === "ACTIVATE" ? [...others, named] : others, answer: answerOf([named]) };
 }
 
-/** A member's id goes to one boot of its host. */
+/** Stores a member's record. Refuses if a different boot of the host has already claimed the member's id. */
 function claim(record: Fields, { members }: StoreState): Effect {
   const ID = textOf(record["ID"]);
   const boot = members.get(ID)?.["boot"];

@@ -1,10 +1,11 @@
 /**
- * What a history of clients of the etcd store says: answered requests, watches, and the log of changes that the watches
- * give together.
+ * Extracts what the checkers need from a history of etcd clients: the completed requests, the watches, and the log of
+ * changes that the watches reveal together.
  *
- * A request's completion has `{ asked, answered }`, both as etcd's records in JSON without zero values. That of a watch
- * has what it was sent: `{ from, responses: [{ events }], progress }`, and the `key`, `range_end` and `filters` that it asked for; none: everything.
- * An operation that took several has `{ requests: [{ method, asked, answered }], watches }`.
+ * The output of a request is `{ asked, answered }`: etcd's request and response as JSON without zero values. The output
+ * of a watch has what it received, `{ from, responses: [{ events }], progress }`, and the `key`, `range_end` and
+ * `filters` that it requested. Without these three, it watches everything. The output of an operation that made several
+ * requests is `{ requests: [{ method, asked, answered }], watches }`.
  */
 import { type HistoryEvent, type Operation, pairOperations, type PlainJson } from "../history.ts";
 import { type Change, deleted } from "./model.ts";
@@ -13,11 +14,11 @@ import { RevisionLog } from "./revision-log.ts";
 
 export type Answered = {
   readonly operation: Operation;
-  /** "kv/put", "kv/txn", … */
+  /** The API method, such as "kv/put" or "kv/txn". */
   readonly method: string;
   readonly asked: Fields;
   readonly answered: Fields;
-  /** Of the store when it was executed. */
+  /** The store's revision in the response header, or 0 if the response has none. */
   readonly revision: number;
 };
 
@@ -25,14 +26,14 @@ export type WatchedEvent = Change & { readonly previous: KeyValue | null };
 
 export type Watched = {
   readonly operation: Operation;
-  /** The first revision that it asked for. */
+  /** The revision at which the watch was requested to start. */
   readonly from: number;
-  /** Whether it had asked for this change. */
+  /** Returns true if the change matches the watch's key range and filters. */
   readonly isWanted: (change: Change) => boolean;
-  /** It had asked for every change. */
+  /** True if the watch covers all keys and has no filters. */
   readonly isWhole: boolean;
   readonly responses: readonly (readonly WatchedEvent[])[];
-  /** The member has said that everything up to here was sent; 0: nothing. */
+  /** The revision up to which the member has reported that all events were sent. 0 if it sent no such report. */
   readonly progress: number;
 };
 
@@ -40,20 +41,20 @@ export type Evidence = {
   readonly answers: readonly Answered[];
   readonly watches: readonly Watched[];
   readonly log: RevisionLog;
-  /** What members said of their records: lists of hashes with their revisions. */
+  /** The "hashes" operations. The output of each lists the members' hashes of their keys, with the revisions. */
   readonly hashes: readonly Operation[];
-  /** When processes began to give up a lock or a lease, whatever came of it. */
+  /** The times at which processes invoked an unlock, a resignation or a lease revocation, whatever the outcome. */
   readonly ends: readonly { readonly process: number; readonly callUs: number }[];
-  /** Requests that certainly took no effect. */
+  /** The requests that are known to have had no effect. */
   readonly failed: readonly PlainJson[];
-  /** How many requests may have written a key and kept its value, by key. */
+  /** For each key, the number of invoked puts with `ignore_value`, which write the key's current value again. */
   readonly kept: ReadonlyMap<string, number>;
 };
 
-/** By these a process takes a lock, or wins an election. */
+/** The methods with which a process acquires a lock or wins an election. */
 export const HOLDS: readonly string[] = ["lock/lock", "election/campaign"];
 
-/** By these a process gives up a lock, an election or a lease. */
+/** The methods with which a process releases a lock, resigns from an election or revokes a lease. */
 export const ENDS: readonly string[] = ["lock/unlock", "election/resign", "lease/revoke"];
 
 export function readEvidence(events: readonly HistoryEvent[]): Evidence {
@@ -120,14 +121,14 @@ function keyValueOf(fields: Fields): KeyValue {
 }
 
 /**
- * Of each revision what the first watch was sent that has seen it, each change once. The others have to agree, and what
- * comes twice is for watches.ts to judge.
+ * Merges the watches of all keys into one log. Each revision gets its changes, without duplicates, from the first watch
+ * that received it. watches.ts checks that the other watches agree, and reports duplicates.
  */
 function unionOf(watches: readonly Watched[]): ReadonlyMap<number, readonly Change[]> {
   const log = new Map<number, readonly Change[]>();
   for (const { responses } of watches.filter(({ isWhole }) => isWhole)) {
     for (const [revision, changes] of revisionsOf(responses.flat())) {
-      // A transaction may write a key and then delete it.
+      // Compare whole changes, not just keys: a transaction may write a key and then delete it.
       const isFirst = (change: Change, i: number): boolean =>
         changes.findIndex((other) => isSameChange(change, other)) === i;
       if (!log.has(revision)) log.set(revision, changes.filter(isFirst));
@@ -146,7 +147,7 @@ export function revisionsOf(events: readonly WatchedEvent[]): ReadonlyMap<number
   return revisions;
 }
 
-/** What the invocations of failed operations asked for. */
+/** Returns the invocation values of the operations that completed with `fail`. */
 function failedOf(events: readonly HistoryEvent[]): readonly PlainJson[] {
   const asked = new Map<number, PlainJson>();
   const failed: PlainJson[] = [];
@@ -157,14 +158,19 @@ function failedOf(events: readonly HistoryEvent[]): readonly PlainJson[] {
   return failed;
 }
 
-/** The keys of a lock or an election are not known before its answer: their prefix stands for them. */
+/**
+ * Returns the keys that an invocation may write. The key of a lock or an election is not known before the response, so
+ * its prefix is returned instead.
+ */
 function keysWrittenBy(event: HistoryEvent): readonly string[] {
   if (event.type !== "invoke") return [];
   if (HOLDS.includes(event.f)) return [`${textOf((event.value as Fields)["name"])}/`];
   return putsOf(event).map(({ key }) => textOf(key));
 }
 
-/** An operation of several requests that names a key and a value writes it. */
+/**
+ * Returns the puts of an invocation. An operation of several requests counts as a put if it has a `key` and a `value`.
+ */
 function putsOf({ f, value }: HistoryEvent): readonly Fields[] {
   const { key, value: written } = (value ?? {}) as Fields;
   return f === "kv/put" || (key !== undefined && written !== undefined)
@@ -182,7 +188,7 @@ function keptOf(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
   return kept;
 }
 
-/** In whatever order. */
+/** True if both lists contain the same changes, in any order. */
 export function isSameChanges(some: readonly Change[], others: readonly Change[]): boolean {
   const isWithin = (part: readonly Change[], whole: readonly Change[]): boolean =>
     part.every((change) => whole.some((other) => isSameChange(change, other)));
@@ -199,7 +205,7 @@ export function isSameRecord(one: KeyValue, other: KeyValue): boolean {
   return isSameText && isSameAge && one.version === other.version;
 }
 
-/** For a violation: which operation, and when. */
+/** Describes an operation for a violation message: its process, its function and its completion time. */
 export function nameOf({ process, f, returnUs }: Operation): string {
   return `process ${process}, ${f}, completed at ${(returnUs / 1000).toFixed(1)} ms`;
 }

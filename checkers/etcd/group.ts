@@ -1,26 +1,26 @@
-/** What the monitors of the etcd store know about the members: their Raft state, their progress and their pauses. */
+/** Tracks each etcd member's Raft state, applied index and pauses, for use by the monitors. */
 import type { HostRecords, Listeners } from "../monitor.ts";
 import type { RaftConfigurationRecord, RaftRecords, RaftStateRecord } from "../raft/record.ts";
 import type { EtcdRecords } from "./record.ts";
 
-/** The settings of the store that its obligations depend on. */
+/** The settings of the etcd store that its correctness properties depend on. */
 export type EtcdLimits = {
-  /** By place. */
+  /** The hosts that can run members. Member ids map to them in turn, starting with id 1. */
   readonly hosts: readonly { readonly host: string; readonly raftPort: number; readonly clientPort: number }[];
   readonly clusterId: string;
   readonly hasForwarding: boolean;
   readonly hasSessions: boolean;
   readonly requestTimeoutUs: number;
-  /** After this time a member gives up the confirmation of a read. */
+  /** Time after which a member stops waiting for the leader to confirm a linearizable read. */
   readonly confirmTimeoutUs: number;
   readonly leaseExtraUs: number;
   readonly tickUs: number;
   readonly checkpointEveryUs: number;
   readonly hashCheckEveryUs: number;
   readonly progressEveryUs: number;
-  /** The longest call of the storage engine; 0: it is synchronous. */
+  /** Maximum duration of one call to the storage engine. 0 means that the engine is synchronous. */
   readonly engineUsMax: number;
-  /** The limits on pending commands are small enough for the workload to reach them. */
+  /** True if the limits on pending commands are low enough for the workload to reach them. */
   readonly isThrottled: boolean;
   readonly requestBytesMax: number;
   readonly responseBytesMax: number;
@@ -29,31 +29,31 @@ export type EtcdLimits = {
   readonly eventsPerTurn: number;
 };
 
-/** A member's clock may be this much faster or slower than true time. */
+/** Maximum fraction by which a member's clock runs faster or slower than true time. */
 export const DRIFT: number = 0.02;
-/** Calls of the engine that may be queued before a member gets to a task. */
+/** Maximum number of storage engine calls that may be queued ahead of a member's task. */
 const ENGINE_CALLS_MAX = 2_500;
 
-/** The time that a running member may need for something that it does at its next tick. */
+/** Returns the extra time that a running member is allowed for work that is due at its next tick. */
 export function slackUsOf({ tickUs, engineUsMax }: EtcdLimits): number {
   return 3 * tickUs + ENGINE_CALLS_MAX * engineUsMax;
 }
 
-/** One boot of a member. */
+/** What the monitors know about a member during one boot of its host. */
 export type MemberView = {
   readonly host: string;
   state: RaftStateRecord;
-  /** Its store has at least the entries up to here. */
+  /** The highest log index that the member is known to have applied. */
   applied: number;
-  /** When it last applied a command. */
+  /** The time at which the member last applied a command. */
   appliedUs: number;
-  /** When its role or term changed last. */
+  /** The time at which the member's role or term last changed. */
   upsetUs: number;
-  /** When it last restored a snapshot. */
+  /** The time at which the member last restored a snapshot, or 0. */
   imageUs: number;
-  /** When it was last resumed, or booted; infinite while it is paused and after its end. */
+  /** The time at which the member booted or last resumed. Infinity while it is paused, and after it has gone down. */
   runningSinceUs: number;
-  /** When its last pause began. */
+  /** The time at which the member's latest pause began, or 0. */
   pausedUs: number;
 };
 
@@ -79,17 +79,20 @@ export class GroupView {
     this.#isQuarantined = isQuarantined;
   }
 
-  /** Undefined for a host without a running member, and for one whose log may not be the group's. */
+  /**
+   * Returns the member that runs on the host. Returns undefined if there is none, or if the host is quarantined,
+   * because its log may then differ from the cluster's.
+   */
   at(host: string): MemberView | undefined {
     return this.#isQuarantined(host) ? undefined : this.#members.get(host);
   }
 
-  /** True while this boot lasts and is not quarantined. */
+  /** True if the member's host has not gone down since this view was created, and is not quarantined. */
   has(member: MemberView): boolean {
     return this.at(member.host) === member;
   }
 
-  /** Every configuration that any log has held. */
+  /** Every Raft configuration that has appeared in any member's log. */
   get configurations(): readonly RaftConfigurationRecord[] {
     return [...this.#configurations.values()];
   }

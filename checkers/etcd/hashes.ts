@@ -1,4 +1,4 @@
-/** Members at the same revision, compacted at the same one, hold the same records. */
+/** Checks that members with the same revision and the same compacted revision report the same hash of their keys. */
 import type { PlainJson } from "../history.ts";
 import { type Evidence, nameOf } from "./evidence.ts";
 import { type Fields, listOf } from "./requests.ts";

@@ -1,7 +1,8 @@
 /**
- * Keeps each leader's clock of leases beside it, from the grants and renewals that reach it. A lease expires when its time
- * has run out, no sooner and not much later; responses and checkpoints state that time; and a deposed leader says
- * nothing about it. The leader's other chore, the comparison of hashes, keeps its interval.
+ * A monitor that mirrors each leader's lease timers, using the grants and renewals that the leader handles. A lease
+ * must expire when its time runs out, never earlier and not much later. Responses and checkpoints must report the
+ * correct remaining time, and a deposed leader must not report it at all. The leader must also compare hashes at the
+ * configured interval.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import { TIMED } from "./call.ts";
@@ -11,25 +12,30 @@ import type { EtcdAnsweredRecord, EtcdAppliedRecord, EtcdRecords } from "./recor
 import { SECOND_US } from "./renewals.ts";
 import { type Fields, listOf, numberOf, textOf } from "./requests.ts";
 
-/** In true time: the lease ends between these, by the leader's clock. */
+/** The interval of true time in which a lease expires on the leader's clock, allowing for drift. */
 type Deadline = { readonly earliestUs: number; readonly latestUs: number };
 
 type Primary = {
   readonly term: number;
   readonly promotedUs: number;
   readonly deadlines: Map<string, Deadline>;
-  /** When it last asked for a comparison of hashes. */
+  /** The time at which the leader last proposed a hash check. */
   hashedUs: number;
-  /** By lease: when it was last granted, renewed or checkpointed. */
+  /** The time at which each lease was last granted, renewed or checkpointed, by lease id. */
   readonly toldUs: Map<string, number>;
-  /** Checkpoints that it has proposed and not applied, and when all others were over. */
+  /**
+   * The number of lease checkpoints that the leader has proposed but not yet applied. `checkpointedUs` is the time by
+   * which all its other checkpoints were applied or had timed out.
+   */
   checkpoints: number;
   checkpointedUs: number;
-  /** When it was last known to have the alarm CORRUPT, under which no lease expires. */
+  /**
+   * The last time at which the CORRUPT alarm was seen to be active on the leader. No lease expires during that alarm.
+   */
   corruptUs: number;
 };
 
-/** Calls of the engine between the start of a command and its observation. */
+/** Maximum number of storage engine calls between the start of a command and its "etcd.applied" observation. */
 const COMMAND_CALLS_MAX = 10;
 const SWEEP_US = 50_000;
 
@@ -52,11 +58,14 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
   readonly #group: GroupView;
   readonly #limits: EtcdLimits;
   readonly #primaries: Map<MemberView, Primary> = new Map();
-  /** With the newest term that had a primary when the request arrived. */
+  /**
+   * The pending keep-alive and time-to-live requests, by host and call. `term` is the newest term in which a leader had
+   * started its lease timers when the request arrived.
+   */
   readonly #open: Map<string, { readonly method: string; readonly term: number }> = new Map();
-  /** By host and lease: when its expiry was last proposed. */
+  /** The time at which a host last proposed the expiry of a lease, by host and lease id. */
   readonly #expiredUs: Map<string, number> = new Map();
-  /** By host: when it last proposed a checkpoint. */
+  /** The time at which each host last proposed a lease checkpoint. */
   readonly #checkpointUs: Map<string, number> = new Map();
   #newestTerm = 0;
   #sweptUs = 0;
@@ -72,7 +81,9 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     return this.#judged;
   }
 
-  /** Looks for chores that are overdue. */
+  /**
+   * Reports leaders that are overdue with a hash check, a lease checkpoint or an expiry. Also called during the run.
+   */
   finish(timeUs: number): void {
     this.#sweptUs = timeUs;
     if (!this.#store.isSound || this.violations.length > 0) return;
@@ -86,7 +97,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
       if (isCorrupt(alarms)) primary.corruptUs = timeUs;
       if (hashCheckEveryUs > 0 && isLate(Math.max(primary.hashedUs, runningSinceUs) + hashCheckEveryUs * (1 + DRIFT)))
         this.#object(host, "has stopped comparing hashes");
-      // It proposes no checkpoint while another one may be under way.
+      // The leader proposes no checkpoint while an earlier one may still be pending.
       const busyUs = primary.checkpoints > 0 ? this.#checkpointOverUs(host) : 0;
       const freeUs = Math.max(primary.checkpointedUs, busyUs);
       for (const [id, { earliestUs, latestUs }] of primary.deadlines) {
@@ -101,12 +112,14 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     }
   }
 
-  /** When the host has given up every checkpoint that it has proposed so far. */
+  /** Returns the time by which every checkpoint that the host has proposed so far has timed out. */
   #checkpointOverUs(host: string): number {
     return (this.#checkpointUs.get(host) ?? -Infinity) + this.#limits.requestTimeoutUs * (1 + DRIFT);
   }
 
-  /** Only while the member leads in the term of its promotion. */
+  /**
+   * Returns the member's lease timers, or undefined unless it is still the leader of the term in which it started them.
+   */
   #primaryAt(member: MemberView | undefined): Primary | undefined {
     if (member === undefined || !this.#group.has(member) || member.state.role !== "leader") return undefined;
     const primary = this.#primaries.get(member);
@@ -147,7 +160,8 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
       });
     if (kind === "lease_revoke" && lease === undefined) primary.deadlines.delete(id);
     if (kind !== "lease_grant" || lease === undefined || before.leases.has(id)) return;
-    // The lease was granted before the engine was called. The member may have been paused or promoted since.
+    // The lease's timer started before the engine calls of the grant. Since then, the member may have been paused or
+    // have become the leader.
     const engineUs = COMMAND_CALLS_MAX * this.#limits.engineUsMax;
     const grantedUs = (timeUs - engineUs > member.runningSinceUs ? timeUs : member.pausedUs) - engineUs;
     const extraUs = grantedUs <= primary.promotedUs ? this.#limits.leaseExtraUs : 0;
@@ -221,7 +235,10 @@ function deadlineOf(timeUs: number, lastsUs: number): Deadline {
   return { earliestUs: timeUs + lastsUs * (1 - DRIFT), latestUs: timeUs + lastsUs * (1 + DRIFT) };
 }
 
-/** Whether `seconds` is the time left, rounded. An unknown deadline allows any. */
+/**
+ * True if `seconds` is a possible value of the time left until the deadline, after `round`. Any value is accepted if
+ * the deadline is unknown.
+ */
 function states(
   seconds: number,
   deadline: Deadline | undefined,

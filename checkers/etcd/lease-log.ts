@@ -1,7 +1,7 @@
 /**
- * What the log allows leases, compared with what clients were promised. Clients see a broken promise only where the
- * lease has a key and the leader changes at the wrong moment; the log shows it as soon as any next leader would break
- * it.
+ * Compares the lease lifetimes that the log allows with those promised to clients. A client notices a broken promise
+ * only if the lease has a key and the leader changes at the wrong moment. The log reveals it as soon as a new leader
+ * would expire the lease too early.
  */
 import { type Answered, type Evidence, nameOf } from "./evidence.ts";
 import type { EtcdAppliedRecord } from "./record.ts";
@@ -9,14 +9,17 @@ import { promisedUntilUs, renewalsOf, SECOND_US } from "./renewals.ts";
 import { type Fields, listOf, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
-/** From this true time on, a new leader would let the lease live for so long. */
+/**
+ * From the true time `timeUs` on, a new leader would give the lease `seconds` to live. `expiredIn` is set if the lease
+ * expired, and is the term of the leader that expired it.
+ */
 type Allowance = { readonly timeUs: number; readonly seconds: number; readonly expiredIn?: number };
 
 export class LeaseLog {
-  /** By lease, in the order of the log. */
+  /** The lifetimes that log entries have allowed each lease, in log order, by lease id. */
   readonly #allowances: Map<string, Allowance[]> = new Map();
 
-  /** To be called when an entry is first applied. */
+  /** Records the lease expiry or checkpoints in a log entry. Call it when the first member applies the entry. */
   add(
     { request, expiredIn, refused }: Pick<EtcdAppliedRecord, "request" | "expiredIn" | "refused">,
     timeUs: number,
@@ -31,7 +34,7 @@ export class LeaseLog {
   judge(evidence: Evidence, driftPpmMax: number): readonly Violation[] {
     for (const [lease, allowances] of this.#allowances) {
       const renewals = renewalsOf(evidence, lease);
-      // An id that a client has chosen may be that of several leases.
+      // Skip leases whose id a client chose, because several leases may have used that id.
       if (!renewals.some(({ method, asked }) => method === "lease/grant" && asked["ID"] === undefined)) continue;
       for (const renewal of renewals) {
         const { operation } = renewal;
@@ -57,7 +60,10 @@ export class LeaseLog {
   }
 }
 
-/** Three different mistakes: a shrinker must not take one for another. */
+/**
+ * Names the cause of a shortened lease. The three causes have different names so that shrinking does not turn one bug
+ * into another.
+ */
 function anomalyOf({ expiredIn }: Allowance, { answered }: Answered): string {
   if (expiredIn === undefined) return "a checkpoint shortens a lease";
   const isSameLeader = (answered["header"] as Fields | undefined)?.["raft_term"] === expiredIn;

@@ -1,6 +1,7 @@
 /**
- * A key lives as long as its lease: the lease does not end before its time to live has passed since the last renewal
- * that was acknowledged. Judged in true time, from the call of the renewal on, so that only what is certain counts.
+ * Checks that no key is deleted by the expiry of its lease before the time to live has passed since the last
+ * acknowledged renewal. The time is measured in true time from the invocation of the renewal, so that only certain
+ * violations are reported.
  */
 import { type Answered, type Evidence, nameOf } from "./evidence.ts";
 import { type Change, UnknownState } from "./model.ts";
@@ -10,8 +11,9 @@ import { type Fields, type KeyValue, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
 /**
- * `driftPpmMax`: by how much the clock of a member may be fast. `revoked`: leases that a client wanted to end.
- * `mayBeDeleted`: a client that has no answer wanted to delete the key.
+ * Options of the lease check. `driftPpmMax` is how fast a member's clock may run, in parts per million. `revoked` has
+ * the leases that a client tried to revoke. `mayBeDeleted` returns true if a request without a response tried to delete
+ * the key.
  */
 export type LeaseOptions = {
   readonly driftPpmMax: number;
@@ -42,14 +44,20 @@ export function judgeLeases(evidence: Evidence, options: LeaseOptions): readonly
   return violations;
 }
 
-/** A resignation deletes the key only if that is still the one with which its caller has campaigned. */
+/**
+ * True if the request is a resignation that deleted its key. It does so only if the key still has the creation revision
+ * from the caller's campaign.
+ */
 function hasResigned({ method, asked, revision }: Answered, evidence: Evidence): boolean {
   if (method !== "election/resign") return false;
   const { key, rev } = (asked["leader"] ?? {}) as Fields;
   return recordAt(textOf(key), revision - 1, evidence)?.create_revision === rev;
 }
 
-/** A lease keeps the time to live that it was granted. An id that a client has chosen may be that of several leases. */
+/**
+ * Checks that responses report the time to live with which a lease was granted. Skips ids that a client chose, because
+ * several leases may have used such an id.
+ */
 function judgeTimesToLive({ answers }: Evidence): readonly Violation[] {
   const grants = answers.filter(({ method, asked }) => method === "lease/grant" && asked["ID"] === undefined);
   const byId = new Map(grants.map((grant) => [grant.answered["ID"], grant]));
@@ -62,12 +70,15 @@ function judgeTimesToLive({ answers }: Evidence): readonly Violation[] {
   });
 }
 
-/** Of a key that was deleted; null for another change, a key without a lease, and where it is not known. */
+/**
+ * Returns the lease that a key had just before its deletion. Returns null for a put, for a key without a lease, and if
+ * the earlier state is unknown.
+ */
 function leaseBefore({ type, kv }: Change, evidence: Evidence): string | null {
   return type === "PUT" ? null : recordAt(kv.key, kv.mod_revision - 1, evidence)?.lease || null;
 }
 
-/** Null also where it is not known. */
+/** Returns the key's record at the revision, or null if the key was absent or its state is unknown. */
 function recordAt(key: string, revision: number, { log }: Evidence): KeyValue | null {
   try {
     return log.viewAt(revision).get(key);
@@ -77,7 +88,7 @@ function recordAt(key: string, revision: number, { log }: Evidence): KeyValue | 
   }
 }
 
-/** When the first answer came that shows the revision: it was made no later. */
+/** Returns the earliest time at which a client saw this revision or a later one. The revision existed by that time. */
 function seenUs(revision: number, { answers, watches }: Evidence): number {
   const times = answers.filter((answer) => answer.revision >= revision).map(({ operation }) => operation.returnUs);
   for (const { operation, responses } of watches) {
@@ -86,11 +97,14 @@ function seenUs(revision: number, { answers, watches }: Evidence): number {
   return Math.min(...times);
 }
 
-/** A renewal that promised the lease beyond the time of the revision in which it ended. */
+/**
+ * Returns a renewal that promised to keep the lease alive beyond the time of `revision`, in which it ended. Returns
+ * null if there is none.
+ */
 function renewalAfter(lease: string, revision: number, evidence: Evidence, driftPpmMax: number): Answered | null {
   const timeUs = seenUs(revision, evidence);
   const renewals = renewalsOf(evidence, lease);
-  // An id that clients choose may be granted again once it is free: that is another lease.
+  // An id that a client chose may be granted again after the lease ends. Later renewals belong to that new lease.
   const isChosen = renewals.some(({ method, asked }) => method === "lease/grant" && asked["ID"] === lease);
   const own = isChosen ? renewals.filter((renewal) => renewal.revision < revision) : renewals;
   return own.find((renewal) => promisedUntilUs(renewal, driftPpmMax) > timeUs) ?? null;

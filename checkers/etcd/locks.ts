@@ -1,6 +1,7 @@
 /**
- * Locks that stand on leases. A lock belongs to the oldest key below its name, and is given to no one whose key is gone.
- * While the lease of its holder is certainly alive, in true time, nobody else is given it.
+ * Checks etcd's lease-based locks and elections. A lock belongs to the oldest key under its name, and is never granted
+ * to a client whose key was deleted. While the holder's lease is certainly alive in true time, no other client acquires
+ * the lock.
  */
 import { type Answered, type Evidence, HOLDS, nameOf } from "./evidence.ts";
 import type { Change } from "./model.ts";
@@ -12,12 +13,15 @@ type Holding = {
   readonly answer: Answered;
   readonly name: string;
   readonly key: string;
-  /** From when on, and until when, it certainly held the lock. */
+  /** The client certainly held the lock from `fromUs` until `untilUs`. */
   readonly fromUs: number;
   readonly untilUs: number;
 };
 
-/** `clients`: how many there are; a process that had no answer goes on under a number that is larger by that. */
+/**
+ * Options of the lock check. `clients` is the number of clients. After an operation with an unknown outcome, a client
+ * adds `clients` to its process number.
+ */
 export type LockOptions = { readonly clients: number; readonly driftPpmMax: number };
 
 export function judgeLocks(evidence: Evidence, options: LockOptions): readonly Violation[] {
@@ -41,7 +45,10 @@ function holdingOf(answer: Answered, evidence: Evidence, { clients, driftPpmMax 
   };
 }
 
-/** At some revision between the request and the answer its key was there, and no older one. */
+/**
+ * Checks that the holder's key was the oldest under the lock's name at some revision at which the lock may have been
+ * granted.
+ */
 function judgeGrant({ answer, name, key }: Holding, { log, answers }: Evidence): readonly Violation[] {
   const { operation, revision } = answer;
   const later = answers.filter((other) => other.operation.call > operation.return).map((other) => other.revision);

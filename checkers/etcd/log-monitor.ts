@@ -1,7 +1,7 @@
 /**
- * The log of the group, executed once more by the model of the checks (model.ts): after every entry the store has to be at
- * the revision that the model comes to. So it is known what each revision has changed, whoever watched.
- * A command of a session counts once, and alarms refuse exactly what they should.
+ * A monitor that executes the committed log on the reference model (model.ts). After every entry, the store must be at
+ * the same revision as the model. This reveals the changes of every revision, even if no client watched them. It also
+ * checks that a session's command takes effect only once, and that alarms refuse exactly the right commands.
  */
 import type { Monitor, Violation } from "../monitor.ts";
 import { AlarmModel } from "./alarms.ts";
@@ -17,18 +17,21 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
   readonly name: string = "etcd.follows-log";
   readonly listens: Monitor<EtcdRecords>["listens"] = {
     "etcd.applied": (record, { isQuarantined, timeUs }) => {
-      // The log of a quarantined replica may be one that the group never had.
+      // Ignore a quarantined replica, because its log may contain entries that the cluster never committed.
       if (!isQuarantined) this.applied(record, timeUs);
     },
   };
   readonly violations: Violation[] = [];
-  /** What the log makes of the store. */
+  /** The changes of each revision, as the model derives them from the Raft log. */
   readonly log: RevisionLog = new RevisionLog();
   readonly leases: LeaseLog = new LeaseLog();
-  /** Of the last entry; whoever applies one first has applied all before it, or a snapshot of them. */
+  /**
+   * The index of the last entry processed. No entry is missed, because the first member to apply an entry has applied
+   * all earlier ones, or a snapshot of them.
+   */
   #index = 0;
   #entries = 0;
-  /** Commands of sessions that were done. */
+  /** The session commands that were executed, as "lease/sequence". */
   readonly #done: Set<string> = new Set();
   /** Leases that were revoked, and not granted again. */
   readonly #ended: Set<string> = new Set();
@@ -40,7 +43,7 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
 
   applied(record: EtcdAppliedRecord, timeUs: number = 0): void {
     const { host, index, kind, refused, revision, session } = record;
-    // Once they have parted, the model knows nothing of the revisions that requests name.
+    // Stop after a violation: once the store and the model diverge, requests refer to revisions that the model lacks.
     if (index <= this.#index || this.violations.length > 0) return;
     this.#index = index;
     this.#entries += 1;
@@ -61,7 +64,10 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
     this.violations.push({ message, host, evidence: { index } });
   }
 
-  /** A session is a lease. Once that has ended, nobody can tell a repetition any more. */
+  /**
+   * Returns a violation message if the command was executed after its session's lease was revoked, or else null.
+   * Without the session, the store can no longer detect a retry.
+   */
   #judgeSession({ kind, request, refused, session = "" }: EtcdAppliedRecord): string | null {
     if (refused !== null) return null;
     const [lease = ""] = session.split("/");

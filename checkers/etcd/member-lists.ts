@@ -1,23 +1,23 @@
 /**
- * The lists of members that the one operator of a group is answered, one after the other. Each shows what is committed,
- * so no later one takes a change back.
+ * Checks the successive member lists that the cluster's only operator receives. Each list shows committed state, so a
+ * later list must not undo a change.
  */
 
-/** `name` is empty until the member has started. */
+/** A member as the member list reports it. `name` is empty until the member has started. */
 export type ListedMember = { readonly ID: string; readonly name: string; readonly isLearner: boolean };
 
 export class MemberLists {
   #last: readonly ListedMember[] = [];
   readonly #mayGo: Set<string> = new Set();
-  /** The id of a member that never started may be given out again, so only the others are here. */
+  /** The ids of removed members that had started. The id of a member that never started may be reused. */
   readonly #gone: Set<string> = new Set();
 
-  /** To be called before the request is sent. */
+  /** Records that the member may disappear from the list. Call it before sending the removal request. */
   removing(id: string): void {
     this.#mayGo.add(id);
   }
 
-  /** What is wrong with the next list; null: nothing. */
+  /** Compares the list with the earlier ones. Returns a description of the violation, or null. */
   judge(members: readonly ListedMember[]): string | null {
     const last = this.#last;
     this.#last = members;

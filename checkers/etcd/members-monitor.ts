@@ -1,4 +1,7 @@
-/** No response lists members from a configuration that is not committed yet. Clients notice that only after a rollback. */
+/**
+ * Checks that no response lists the members of an uncommitted configuration. Clients would notice that only if the
+ * configuration were rolled back.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { RaftConfigurationRecord, RaftRecords } from "../raft/record.ts";
 import { votersIn } from "./group.ts";
@@ -27,7 +30,7 @@ export class EtcdMembersMonitor implements Monitor<EtcdRecords & RaftRecords> {
     },
   };
   readonly violations: Violation[] = [];
-  /** The lowest index at which any log has had each list of members. */
+  /** For each list of members, the lowest index at which it has appeared in any log. */
   readonly #indexes: Map<string, number> = new Map();
   #commit = 0;
   #judged = 0;

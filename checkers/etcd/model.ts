@@ -1,14 +1,14 @@
 /**
- * What etcd promises of its operations, written in the plainest way: a map, executed request by request. It has puts,
- * ranges, deletes and transactions, with all their options, and who leads an election.
+ * A simple reference model of etcd's key-value API: a map on which requests are executed one at a time. It supports
+ * puts, ranges, deletes and transactions with all their options, and the query for an election's leader.
  *
- * Records are those of etcd's protocol as JSON, with zero values left out.
+ * Requests and responses are etcd's messages as JSON, without zero values.
  */
 import { answerRange, type Fields, holds, type KeyValue, listOf, rangeOf, textOf, withoutZeros } from "./requests.ts";
 
 export type Change = { readonly type: "PUT" | "DELETE"; readonly kv: KeyValue };
 
-/** The store as of a revision. Throws UnknownState where it is not known what a key held. */
+/** The store as of a revision. `get` throws UnknownState if the key's value at that revision is unknown. */
 export type View = {
   get(key: string): KeyValue | null;
   keys(): readonly string[];
@@ -18,21 +18,24 @@ export type View = {
 
 export class UnknownState extends Error {}
 
-/** `refused`: it should not have been answered at all, since the store cannot do it; why. */
+/** The model's result for a request. `refused` is the reason why the store must refuse the request, or null. */
 export type Executed = {
   readonly answer: Fields;
   readonly changes: readonly Change[];
   readonly refused: string | null;
 };
 
-/** `view`: the store before; `revision`: what a change gets. Answers have no headers. */
+/**
+ * Executes a request on the model. `view` is the store before the request, and `revision` is assigned to its changes.
+ * The response has no headers.
+ */
 export function execute(method: string, request: Fields, view: View, revision: number): Executed {
   const run = new Execution(view, revision);
   const answer = run.do(method, request);
   return { answer, changes: run.changes, refused: run.refused };
 }
 
-/** The operations that a transaction's comparisons select, those of nested transactions included. */
+/** Returns the operations that a transaction's comparisons select, including those of nested transactions. */
 export function selectedBy(txn: Fields, view: View): readonly Fields[] {
   const keysOf = (compare: Fields): ReadonlySet<string> => new Set([textOf(compare["key"]), ...view.keys()]);
   const succeeded = listOf(txn["compare"]).every((compare) =>
@@ -100,7 +103,7 @@ class Execution {
     });
   }
 
-  /** One at a revision of the past does not see what the same transaction has written. */
+  /** Executes a range request. A range at a past revision does not see the writes of its own transaction. */
   #range(request: Fields): Fields {
     const past = Number(request["revision"] ?? 0);
     if (past <= 0) return answerRange(request, this.#in(request));
@@ -111,7 +114,7 @@ class Execution {
     );
   }
 
-  /** An election is led by the oldest key below its name. */
+  /** Returns the leader of an election, which is the oldest key under the election's name. */
   #leader(request: Fields): Fields {
     const places = this.#view.keys().filter((key) => key.startsWith(`${textOf(request["name"])}/`));
     const [first] = places
@@ -126,7 +129,9 @@ class Execution {
     return this.#run(request, this.#decide(request));
   }
 
-  /** Every comparison, those of nested transactions too, sees the store as it was before the first write. */
+  /**
+   * Evaluates all comparisons of a transaction, including nested ones, on the store as it was before the first write.
+   */
   #decide(request: Fields): Decided {
     const succeeded = listOf(request["compare"]).every((compare) => holds(compare, this.#in(compare)));
     const branch = listOf(request[succeeded ? "success" : "failure"]);
@@ -136,7 +141,7 @@ class Execution {
 
   #run(request: Fields, { succeeded, nested }: Decided): Fields {
     const responses = listOf(request[succeeded ? "success" : "failure"]).map((operation, i) => {
-      const [name, inner] = Object.entries(operation)[0]!; // it has one field
+      const [name, inner] = Object.entries(operation)[0]!; // an operation has exactly one field
       const decided = nested[i] ?? null;
       const method = { request_put: "kv/put", request_delete_range: "kv/deleterange" }[name] ?? "kv/range";
       const answer = decided === null ? this.do(method, inner as Fields) : this.#run(inner as Fields, decided);

@@ -1,4 +1,7 @@
-/** No two forwarded commands have one name, over all boots of a member: one would get the answer to the other. */
+/**
+ * Checks that a member never forwards two commands with the same id, even across restarts. Otherwise one command could
+ * receive the response to the other.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { EtcdRecords } from "./record.ts";
 

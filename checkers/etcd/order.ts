@@ -1,10 +1,11 @@
 /**
- * Strict serializability of the etcd store, decided without a search: each answer names the revision of the store at
- * which it was given, so the order of all operations is known but for that of reads between two changes, which is free.
+ * Checks strict serializability of the etcd store without a search. Each response reports the store's revision, which
+ * fixes the order of all operations. Only reads between the same two changes are unordered, and their order does not
+ * matter.
  *
- * Three things are left to judge. Each answer must be the one that the operation has at its place, by a model that knows
- * nothing of the system. No two operations may have made the same revision. And the order must respect real time: what
- * is invoked after an answer has a revision no lower, and a change a higher one.
+ * Three conditions remain. Each response must equal that of an independent model at its revision. No two operations may
+ * have created the same revision. And the order must respect real time: an operation invoked after a response has at
+ * least that response's revision, and a higher one if it writes.
  */
 import type { PlainJson } from "../history.ts";
 import { canonicalText } from "../values.ts";
@@ -17,7 +18,10 @@ const MODELLED: readonly string[] = ["kv/put", "kv/range", "kv/deleterange", "kv
 
 export type OrderVerdict = {
   readonly violations: readonly Violation[];
-  /** Answers that were compared with the model; the others stand where the log has a hole. */
+  /**
+   * The number of responses compared with the model. The others are skipped, because they depend on a revision that no
+   * watch received.
+   */
   readonly judged: number;
   readonly skipped: number;
 };
@@ -37,7 +41,7 @@ export function judgeOrder(evidence: Evidence): OrderVerdict {
   return { violations, judged: answers.length - skipped, skipped };
 }
 
-/** True when the answer says that something was changed. */
+/** True if the response shows that the request wrote or deleted a key. */
 export function hasChanged({ method, answered }: Answered): boolean {
   if (method === "kv/put") return true;
   if (method === "kv/deleterange") return Number(answered["deleted"] ?? 0) > 0;
@@ -66,7 +70,10 @@ function judgeAnswer(answer: Answered, { log }: Evidence): readonly Violation[] 
   return [{ property: "linearizable", message, proof: [operation] }];
 }
 
-/** Serializable reads may be old; all else is as new as any answer before. */
+/**
+ * Checks that no operation returns an older revision than one that was returned before its invocation. Serializable
+ * reads are exempt, because they may be stale.
+ */
 function judgeRealTime({ answers, watches }: Evidence): readonly Violation[] {
   type Moment = { readonly at: number; readonly answer: Answered; readonly isCall: boolean };
   const strict = answers.filter(({ method, asked }) => MODELLED.includes(method) && !mayBeOld(asked));
@@ -92,7 +99,7 @@ function judgeRealTime({ answers, watches }: Evidence): readonly Violation[] {
   return violations;
 }
 
-/** A serializable read is no older than what the same member has answered the same process before. */
+/** Checks that a serializable read is no older than any earlier response from the same member to the same process. */
 function judgeMembers(answers: readonly Answered[]): readonly Violation[] {
   const newest = new Map<string, Answered>();
   const violations: Violation[] = [];
@@ -111,7 +118,7 @@ function judgeMembers(answers: readonly Answered[]): readonly Violation[] {
   return violations;
 }
 
-/** A transaction may be old when it does nothing but reads that may be. */
+/** True if the request may return stale data: a serializable range, or a transaction of only serializable ranges. */
 function mayBeOld({ serializable, success = [], failure = [] }: Fields): boolean {
   const operations = [...listOf(success), ...listOf(failure)];
   const isOld = operations.every(
@@ -121,8 +128,8 @@ function mayBeOld({ serializable, success = [], failure = [] }: Fields): boolean
 }
 
 /**
- * Each value is written by one request: no more than once, and not at all by one that has failed. Only a put that keeps
- * the value that is there (`ignore_value`) writes it again.
+ * Checks that each value is written to its key at most once, and never by a request that failed. The workload's values
+ * are unique, so only a put with `ignore_value` may write one again.
  */
 function judgeWrites({ log, failed, kept }: Evidence): readonly Violation[] {
   const refused = new Set(failed.flatMap(valuesOf));
@@ -138,7 +145,7 @@ function judgeWrites({ log, failed, kept }: Evidence): readonly Violation[] {
       const place = `${kv.key} = ${kv.value}`;
       const before = written.get(place);
       const again = keptAgain.get(kv.key) ?? 0;
-      // A value that was replaced or deleted in between is not there to be kept.
+      // `ignore_value` explains a repeated value only if the key was not overwritten or deleted in between.
       if (before !== undefined && before === last && again > 0) keptAgain.set(kv.key, again - 1);
       else if (before !== undefined)
         violations.push(violationOf(`${place} was written twice, at revisions ${before} and ${revision}`));
@@ -156,7 +163,7 @@ function violationOf(message: string): Violation {
   return { property: "linearizable", message, proof: [] };
 }
 
-/** What a request would write, nested ones included; with what it compares it writes nothing. */
+/** Returns the writes of a request as "key = value", including those of nested transactions. Ignores comparisons. */
 function valuesOf(request: PlainJson): readonly string[] {
   if (Array.isArray(request)) return request.flatMap(valuesOf);
   if (request === null || typeof request !== "object") return [];
@@ -165,7 +172,7 @@ function valuesOf(request: PlainJson): readonly string[] {
   return [...own, ...Object.values(others).flatMap(valuesOf)];
 }
 
-/** Equal, but for the headers that the model leaves out. */
+/** True if a response equals the model's, ignoring the headers, which the model omits. */
 function isAnswer(expected: PlainJson | undefined, found: PlainJson | undefined): boolean {
   if (typeof expected !== "object" || typeof found !== "object" || expected === null || found === null)
     return expected === found;

@@ -1,38 +1,44 @@
 /**
- * What a server of the etcd store observes of itself: plain data, which systems/etcd makes and monitors judge. Types
- * alone: both sides import this file.
+ * The types of the observations that etcd's members and clients publish for the monitors. They are plain data. This
+ * file has only types, because both systems/etcd and the checkers import it.
  */
 
-/** The records, by the kind under which they are observed. */
+/** Maps each kind of etcd observation to the type of its record. */
 export type EtcdRecords = {
   readonly "etcd.applied": EtcdAppliedRecord;
-  /** A member has given a command this number, by which the leader tells repetitions and the member its answer. */
+  /**
+   * A member forwarded a command to the leader under the id `context`. The leader uses the id to detect duplicates, and
+   * the member uses it to match the response.
+   */
   readonly "etcd.forwarded": { readonly member: number; readonly context: number };
-  /** A snapshot with this checksum was taken or restored, and the store is in this state. */
+  /** A member took or restored a snapshot with this checksum. `state` describes the store at that moment. */
   readonly "etcd.image": {
     readonly checksum: number;
     readonly state: string;
     readonly isRestored?: boolean;
-    /** Only for a store on disk. */
+    /** The log index of the snapshot. Set only if the store is on disk. */
     readonly index?: number;
   };
-  /** The host has no member, and waits until one is added for it. */
+  /** The host is not a member of the cluster, and is waiting to be added. */
   readonly "etcd.waiting": { readonly host: string };
-  /** A member has received a request other than a watch's. */
+  /** A member received a request. Watch requests are reported as "etcd.watching" instead. */
   readonly "etcd.asked": EtcdAskedRecord;
-  /** A member has sent a response or a refusal. A streaming method has many. */
+  /** A member sent a response or a refusal. A streaming method produces many of these records. */
   readonly "etcd.answered": EtcdAnsweredRecord;
-  /** A member has received a request on a stream of watches, or sent a response. */
+  /** A member received a request or sent a response on a watch stream. */
   readonly "etcd.watching": EtcdWatchingRecord;
-  /** A client's connection takes more data again, has ended, or has carried a malformed request. */
+  /** A client's connection became writable again, closed, or delivered a malformed request. */
   readonly "etcd.connection": {
     readonly connection: number;
     readonly client: string;
     readonly change: "drained" | "closed" | "malformed";
   };
-  /** A leader tries to append a command. `isExpiry`: it revokes a lease by its own clock. */
+  /**
+   * A leader is proposing a command. `isExpiry` is true if the command revokes a lease that expired on the leader's
+   * clock.
+   */
   readonly "etcd.proposed": { readonly kind: string; readonly request: object; readonly isExpiry: boolean };
-  /** The leader of this term begins to count the time of leases. */
+  /** The leader of this term started its lease timers. */
   readonly "etcd.promoted": { readonly term: number };
   /** A client's call has returned. */
   readonly "etcd.called": EtcdCalledRecord;
@@ -40,7 +46,7 @@ export type EtcdRecords = {
   readonly "etcd.garbling": { readonly method: string };
 };
 
-/** Calls and connections are numbered in each boot. */
+/** A request that a member received. The numbers `call` and `connection` are unique only within one boot. */
 export type EtcdAskedRecord = {
   readonly call: number;
   readonly connection: number;
@@ -48,13 +54,13 @@ export type EtcdAskedRecord = {
   readonly client: string;
   readonly method: string;
   readonly request: object;
-  /** The length of the encoded request. */
+  /** The size of the encoded request, in bytes. */
   readonly bytes: number;
 };
 
 export type EtcdAnsweredRecord =
   | { readonly call: number; readonly response: object }
-  /** `leader`: the place of the host that the client should ask instead, or 0. */
+  /** A refusal. `leader` is the position (from 1) of the host that the client should try instead, or 0 for no hint. */
   | { readonly call: number; readonly error: string; readonly leader: number };
 
 export type EtcdWatchingRecord = { readonly connection: number; readonly stream: number } & (
@@ -62,24 +68,24 @@ export type EtcdWatchingRecord = { readonly connection: number; readonly stream:
   | { readonly response: object; readonly takesMore: boolean }
 );
 
-/** One attempt of a client at one member. */
+/** One attempt by a client to send a request to one member. */
 export type EtcdAttempt = {
   readonly method: string;
-  /** The place of the member's host, from 1. */
+  /** The position of the member's host in the list of hosts, from 1. */
   readonly server: number;
   readonly hasSession: boolean;
-  /** How long the client waited for the response; null without a connection. */
+  /** How long the client waited for the response. Null if it could not connect. */
   readonly waitedUs: number | null;
-  /** "": it was answered. Null: no response came. */
+  /** The text of the refusal. An empty string means success, and null means that no response arrived. */
   readonly error: string | null;
-  /** The place of the host that a refusal named, or 0. */
+  /** The position (from 1) of the host that the refusal named as the leader, or 0. */
   readonly leader: number;
 };
 
 export type EtcdCalledRecord = {
   readonly method: string;
   readonly request: object;
-  /** The caller chose the member. */
+  /** True if the caller specified which member to use. */
   readonly isPinned: boolean;
   readonly elapsedUs: number;
   readonly attempts: readonly EtcdAttempt[];
@@ -93,27 +99,31 @@ export type EtcdCalledRecord = {
 export type EtcdAppliedRecord = {
   readonly host: string;
   readonly index: number;
-  /** "put", "txn", … */
+  /** The kind of command, such as "put" or "txn". */
   readonly kind: string;
-  /** The request itself, as a record of etcd's protocol. */
+  /** The request in the command, as a message of etcd's protocol. */
   readonly request: object;
-  /** The whole command of the log. */
+  /** The complete command, as stored in the log. */
   readonly command?: object;
-  /** Lease and number, as "7/1": the same in all attempts at a command of a session. */
+  /**
+   * The session's lease and the command's sequence number, such as "7/1". All retries of a command have the same value.
+   */
   readonly session?: string | undefined;
-  /** Of a revocation that no client has asked for: the term of the leader by whose clock the lease has expired. */
+  /** Set if the command revokes an expired lease: the term of the leader on whose clock the lease expired. */
   readonly expiredIn?: number | undefined;
-  /** Of the lease that is granted, or that has expired: it tells leases with the same id apart. */
+  /** The nonce of the lease that is granted or has expired. It distinguishes leases that reuse the same id. */
   readonly nonce?: string;
-  /** The store's answer, unless it refused. */
+  /** The store's response, unless it refused the command. */
   readonly answer?: object | undefined;
-  /** The text of the refusal; null when it was done. */
+  /** The text of the refusal, or null if the command was executed. */
   readonly refused: string | null;
-  /** Of the store afterwards. */
+  /** The store's revision after the command. */
   readonly revision: number;
   readonly compacted: number;
-  /** The bytes that the engine holds afterwards; null with a slow engine. */
+  /** The size of the storage engine's data after the command, in bytes. Null if the engine is slow (asynchronous). */
   readonly size?: number | null;
-  /** Over all events of the store, for some indexes: the same on all members. */
+  /**
+   * A hash of all events in the store, which must be equal on all members. Null at indexes where it is not computed.
+   */
   readonly hash: number | null;
 };

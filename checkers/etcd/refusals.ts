@@ -1,8 +1,11 @@
-/** etcd's refusals, and which of them a request deserves by its form or by the state of the store. */
+/**
+ * Lists the errors with which etcd refuses requests, and determines which apply to a request, given its form or the
+ * state of the store.
+ */
 import { selectedBy, type View } from "./model.ts";
 import { type Fields, fieldsIn, listOf, numberOf, partsOf, rangeOf, textOf } from "./requests.ts";
 
-/** The gRPC code and the text of each (api/v3rpc/rpctypes/error.go of etcd 3.4). */
+/** The gRPC code and the text of each refusal (api/v3rpc/rpctypes/error.go of etcd 3.4). */
 export const REFUSALS = {
   "empty-key": [3, "etcdserver: key is not provided"],
   "key-not-found": [3, "etcdserver: key not found"],
@@ -39,7 +42,7 @@ export const REFUSALS = {
 
 export type Refusal = keyof typeof REFUSALS;
 
-/** These say nothing about the request: another member, or the same one later, may answer it. */
+/** The refusals that do not depend on the request. A retry may succeed, at another member or later. */
 export const TRANSIENT: readonly Refusal[] = ["not-the-leader", "leader-changed", "timeout", "too-many-requests"];
 
 const BY_TEXT: ReadonlyMap<string, Refusal> = new Map(
@@ -50,7 +53,10 @@ export function refusalIn(text: string): Refusal | undefined {
   return BY_TEXT.get(text);
 }
 
-/** Every refusal that the request deserves whatever the store holds. The member may give any one of them. */
+/**
+ * Returns every refusal that applies because the request is malformed, whatever the store's state. The member may
+ * return any one of them.
+ */
 export function flawsOf(method: string, request: Fields, operationsMax: number): readonly Refusal[] {
   if (method === "kv/put") return flawsOfPut(request);
   if (method === "kv/range" || method === "kv/deleterange") return flawsOfKey(request);
@@ -86,7 +92,10 @@ function flawsOfPart(operation: Fields, operationsMax: number): Refusal[] {
   return name === "request_put" ? flawsOfPut(request) : flawsOfKey(request);
 }
 
-/** As in etcd, a nested transaction's put is not compared with the deletions of a nested transaction after it. */
+/**
+ * True if two operations of a transaction's branch put the same key, or one deletes a key that another puts. As in
+ * etcd, a nested transaction's put is not compared with the deletions of a later nested transaction.
+ */
 function writesTwice(operations: readonly Fields[]): boolean {
   if (operations.length < 2) return false;
   const writes = operations.map((operation) => ({
@@ -96,13 +105,13 @@ function writesTwice(operations: readonly Fields[]): boolean {
   }));
   const isClash = (key: string, i: number): boolean =>
     writes.some(({ isNested, puts, deletes }, j) => {
-      const isCompared = !(isNested && writes[i]!.isNested && j > i); // i is one of its places
+      const isCompared = !(isNested && writes[i]!.isNested && j > i); // i is an index of `writes`
       return j !== i && (puts.includes(key) || (isCompared && deletes.some((isIn) => isIn(key))));
     });
   return writes.some(({ puts }, i) => puts.some((key) => isClash(key, i)));
 }
 
-/** What decides whether a well-formed request can be executed. */
+/** The part of the store's state that determines whether a well-formed request can be executed. */
 export type Holdings = {
   readonly revision: number;
   readonly compacted: number;
@@ -110,7 +119,7 @@ export type Holdings = {
   readonly view: View;
 };
 
-/** The refusal that a put, range or transaction deserves in this state; null: it has to be executed. */
+/** Returns the refusal that a put, range or transaction must get in this state, or null if it must be executed. */
 export function obstacleOf(method: string, request: Fields, state: Holdings): Refusal | null {
   if (method === "kv/put") return lacksLease(request, state) ?? lacksKey(request, state);
   if (method === "kv/range") return numberOf(request["revision"]) > 0 ? lacksRevision(request, state) : null;

@@ -1,7 +1,7 @@
 /**
- * Replicas that have applied the same commands hold the same store: at each index of the log they come to the same
- * outcome, revision and records. The revision of the log never goes back, and a snapshot restores the store that it was
- * taken of.
+ * A monitor that checks that replicas agree: at each log index they must have the same outcome, revision and records.
+ * The revision must never decrease along the log, and restoring a snapshot must reproduce the state in which it was
+ * taken.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
@@ -15,9 +15,9 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
     "etcd.image": (record, { host }) => this.imaged(record, host),
   };
   readonly violations: Violation[] = [];
-  /** What the first replica came to, by index. */
+  /** For each log index, the record of the first replica that applied it. */
   readonly #first: Map<number, EtcdAppliedRecord> = new Map();
-  /** The state of the first store that had an image, by its checksum. */
+  /** The store state first reported for each snapshot, by the snapshot's checksum. */
   readonly #images: Map<number, string> = new Map();
   #newest: EtcdAppliedRecord | null = null;
 
@@ -26,7 +26,7 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
   }
 
   applied(record: EtcdAppliedRecord, { isQuarantined }: Pick<Moment, "isQuarantined">): void {
-    // Its log may be one that the group never had.
+    // Ignore a quarantined replica, because its log may contain entries that the cluster never committed.
     if (isQuarantined) return;
     const { host, index } = record;
     const first = this.#first.get(index);
@@ -37,7 +37,8 @@ export class EtcdReplicasMonitor implements Monitor<EtcdRecords> {
     }
     for (const field of FIELDS) {
       if (first[field] === record[field]) continue;
-      // A member whose store is on disk reports no hash, and one with a slow engine no size either.
+      // Skip values that were not reported: a member with an on-disk store omits the hash, and one with a slow engine
+      // also the size.
       if ((field === "hash" || field === "size") && (first[field] === null || record[field] === null)) continue;
       const message = `${host} has ${field} ${record[field]} after entry ${index}, but ${first.host} had ${first[field]}.`;
       this.violations.push({ message, host, evidence: { index } });

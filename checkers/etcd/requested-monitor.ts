@@ -1,6 +1,6 @@
 /**
- * Every change of administrative state needs a request that asked for it: a compaction, an alarm, a revocation, the
- * addition, promotion or removal of a member, and a transfer of the leadership.
+ * A monitor that checks that every administrative change was requested by a client: a compaction, an alarm, a lease
+ * revocation, the addition, promotion or removal of a member, and a leadership transfer.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { RaftConfigurationRecord, RaftRecords, RaftStateRecord } from "../raft/record.ts";
@@ -10,7 +10,7 @@ import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
 import { type Fields, fieldsIn, isEqual, plain } from "./requests.ts";
 
 const ADMINISTRATIVE = /^kv.compaction|^lease.revoke|^maintenance.(alarm|transfer)|^cluster.member.(?!list)/;
-/** No entry adds more than this to the store, besides the bytes of its request. */
+/** Maximum number of bytes that a log entry adds to the store, beyond the size of its request. */
 const ENTRY_BYTES_MAX = 100_000;
 
 export class EtcdRequestedMonitor implements Monitor<EtcdRecords & RaftRecords> {
@@ -64,7 +64,7 @@ export class EtcdRequestedMonitor implements Monitor<EtcdRecords & RaftRecords> 
       );
       return;
     }
-    // alarms.ts judges CORRUPT.
+    // A member may raise NOSPACE unrequested if the store may be full. alarms.ts checks CORRUPT alarms.
     const mayBeFull = this.#bytes + index * ENTRY_BYTES_MAX > this.#limits.quotaBytes;
     const isOwn = request["action"] === "ACTIVATE" && request["alarm"] === "NOSPACE" && mayBeFull;
     this.#require(

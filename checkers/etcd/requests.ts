@@ -1,4 +1,4 @@
-/** What the fields of etcd's requests mean: ranges of keys, comparisons, and which records a range shows in what order. */
+/** The semantics of etcd's request fields: key ranges, comparisons, and the filtering and sorting of range results. */
 import type { PlainJson } from "../history.ts";
 
 export type Fields = { readonly [name: string]: PlainJson };
@@ -12,7 +12,9 @@ export type KeyValue = {
   readonly lease: string;
 };
 
-/** Whether a key is in the range that a request names; without a key all are. */
+/**
+ * Returns a predicate for the keys in the request's range. A request without `key` and `range_end` matches all keys.
+ */
 export function rangeOf(request: Fields): (key: string) => boolean {
   const from = textOf(request["key"]);
   const end = textOf(request["range_end"]);
@@ -20,15 +22,17 @@ export function rangeOf(request: Fields): (key: string) => boolean {
   return (key) => key >= from && (end === "\0" || key < end);
 }
 
-/** All records of a comparison's range have to compare so; `found` are those that are there. */
+/** True if a transaction's comparison holds for every record in `found`, the existing records of its key range. */
 export function holds(compare: Fields, found: readonly KeyValue[]): boolean {
   const target = textOf(compare["target"]) || "VERSION";
-  // An absent key has no value, which is not the same as an empty one; all else of it is 0.
+  // An absent key fails every comparison of its value, even with an empty one. Its other fields count as 0.
   if (found.length === 0) return target !== "VALUE" && isRight(compare, comparisonOf(target, null, compare));
   return found.every((kv) => isRight(compare, comparisonOf(target, kv, compare)));
 }
 
-/** Below 0 when what the record holds is less than what the request names. */
+/**
+ * Compares the record's `target` field with the comparison's operand. The result is negative if the field is smaller.
+ */
 function comparisonOf(target: string, kv: KeyValue | null, compare: Fields): number {
   if (target === "VALUE") return orderOf(kv?.value ?? "", textOf(compare["value"]));
   if (target === "LEASE") return orderOf(BigInt(kv?.lease || 0), BigInt(textOf(compare["lease"]) || 0));
@@ -43,10 +47,10 @@ function isRight(compare: Fields, order: number): boolean {
   return result === "GREATER" ? order > 0 : order < 0;
 }
 
-/** `found`: all records of the range, by key. */
+/** Returns the expected response to a range request. `found` has all records in the range, sorted by key. */
 export function answerRange(request: Fields, found: readonly KeyValue[]): Fields {
   const limit = Number(request["limit"] ?? 0);
-  // A target without an order sorts only what etcd has read for the limit: the first ones by key.
+  // Given a sort target but no sort order, etcd reads only the first `limit + 1` keys, and sorts just those.
   const isReadWhole = limit <= 0 || isFiltered(request) || (request["sort_order"] ?? "NONE") !== "NONE";
   const read = isReadWhole ? found : found.slice(0, limit + 1);
   const selected = request["count_only"] === true ? [] : sorted(request, read.filter(filterOf(request)));
@@ -70,7 +74,7 @@ function filterOf(request: Fields): (kv: KeyValue) => boolean {
   return (kv) => isBetween("mod_revision", kv) && isBetween("create_revision", kv);
 }
 
-/** Equal ones stay in the order of their keys, whichever way the others go. */
+/** Sorts records as the request specifies. Ties stay in ascending key order, even in a descending sort. */
 function sorted(request: Fields, kvs: readonly KeyValue[]): readonly KeyValue[] {
   const fields = { VERSION: "version", CREATE: "create_revision", MOD: "mod_revision", VALUE: "value" } as const;
   const field = fields[textOf(request["sort_target"]) as keyof typeof fields] ?? "key";
@@ -90,7 +94,7 @@ export function numberOf(value: PlainJson | undefined): number {
   return Number(value ?? 0);
 }
 
-/** An absent record has no fields. */
+/** Casts a value to a message. An absent message becomes an empty one. */
 export function fieldsIn(value: PlainJson | undefined): Fields {
   return (value ?? {}) as Fields;
 }
@@ -109,7 +113,7 @@ export function listOf(value: PlainJson | undefined): readonly Fields[] {
   return Array.isArray(value) ? (value as readonly Fields[]) : [];
 }
 
-/** All requests of a kind that a request or a plan of one holds, in nested transactions too. */
+/** Returns the values of all fields called `name`, such as "request_put", at any depth of `value`. */
 export function partsOf(name: string, value: PlainJson): readonly Fields[] {
   const parts: Fields[] = [];
   const visit = (inner: PlainJson): void => {
@@ -117,13 +121,13 @@ export function partsOf(name: string, value: PlainJson): readonly Fields[] {
     const part = (inner as Fields)[name];
     if (part !== undefined) parts.push(part as Fields);
     if (Array.isArray(inner)) inner.forEach(visit);
-    else for (const other in inner) if (other !== name) visit((inner as Fields)[other]!); // one of its names
+    else for (const other in inner) if (other !== name) visit((inner as Fields)[other]!); // `other` is a key of `inner`
   };
   visit(value);
   return parts;
 }
 
-/** A record of the protocol as histories hold it: JSON without zero values, in lists and inner records too. */
+/** Converts a protocol message to the form that histories store: JSON without zero values, at any depth. */
 export function plain(value: unknown): PlainJson {
   if (Array.isArray(value)) return value.map(plain);
   if (value === null || typeof value !== "object") return value as PlainJson;
@@ -137,11 +141,11 @@ export function plain(value: unknown): PlainJson {
 
 export function withoutZeros(fields: Fields): Fields {
   const kept: { [name: string]: PlainJson } = {};
-  for (const name in fields) if (!isZero(fields[name])) kept[name] = fields[name]!; // one of its names
+  for (const name in fields) if (!isZero(fields[name])) kept[name] = fields[name]!; // `name` is a key of `fields`
   return kept;
 }
 
-/** "0" is the number of no lease, cluster or member. */
+/** True for a protobuf default value. That includes "0", the id that means no lease, cluster or member. */
 function isZero(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0;
   return value === undefined || value === null || value === 0 || value === "" || value === "0" || value === false;

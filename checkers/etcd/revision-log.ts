@@ -1,6 +1,6 @@
 /**
- * What became of the store, revision by revision, as somebody has seen it. A revision that nobody has seen is a hole: what
- * keys held after it is not known until they change again.
+ * The observed changes to the store, by revision. A revision that was not observed is a hole. After a hole, the value
+ * of each key is unknown until that key changes again.
  */
 import { type Change, UnknownState, type View } from "./model.ts";
 import type { KeyValue } from "./requests.ts";
@@ -8,25 +8,26 @@ import type { KeyValue } from "./requests.ts";
 export class RevisionLog {
   readonly #changes: Map<number, readonly Change[]> = new Map();
   readonly #byKey: Map<string, Change[]> = new Map();
-  /** Ascending. */
+  /** The revisions that were not observed, in ascending order. */
   readonly #holes: number[] = [];
   #last = 1;
 
   /**
-   * `written`: keys that may have been written, though no change shows them: a range cannot be told without them after
-   * a hole.
+   * `written` lists the keys that may have been written, even if no change shows them. After a hole, the result of a
+   * range that includes such a key is unknown.
    */
   constructor(changes: ReadonlyMap<number, readonly Change[]> = new Map(), written: Iterable<string> = []) {
     for (const key of written) this.#byKey.set(key, []);
-    for (const revision of [...changes.keys()].sort((a, b) => a - b)) this.add(revision, changes.get(revision)!); // one of its keys
+    // Add the revisions in ascending order, as `add` requires.
+    for (const revision of [...changes.keys()].sort((a, b) => a - b)) this.add(revision, changes.get(revision)!);
   }
 
-  /** The newest revision that was seen; 1 when nothing was. */
+  /** The newest observed revision, or 1 if none was observed. */
   get last(): number {
     return this.#last;
   }
 
-  /** `revision` is newer than all before. */
+  /** Appends the changes of `revision`, which must be newer than all revisions added so far. */
   add(revision: number, made: readonly Change[]): void {
     for (let hole = this.#last + 1; hole < revision; hole++) this.#holes.push(hole);
     this.#last = revision;
@@ -38,17 +39,17 @@ export class RevisionLog {
     }
   }
 
-  /** Ascending. */
+  /** The observed revisions with their changes, in ascending order. */
   get entries(): Iterable<readonly [number, readonly Change[]]> {
     return this.#changes;
   }
 
-  /** Null for a hole. */
+  /** Returns the changes of the revision, or null if it was not observed. */
   changesAt(revision: number): readonly Change[] | null {
     return this.#changes.get(revision) ?? null;
   }
 
-  /** The store after a revision. */
+  /** Returns a view of the store as of the revision. */
   viewAt(revision: number): View {
     return {
       get: (key) => this.#get(key, revision),

@@ -1,16 +1,18 @@
 /**
- * The responses and refusals that requests about keys, leases, locks and elections may get. What a range or transaction
- * returns is judged from the history (order.ts).
+ * The rules for valid responses and refusals to requests about keys, leases, locks and elections. The data that a range
+ * or transaction returns is checked from the history instead (order.ts).
  */
 import type { Exchange, Rule } from "./call.ts";
 import { METHOD_OF, type StoreState } from "./commands-monitor.ts";
 import { obstacleOf } from "./refusals.ts";
 import { type Fields, fieldsIn, isEqual, type KeyValue, listOf, numberOf, textOf } from "./requests.ts";
 
-/** Seconds; of the lease that a lock or campaign without one gets. */
+/** The time to live, in seconds, of the lease that is created for a lock or campaign request that names none. */
 const SESSION_TTL = 60;
 
-/** A command is answered with what came of its own entry, which follows the request. */
+/**
+ * True if the outcome of a command matches that of a log entry for the same request, applied after the request arrived.
+ */
 export function followsEntry({ method, request, response, refused, states }: Exchange): boolean {
   const { header, ...answer } = response;
   return states.slice(1).some(({ entry }) => {
@@ -61,7 +63,7 @@ export const STORE_RULES: { readonly [method: string]: Rule } = {
   "lock/lock": (exchange) => acquires(exchange, exchange.response),
   "election/campaign": (exchange) => {
     const { request, response, refused, states } = exchange;
-    // The place may be lost before a repeated campaign has proclaimed its value.
+    // The candidate's key may be deleted before a repeated campaign has proclaimed its value.
     if (refused === "not-leader") return wasDeleted(placeOf(request), states);
     const leader = fieldsIn(response["leader"]);
     const isPlace = (kv: KeyValue | null): boolean =>
@@ -90,7 +92,10 @@ export const STORE_RULES: { readonly [method: string]: Rule } = {
   },
 };
 
-/** For a method that is never refused for good: the response has to fit one of the states. */
+/**
+ * Makes a rule for a method that has no permanent refusals. The response must satisfy `fits` in at least one of the
+ * possible store states.
+ */
 export function answered(fits: (exchange: Exchange, state: StoreState) => boolean): Rule {
   return (exchange) => exchange.refused === null && exchange.states.some((state) => fits(exchange, state));
 }
@@ -99,12 +104,14 @@ function isSameSet(some: readonly string[], others: readonly string[]): boolean 
   return isEqual(some.toSorted(), others.toSorted());
 }
 
-/** The key by which a lock or campaign waits; "" if the member chooses its lease. */
+/**
+ * Returns the key with which a lock or campaign request queues, or "" if the request leaves the lease to the member.
+ */
 export function placeOf({ name, lease }: Fields): string {
   return lease === undefined ? "" : `${textOf(name)}/${BigInt(textOf(lease)).toString(16)}`;
 }
 
-/** The oldest key below the name of a lock or election. */
+/** Returns the holder of a lock or the leader of an election: the oldest key under its name, if there is one. */
 export function holderOf({ name }: Fields, { view }: Pick<StoreState, "view">): KeyValue | undefined {
   const places = view.keys().flatMap((key) => (key.startsWith(`${textOf(name)}/`) ? (view.get(key) ?? []) : []));
   return places.sort((a, b) => a.create_revision - b.create_revision)[0];
@@ -128,7 +135,9 @@ function wasDeleted(key: string, states: readonly StoreState[]): boolean {
   return first !== -1 && states.slice(first).some(({ view }) => view.get(key) === null);
 }
 
-/** These methods pass on the refusal of one of their commands. */
+/**
+ * True if a log entry explains the refusal. Lock and election methods pass on the refusals of the commands they issue.
+ */
 function wasRefused({ refused, states }: Exchange): boolean {
   return states.some(
     ({ entry }) => entry?.refused === refused || (refused === "no-space" && entry?.request["alarm"] === "NOSPACE"),

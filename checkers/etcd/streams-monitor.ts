@@ -1,7 +1,8 @@
 /**
- * Judges every response on a stream of watches against the log and the stream's requests. A watch is cancelled only by
- * its client or by a compaction that has overtaken it. While the member runs and the connection takes data, what the
- * member has applied is sent within a bound, also during faults; while it takes none, no events pile up.
+ * A monitor that checks every response on a watch stream against the log and the stream's requests. A watch may be
+ * cancelled only by its client, or by a compaction of revisions that it still needs. While the member runs and the
+ * connection is writable, applied changes must be sent within a time bound, even during faults. While the connection is
+ * full, no further events may be written to it.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
@@ -15,16 +16,19 @@ type Stream = {
   readonly member: MemberView;
   readonly connection: number;
   readonly watchers: Map<number, Watcher>;
-  /** Requests that have no response yet. */
+  /** The requests to create a watch that have no response yet. */
   readonly creations: Fields[];
   readonly cancellations: Set<number>;
-  /** Every id that the client has tried to cancel, also before or after the watch with that id. */
+  /** Every watch id that the client has tried to cancel, whether or not that watch existed at the time. */
   readonly cancelled: Set<number>;
   owesProgress: boolean;
-  /** A slow engine may answer two requests for progress that were both made before the first response. */
+  /**
+   * The number of progress requests without a response. With a slow engine, a member may respond separately to two
+   * requests that both arrived before the first response.
+   */
   progressRequests: number;
   isFull: boolean;
-  /** From when on the next response is due; infinite if none is. */
+  /** The time since which the next response is due, or Infinity if none is due. */
   dueUs: number;
 };
 
@@ -57,7 +61,7 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     return this.#judged;
   }
 
-  /** Looks for streams that are overdue. */
+  /** Reports streams whose next response is overdue. Also called during the run. */
   finish(timeUs: number): void {
     this.#sweptUs = timeUs;
     for (const [name, stream] of this.#streams) {
@@ -83,7 +87,8 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     const waitedUs = timeUs - Math.max(stream.dueUs, member.runningSinceUs);
     let allowedUs = slackUsOf(this.#limits);
     if (waitedUs <= allowedUs) return null;
-    // A watcher that is behind gets a turn at each tick, whether it wants the events of that turn or not.
+    // Allow time for catching up. A lagging watcher advances by one batch per tick, even if no event of the batch
+    // matches.
     for (let at = Math.min(revision + 1, ...watchers.map(({ next }) => next)); at <= revision; at++)
       allowedUs +=
         tickUs * Math.min(1, (3 * (this.#store.log.changesAt(at)?.length ?? 0)) / eventsPerTurn) * (1 + DRIFT);
@@ -141,7 +146,8 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     if (watcher === undefined) return `was sent a response for watch ${id}, which does not exist`;
     if (response["canceled"] === true) return this.#cancel(stream, id, watcher, numberOf(response["compact_revision"]));
     const events = listOf(response["events"]).map(eventOf);
-    // With a slow engine, a drain that was reported earlier takes effect later.
+    // Skip this check with a slow engine, where the member may act on an earlier drain after the connection has filled
+    // again.
     if (events.length > 0 && stream.isFull && !watcher.isInResponse && this.#limits.engineUsMax === 0)
       return "was sent more events although its connection is full";
     if (events.length > 0) return watcher.take(events, response["fragment"] === true, this.#limits.responseBytesMax);
@@ -194,7 +200,7 @@ function note(stream: Stream, { create_request: create, cancel_request: cancel, 
   }
 }
 
-/** Why a watch cannot be created; "": it can. */
+/** Returns etcd's reason for refusing to create the watch, or "" if the watch must be created. */
 function reasonAgainst(request: Fields, isTaken: boolean): string {
   const key = textOf(request["key"]) || "\0";
   const end = textOf(request["range_end"]);

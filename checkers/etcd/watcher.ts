@@ -1,21 +1,21 @@
-/** One watch of a stream, as the protocol describes it: which responses it may get next. */
+/** A model of one watch on a stream, which checks each response that the watch receives against etcd's protocol. */
 import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
 import { isSameChanges, isSameRecord, revisionsOf, type WatchedEvent } from "./evidence.ts";
 import type { Change } from "./model.ts";
 import { type Fields, numberOf, rangeOf } from "./requests.ts";
 
-/** A conservative estimate of what an event takes besides its keys and values. */
+/** An upper bound on the encoded size of an event, not counting its keys and values. */
 const EVENT_BYTES_MAX = 110;
 
 export class Watcher {
-  /** The first revision that it has not been told about. */
+  /** The first revision that has not been reported to the watch yet. */
   next: number;
   readonly request: Fields;
   readonly #store: EtcdCommandsMonitor;
   readonly #isWanted: (change: Change) => boolean;
-  /** The fragments of a response that is not complete. */
+  /** The events received so far in the fragments of an incomplete response. */
   #parts: readonly WatchedEvent[] = [];
-  /** No revision from `next` up to this one, excluded, has a wanted change. */
+  /** Scan position: no revision from `next` up to, but not including, this one has a change that matches the watch. */
   #scanned = 0;
 
   constructor(request: Fields, next: number, store: EtcdCommandsMonitor) {
@@ -31,19 +31,24 @@ export class Watcher {
     return this.#parts.length > 0;
   }
 
-  /** The first revision up to this one with a change that it wants and has not been sent; null: there is none. */
+  /**
+   * Returns the first revision up to `revision` with a matching change that was not sent yet, or null if there is none.
+   */
   owedUpTo(revision: number): number | null {
     for (this.#scanned = Math.max(this.#scanned, this.next); this.#scanned <= revision; this.#scanned++)
       if (this.#wantedAt(this.#scanned).length > 0) return this.#scanned;
     return null;
   }
 
-  /** Whether it starts later than directly after this revision. A client resumes after the reported revision. */
+  /**
+   * True if the watch starts after `revision + 1`. Reporting progress at `revision` would then be wrong, because a
+   * client resumes right after the reported revision.
+   */
   isAheadOf(revision: number): boolean {
     return numberOf(this.request["start_revision"]) > revision + 1;
   }
 
-  /** What is wrong with a progress notification; null: nothing. */
+  /** Processes a progress notification. Returns a description of the violation, or null. */
   progress(revision: number): string | null {
     if (this.isAheadOf(revision)) return `was told of progress up to revision ${revision}, which is before its start`;
     const owed = this.owedUpTo(revision);
@@ -51,7 +56,7 @@ export class Watcher {
     return owed === null ? null : `was told of progress up to revision ${revision} before it was sent revision ${owed}`;
   }
 
-  /** What is wrong with a response that has events; null: nothing. */
+  /** Processes a response with events. Returns a description of the violation, or null. */
   take(events: readonly WatchedEvent[], isFragment: boolean, bytesMax: number): string | null {
     const bytes = events.reduce((sum, event) => sum + bytesOf(event), 0);
     const maySplit = this.request["fragment"] === true;
@@ -74,7 +79,7 @@ export class Watcher {
       if (owed !== null) return `was sent revision ${revision}, but not revision ${owed}`;
       this.next = revision + 1;
       const wanted = this.#wantedAt(revision);
-      // A compaction at a revision that changes a key twice keeps only the second change.
+      // If a revision changes a key twice, a compaction at that revision keeps only the second change.
       const isThinned =
         revision <= this.#store.last.compacted && new Set(wanted.map(({ kv }) => kv.key)).size < wanted.length;
       if (!isThinned && !isSameChanges(changes, wanted)) return `was sent the wrong changes for revision ${revision}`;

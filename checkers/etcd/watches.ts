@@ -1,6 +1,6 @@
 /**
- * What etcd promises of watches (https://etcd.io/docs/latest/learning/api_guarantees), judged one by one: they are
- * ordered, unique, reliable, atomic, resumable and bookmarkable, and previous values are right.
+ * Checks etcd's guarantees for watches (https://etcd.io/docs/latest/learning/api_guarantees): they are ordered, unique,
+ * reliable, atomic, resumable and bookmarkable. It also checks the previous values in events.
  */
 import type { Evidence, Watched, WatchedEvent } from "./evidence.ts";
 import { isSameChanges, isSameRecord, nameOf, revisionsOf } from "./evidence.ts";
@@ -42,7 +42,7 @@ function judgeOrder({ operation, from, responses }: Watched): readonly Violation
   return violations;
 }
 
-/** Whatever another watch has seen of the revisions that this one has covered, it has to have seen too. */
+/** Checks that a watch received every matching change that other watches saw in the revisions that it covered. */
 function judgeCompleteness(watched: Watched, { log }: Evidence): readonly Violation[] {
   const { operation, from, responses, progress, isWanted } = watched;
   const seen = revisionsOf(responses.flat());
@@ -64,7 +64,7 @@ function judgeCompleteness(watched: Watched, { log }: Evidence): readonly Violat
 function judgePrevious({ operation, responses }: Watched, { log }: Evidence): readonly Violation[] {
   for (const event of responses.flat()) {
     const before = stateBefore(event, log);
-    // Of a compacted revision there is none.
+    // Accept an event without a previous value: the store has none to send if that revision was compacted.
     if (before === undefined || event.previous === null) continue;
     if (before !== null && isSameRecord(before, event.previous)) continue;
     const { key, mod_revision: revision } = event.kv;
@@ -74,7 +74,7 @@ function judgePrevious({ operation, responses }: Watched, { log }: Evidence): re
   return [];
 }
 
-/** Undefined where it is not known. */
+/** Returns the key's record just before the event: null if the key was absent, undefined if its state is unknown. */
 function stateBefore({ kv }: WatchedEvent, log: Evidence["log"]): KeyValue | null | undefined {
   try {
     return log.viewAt(kv.mod_revision - 1).get(kv.key);

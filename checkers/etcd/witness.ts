@@ -1,12 +1,13 @@
-/** What clients saw, compared with what the members have applied. */
+/** Compares what clients saw with the log that the members applied. */
 import { type Evidence, isSameChanges } from "./evidence.ts";
 import { judgeOrder, type OrderVerdict } from "./order.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import type { Violation } from "./violation.ts";
 
 /**
- * Every revision that a watch was sent is that of the applied log. Then an answer that clients alone could judge has
- * the same verdict by both, and only the others are left to the log. `byClients` has no violation.
+ * Checks that the changes that watches received equal those in the applied log. If so, responses already checked from
+ * the history would get the same verdict from the log, so the order is checked again only if some were skipped.
+ * `byClients` is the verdict from the history alone, and must have no violations.
  */
 export function judgeWitness(evidence: Evidence, byClients: OrderVerdict, applied: RevisionLog): readonly Violation[] {
   for (const [revision, sent] of evidence.log.entries) {

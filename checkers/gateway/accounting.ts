@@ -1,16 +1,21 @@
-/** Every accepted event is delivered, or counted as failed or dropped. The counts are compared with the sockets. */
+/**
+ * Checks that the gateway delivers every accepted event, or counts it as failed or dropped. An instance's counters are
+ * compared with the traffic on its sockets.
+ */
 import type { Demand } from "./properties.ts";
 import type { DeliveryCounts, Status } from "./record.ts";
 import { type Boot, type Call, type Hooks, isDelivered, promisedBy, SLACK_US, type Traffic } from "./traffic.ts";
 
-/** After a drain, an instance waits this long for its last responses to leave. */
+/** How long an instance waits after draining for its last responses to be sent. */
 const FLUSH_US = 1_000_000;
 
 export function isAtRest({ deliveries, systemDeliveries }: Status): boolean {
   return deliveries.pending === 0 && systemDeliveries.pending === 0;
 }
 
-/** Why this instance has not yet counted all of its deliveries; null if it has. */
+/**
+ * Returns the reason why the host's gateway instance has not yet accounted for all its deliveries, or null if it has.
+ */
 export function unsettled(traffic: Traffic, host: string): string | null {
   const boot = traffic.bootOf(host);
   if (boot === undefined || boot.status === null) return `${host} is silent`;
@@ -18,7 +23,10 @@ export function unsettled(traffic: Traffic, host: string): string | null {
   return isCurrent && isAtRest(boot.status) ? null : `${host} has unfinished deliveries`;
 }
 
-/** What is wrong with the counts of these calls, or null. */
+/**
+ * Compares an instance's delivery counters with the observed calls, and describes any mismatch. Returns null if they
+ * agree. `unseen` is the number of calls that may have failed without being observed.
+ */
 function miscount(counts: DeliveryCounts, calls: readonly Call[], unseen: number): string | null {
   const { total, pending, delivered, failed, dropped } = counts;
   const answered = calls.filter(isDelivered).length;
@@ -78,7 +86,7 @@ export function checkAccounting(traffic: Traffic, demand: Demand): Hooks {
       const waitedUs = traffic.nowUs - beganUs;
       const isDue = waitedUs >= limits.functionUs - SLACK_US;
       const isInTime = waitedUs <= limits.functionUs + SLACK_US || boot.resumedUs >= beganUs;
-      // A drain does not wait for authorizers, since their events are not accepted.
+      // A draining instance may abandon a call to an authorizer at once, because that event has not been accepted yet.
       const isDrained = traffic.isDrainOver(boot) || (boot.signalledUs !== null && name.endsWith("authorizer"));
       demand(
         "limits",

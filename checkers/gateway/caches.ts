@@ -1,4 +1,7 @@
-/** A cache equals one revision of the store, never goes back, and is fresh while its instance serves. */
+/**
+ * Checks each gateway instance's cache of the configuration. It must equal one revision of the store, never move to an
+ * older revision, and be fresh while the instance is serving.
+ */
 import type { PlainJson } from "../history.ts";
 import { isSameValue } from "../values.ts";
 import type { Demand } from "./properties.ts";
@@ -15,7 +18,7 @@ type Contents = {
 export class Caches implements Hooks {
   readonly #traffic: Traffic;
   readonly #demand: Demand;
-  /** The revision of the contents that each boot has shown last. */
+  /** The revision in each boot's latest response to `GET /v1/cache`. */
   readonly #shown: Map<Boot, number> = new Map();
 
   constructor(traffic: Traffic, demand: Demand) {
@@ -26,7 +29,7 @@ export class Caches implements Hooks {
   readonly answered: NonNullable<Hooks["answered"]> = ({ boot, request }, { body }) => {
     if (request.path !== "/v1/cache") return;
     const { revision, records, values, malformed } = JSON.parse(body) as Contents;
-    // Before its first list, a cache is empty and has revision 0.
+    // Until it first loads the records, a cache is empty and reports revision 0. The empty store has revision 1.
     const stored = this.#traffic.store.at(Math.max(1, revision))?.stored;
     const isEqual = (key: string): boolean => {
       const record = stored?.get(key);
@@ -54,7 +57,7 @@ export class Caches implements Hooks {
     this.#demand("caches", isRight, () => `${boot.name} is ${state} without a cause.`);
   };
 
-  /** Why this instance does not yet serve the latest revision; null if it does. */
+  /** Returns the reason why the host's gateway instance does not yet serve the latest revision, or null if it does. */
   behind(host: string): string | null {
     const boot = this.#traffic.bootOf(host);
     const { revision } = this.#traffic.store.latest;

@@ -1,4 +1,7 @@
-/** Every revision is consistent and was asked for, and the configuration API is linearizable in the order of etcd. */
+/**
+ * Checks the gateway's configuration: every revision is consistent, every change was requested, and the configuration
+ * API is linearizable in the order of etcd's revisions.
+ */
 import type { PlainJson } from "../history.ts";
 import { isSameValue } from "../values.ts";
 import {
@@ -17,7 +20,7 @@ import type { HttpRequest, HttpResponse } from "./record.ts";
 import type { Version } from "./store.ts";
 import { type Exchange, type Hooks, hasError, type Traffic } from "./traffic.ts";
 
-/** An instance answers a change this late if its cache does not have it. */
+/** Minimum delay before an instance acknowledges a change that has not yet reached its own cache. */
 const CACHE_WAIT_US = 990_000;
 
 export function checkReferences(_: Traffic, demand: Demand): Hooks {
@@ -38,7 +41,10 @@ export function checkReferences(_: Traffic, demand: Demand): Hooks {
   };
 }
 
-/** The record that a request names, with the fields of its body. The id of a list is empty. */
+/**
+ * Returns the record that a configuration request addresses, with the fields from its body, or null for another path.
+ * The id is empty if the request names no single record, as when it lists them.
+ */
 function entryOf({ method, path, body }: HttpRequest): Entry | null {
   const found = /^\/v1\/spaces(?:\/([^/]+)(?:\/([^/]+)(?:\/([^/]+))?)?)?$/.exec(path);
   if (found === null) return null;
@@ -48,7 +54,10 @@ function entryOf({ method, path, body }: HttpRequest): Entry | null {
   return { space, kind, id: isNamed ? (fields.name ?? fields.functionId ?? "") : id, fields };
 }
 
-/** The gateway derives the id of a new subscription or CORS rule from these fields. */
+/**
+ * Fills in the id of a new subscription or CORS rule, by finding the stored record with the same identifying fields.
+ * The gateway derives the id from those fields.
+ */
 function placed(entry: Entry, records: Records): Entry {
   const fixed = ["type", "eventType", "functionId", "method", "path"] as const;
   const isSame = ({ fields }: Entry): boolean => fixed.every((name) => fields[name] === entry.fields[name]);
@@ -59,7 +68,7 @@ function shown({ id, fields, revision }: Stored): PlainJson {
   return { id, ...fields, revision };
 }
 
-/** The status and the body that a GET must have. */
+/** Returns the status and the body that a GET of `entry` must return, given the stored records. */
 function readOf(records: Records, entry: Entry): readonly [status: number, body?: PlainJson] {
   const { space, kind, id } = entry;
   const record = records.get(keyOf(entry));
@@ -74,7 +83,10 @@ function readOf(records: Records, entry: Entry): readonly [status: number, body?
 export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
   const { store, limits } = traffic;
   const writes = new Map<Exchange, Entry>();
-  /** The revisions that each write may have made. Concurrent deletions of one record look the same. */
+  /**
+   * The revisions that each write may have created. There can be several, because concurrent deletions of one record
+   * cannot be distinguished.
+   */
   const effects = new Map<Exchange, number[]>();
   const claimed = new Set<number>();
   const nameOf = ({ boot, request }: Exchange): string => `${request.method} ${request.path} at ${boot.name}`;

@@ -1,4 +1,7 @@
-/** Every call of a function has an event and a current subscription, is authorized, and happens at most once. */
+/**
+ * Checks every call from the gateway to a function: it carries a received event, matches a current subscription, is
+ * authorized, and happens at most once.
+ */
 import type { PlainJson } from "../history.ts";
 import { isSameValue } from "../values.ts";
 import { carriedBy, deliveryName, HTTP_REQUEST, type Report } from "./events.ts";
@@ -20,12 +23,13 @@ export function checkDeliveries({ store, events, limits }: Traffic, demand: Dema
       const { name, boot, request, subscriptionId } = call;
       const sent = `${boot.name} sent event ${name}`;
       once(called, name, "was sent");
-      // Such a report names the id that the gateway has drawn, which no client knows.
+      // Skip system events about a plain HTTP request. They refer to it by an id that the gateway generated, which no
+      // client knows.
       if (call.report?.event.type === HTTP_REQUEST) return;
       const event = events.get(call.id);
       if (!demand("intact", event?.boot === boot, () => `${sent}, but never received it.`) || event === undefined)
         return;
-      // The URL of a function begins with its space.
+      // In this scenario, the path of a function's URL begins with the name of its space.
       const spaces = [request.headers["gateway-space"], request.path.split("/")[1]];
       const isWithin = spaces.every((space) => space === event.space);
       demand("within-space", isWithin, () => `${sent} from space ${event.space} to ${request.path}.`);
@@ -52,13 +56,15 @@ export function checkDeliveries({ store, events, limits }: Traffic, demand: Dema
   };
 }
 
-/** Null if the type has no authorizer, and undefined if it is not registered. */
+/**
+ * Returns the id of the event type's authorizer function: null if it has none, undefined if the type is not registered.
+ */
 export function authorizerOf(records: Records, { space, type }: Route): string | null | undefined {
   const registered = find(records, space, "eventtypes", type);
   return registered && (registered.fields.authorizerId ?? null);
 }
 
-/** Undefined if no authorizer was called. */
+/** Returns whether the authorizer allowed the event, or undefined if no authorizer was called. */
 export function isAuthorized({ calls }: Event): boolean | undefined {
   const asked = calls.find(({ subscriptionId }) => subscriptionId === undefined);
   return asked && isAllowing(asked.answer);
@@ -75,7 +81,7 @@ function isAddressed(records: Records, { request, subscriptionId }: Call, route:
   );
 }
 
-/** Only an authorizer may see the sender's credentials. */
+/** True if the call carries the event unmodified. Only an authorizer may receive the sender's credentials. */
 function isUnchanged({ request, type, subscriptionId }: Call, event: Event): boolean {
   const { headers, body } = event.request;
   if (request.headers["authorization"] !== (subscriptionId === undefined ? headers["authorization"] : undefined))

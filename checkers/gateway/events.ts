@@ -1,8 +1,8 @@
-/** Reads the event in a request, on its way to an instance or from there to a function. */
+/** Extracts the event from an HTTP request, either from a client to the gateway or from the gateway to a function. */
 import { SYSTEM_PREFIX } from "./model.ts";
 import type { HttpRequest } from "./record.ts";
 
-/** The data of a system event. */
+/** The payload of a system event, with which the gateway reports on its handling of another event. */
 export type Report = {
   readonly event: { readonly id: string; readonly type: string };
   readonly method?: string;
@@ -14,16 +14,19 @@ export type Report = {
 };
 
 export type Carried = {
-  /** The id that a client gave to the event, or to the one that a system event reports on. */
+  /** The id that the client gave the event. For a system event, this is the id of the event that it reports on. */
   readonly id: string;
   readonly type: string;
-  /** Null unless it is a system event. */
+  /** The payload if the event is a system event, and otherwise null. */
   readonly report: Report | null;
 };
 
 export const HTTP_REQUEST = "http.request";
 
-/** The gateway draws the id of a wrapped request, so clients put their own into this header. */
+/**
+ * The header in which clients identify a plain HTTP request. The gateway wraps such a request in an event with a
+ * generated id, which the client does not know.
+ */
 export const ID_HEADER = "x-id";
 
 export function carriedBy({ headers, body }: HttpRequest): Carried {
@@ -34,7 +37,7 @@ export function carriedBy({ headers, body }: HttpRequest): Carried {
   return { id: type === HTTP_REQUEST ? (data.headers[ID_HEADER] ?? "") : id, type, report: null };
 }
 
-/** Names one delivery, such as "c1-7 for subscription 3fa2". */
+/** Returns a unique name for a delivery, such as "c1-7 for subscription 3fa2". */
 export function deliveryName({ id, type, report }: Carried, subscriptionId: string | undefined): string {
   const step = report?.subscriptionId === undefined ? "" : ` and ${report.subscriptionId}`;
   const event = report === null ? id : `${type} about ${id}${step}`;

@@ -1,4 +1,4 @@
-/** Without faults, every accepted event reaches each subscription that was there all the while. */
+/** Checks that, without faults, every accepted event reaches each subscription that existed the whole time. */
 import { isAtRest } from "./accounting.ts";
 import { carriedBy, deliveryName, HTTP_REQUEST } from "./events.ts";
 import { find, matching, type Route, SYSTEM_PREFIX } from "./model.ts";
@@ -8,10 +8,16 @@ import { type Boot, type Event, type Hooks, isDelivered, promisedBy, type Traffi
 export function checkExactlyOnce(traffic: Traffic, demand: Demand): Hooks {
   const arrived = new Set<string>();
   const checked = new Set<Event>();
-  /** The system events that each boot owes. It may drop them when its backlog is full, but must count them. */
+  /**
+   * The system events that each boot should have sent but did not. It may drop them when its backlog is full, but must
+   * count them as dropped.
+   */
   const missing = new Map<Boot, string[]>();
 
-  /** The deliveries to lasting subscriptions that have not been sent. */
+  /**
+   * Returns the names of the event's missing deliveries, to subscriptions that exist in every revision the instance may
+   * have used.
+   */
   const unsent = (event: Event, route: Route, subscriptionId?: string): string[] => {
     const possible = traffic.store
       .from(event.oldest)

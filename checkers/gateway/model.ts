@@ -1,6 +1,9 @@
-/** What a configuration means. It is written from docs/systems/gateway.md, and shares no code with the gateway. */
+/**
+ * A reference model of the gateway's configuration. It follows docs/systems/gateway.md, and shares no code with the
+ * gateway.
+ */
 
-/** The fields of all kinds of record. */
+/** The fields that a configuration record of any kind may have. */
 export type Fields = {
   readonly name?: string;
   readonly authorizerId?: string;
@@ -14,16 +17,16 @@ export type Fields = {
   readonly metadata?: { readonly [label: string]: string };
 };
 
-/** The `space` of a space is its own name. */
+/** Identifies a configuration record. In the record of a space itself, `space` is that space's name. */
 export type Place = { readonly space: string; readonly kind: string; readonly id: string };
-/** The gateway cannot read the fields of a malformed record. */
+/** A configuration record with its fields. `isMalformed` is true if the gateway cannot decode the stored value. */
 export type Entry = Place & { readonly fields: Fields; readonly isMalformed?: boolean };
 export type Stored = Entry & { readonly revision: number };
 
-/** By key. */
+/** The configuration records, by their key in etcd without the gateway's prefix. */
 export type Records = ReadonlyMap<string, Stored>;
 
-/** Where an event was sent, and its type. */
+/** The space, HTTP method and path to which an event was sent, and the event's type. */
 export type Route = Readonly<Record<"space" | "method" | "path" | "type", string>>;
 
 export const SYSTEM_PREFIX = "eventgateway.";
@@ -40,7 +43,7 @@ export function ofKind(records: Records, space: string, kind: string): Stored[] 
   return [...records.values()].filter((each) => each.kind === kind && (kind === "spaces" || each.space === space));
 }
 
-/** The keys of the records that this one needs. */
+/** Returns the keys of the records that a record refers to, and that must therefore exist. */
 export function referencesOf({ space, kind, fields }: Entry): string[] {
   if (kind === "spaces") return [];
   const called = kind === "subscriptions" ? fields.functionId : fields.authorizerId;
@@ -55,7 +58,9 @@ function segmentsOf(path: string): string[] {
   return path.split("/").filter((segment) => segment !== "");
 }
 
-/** The parameters as a query string; null if the path does not match. */
+/**
+ * Matches a path against a pattern. Returns the path parameters as a query string, or null if the path does not match.
+ */
 export function paramsOf(pattern: string, path: string): string | null {
   const names: string[] = [];
   const parts = segmentsOf(pattern).map((part) => {
@@ -67,13 +72,16 @@ export function paramsOf(pattern: string, path: string): string | null {
   return found && names.map((name, i) => `${name}=${encodeURIComponent(found[i + 1] ?? "")}`).join("&");
 }
 
-/** Whether one request can match both: two synchronous subscriptions, or two CORS rules. */
+/**
+ * True if two records conflict: both are synchronous subscriptions, or both CORS rules, and one request can match both.
+ */
 export function compete(a: Entry, b: Entry): boolean {
   const isExclusive = ({ kind, fields, isMalformed }: Entry): boolean =>
     isMalformed !== true && (kind === "cors" || fields.type === "sync");
   if (!isExclusive(a) || !isExclusive(b) || a.space !== b.space || keyOf(a) === keyOf(b)) return false;
   if (a.fields.eventType !== b.fields.eventType || a.fields.method !== b.fields.method) return false;
-  // If any path matches both, so does a prefix of the one that takes each fixed segment from either.
+  // Merge the two patterns by taking each literal segment from either. If any path matches both patterns, then a prefix
+  // of the merged path does too.
   const x = segmentsOf(a.fields.path!);
   const y = segmentsOf(b.fields.path!);
   const length = Math.max(x.length, y.length);
@@ -82,7 +90,10 @@ export function compete(a: Entry, b: Entry): boolean {
   return paths.some((path) => [a, b].every(({ fields }) => paramsOf(fields.path!, path) !== null));
 }
 
-/** The subscriptions or CORS rules whose method and path match. */
+/**
+ * Returns the subscriptions or CORS rules that match the route's space, method and path. A subscription must also match
+ * the event type.
+ */
 export function matching(records: Records, kind: "subscriptions" | "cors", route: Route): Stored[] {
   return ofKind(records, route.space, kind).filter(
     ({ fields }) =>
@@ -92,14 +103,17 @@ export function matching(records: Records, kind: "subscriptions" | "cors", route
   );
 }
 
-/** Whether `user` keeps the record from being deleted. A malformed one keeps all that its kind can refer to. */
+/**
+ * True if the record `user` prevents the deletion of `held` by referring to it. A malformed record is assumed to refer
+ * to every record of its space that its kind can refer to.
+ */
 function holds(user: Entry, held: Entry): boolean {
   if (referencesOf(user).includes(keyOf(held))) return true;
   const kinds = { subscriptions: ["functions", "eventtypes"], eventtypes: ["functions"] }[user.kind] ?? [];
   return user.isMalformed === true && user.space === held.space && kinds.includes(held.kind);
 }
 
-/** The statuses with which this POST, PUT or DELETE may be refused. With none, it must succeed. */
+/** Returns the HTTP statuses with which a POST, PUT or DELETE may be refused. If there are none, it must succeed. */
 export function objections(records: Records, method: string, entry: Entry): number[] {
   const key = keyOf(entry);
   const others = [...records.values()];

@@ -28,7 +28,7 @@ export function gatewayMonitors(traffic: Traffic): GatewayMonitors {
     caches,
     ...[...checks, ...(isCalm ? [checkExactlyOnce] : [])].map((check) => check(traffic, demand)),
   );
-  // The first monitor hears the records for all.
+  // Only the first monitor listens to observations. It runs the checks of all properties.
   const shared = { listens: traffic.listens, finish: () => traffic.tell((hooks) => hooks.finished?.()) };
   const monitors = [...found].map(([name, tally], i) => ({
     name,

@@ -1,4 +1,4 @@
-/** The properties of the event gateway. docs/systems/gateway.md says what each requires. */
+/** The names of the event gateway's correctness properties. docs/systems/gateway.md defines them. */
 
 export const PROPERTIES = [
   "no-dangling-reference",

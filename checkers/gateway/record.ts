@@ -1,4 +1,7 @@
-/** What is observed of the event gateway. It reports nothing itself: all of this is seen at its sockets, or in etcd. */
+/**
+ * The types of the observations of the event gateway. The gateway is not instrumented: everything is observed at its
+ * sockets or in etcd.
+ */
 import type { EtcdAppliedRecord } from "../etcd/record.ts";
 
 type Message = { readonly headers: { readonly [name: string]: string }; readonly body: string };
@@ -6,26 +9,29 @@ type Message = { readonly headers: { readonly [name: string]: string }; readonly
 export type HttpRequest = Message & { readonly method: string; readonly path: string };
 export type HttpResponse = Message & { readonly status: number };
 
-/** Connections are numbered in each boot of an instance, and carry one request at a time. */
+/**
+ * Identifies a connection. The numbers are unique within one boot of an instance, and each connection carries one
+ * request at a time.
+ */
 type OnConnection = { readonly connection: number };
 
 export type GatewayRecords = {
   readonly "etcd.applied": Pick<EtcdAppliedRecord, "kind" | "request" | "answer" | "revision">;
-  /** An instance has read a request. */
+  /** A gateway instance read a request from a client. */
   readonly "gateway.request": OnConnection & { readonly api: "events" | "config"; readonly request: HttpRequest };
-  /** It has written the response. */
+  /** A gateway instance wrote the response to a client's request. */
   readonly "gateway.response": OnConnection & { readonly response: HttpResponse };
-  /** It begins to connect to a function. */
+  /** A gateway instance started to connect to a function. */
   readonly "gateway.connecting": OnConnection;
-  /** It has written a request to a function. */
+  /** A gateway instance wrote a request to a function. */
   readonly "gateway.call": OnConnection & { readonly request: HttpRequest };
-  /** It has read the function's response. */
+  /** A gateway instance read a function's response. */
   readonly "gateway.answer": OnConnection & { readonly response: HttpResponse };
-  /** A connection to a function has ended, or an attempt to connect. */
+  /** A connection to a function closed, or an attempt to connect ended without a connection. */
   readonly "gateway.closed": OnConnection & { readonly isByGateway: boolean };
-  /** It got SIGTERM. */
+  /** A gateway instance received SIGTERM. */
   readonly "gateway.signalled": null;
-  /** It exits by itself. */
+  /** A gateway instance is exiting on its own, rather than being killed. */
   readonly "gateway.exiting": null;
   /** A function has received a request. */
   readonly "gateway.arrived": HttpRequest;

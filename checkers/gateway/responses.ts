@@ -1,11 +1,14 @@
-/** Every response to an event follows from a revision that the instance was allowed to have, and from its calls. */
+/**
+ * Checks that the gateway's response to each event is explained by a configuration revision that the instance may have
+ * had, and by the results of its calls to functions.
+ */
 import { authorizerOf, isAuthorized } from "./deliveries.ts";
 import { find, matching, type Records } from "./model.ts";
 import type { Demand } from "./properties.ts";
 import type { HttpResponse } from "./record.ts";
 import { type Call, type Event, type Hooks, hasError, promisedBy, type Traffic } from "./traffic.ts";
 
-/** The status with which the records alone refuse an event, or null. */
+/** Returns the HTTP status with which the configuration alone requires an event to be refused, or null. */
 function refusalBy(records: Records, event: Event): number | null {
   const { origin } = event.request.headers;
   if (!records.has(`spaces/${event.space}`)) return 404;
@@ -14,7 +17,7 @@ function refusalBy(records: Records, event: Event): number | null {
   return authorizerOf(records, event) === undefined ? 400 : null;
 }
 
-/** Whether the record of the event's authorizer is malformed. */
+/** True if the event's type names an authorizer that is missing from `records`, because its record is malformed. */
 function lacksAuthorizer(records: Records, event: Event): boolean {
   const id = authorizerOf(records, event);
   return typeof id === "string" && find(records, event.space, "functions", id) === undefined;
@@ -23,7 +26,10 @@ function lacksAuthorizer(records: Records, event: Event): boolean {
 export function checkResponses(traffic: Traffic, demand: Demand): Hooks {
   const { store, limits } = traffic;
 
-  /** A call that never got a connection is not among the event's calls. */
+  /**
+   * True if a call to a function failed in a way that explains the status 502 or 504. `call` is undefined if no call
+   * was observed, as happens when the connection fails.
+   */
   const hasFailed = ({ boot }: Event, call: Call | undefined, status: number): boolean =>
     (status === 502 || status === 504) && (call === undefined ? boot.unconnected > 0 : call.answer === null);
 

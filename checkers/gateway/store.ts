@@ -4,30 +4,32 @@ import type { GatewayRecords } from "./record.ts";
 
 export type Version = {
   readonly revision: number;
-  /** When the first member applied it. */
+  /** The time at which the first etcd member applied this revision. */
   readonly timeUs: number;
   readonly stored: Records;
-  /** Without the malformed ones, which count as absent when an event is routed. */
+  /** The stored records without the malformed ones, which the gateway treats as absent when it routes an event. */
   readonly records: Records;
-  /** The records that it wrote or deleted. */
+  /** The keys of the records that this revision wrote or deleted. */
   readonly changed: readonly string[];
 };
 
 type Write = { readonly key: string; readonly value?: string } | null;
 type Operation = { readonly request_put?: Write; readonly request_delete_range?: Write };
 
-/** Leaves out the key `head`. */
+/** Matches the etcd key of a configuration record. It does not match the gateway's `head` key. */
 const KEY = /^\/gateway\/(spaces\/([^/]+)|in\/([^/]+)\/([^/]+)\/([^/]+))$/;
 
 export class Store {
-  /** A new etcd is at revision 1. */
+  /** All revisions, oldest first. An empty etcd store starts at revision 1. */
   readonly versions: Version[] = [{ revision: 1, timeUs: 0, stored: new Map(), records: new Map(), changed: [] }];
 
   get latest(): Version {
     return this.versions.at(-1)!;
   }
 
-  /** Returns false if the command changed nothing, or was applied before. */
+  /**
+   * Adds the revision that an etcd command created. Returns false if the command changed nothing, or was already added.
+   */
   apply({ kind, request, answer, revision }: GatewayRecords["etcd.applied"], timeUs: number): boolean {
     if (revision <= this.latest.revision) return false;
     const branch = (answer as { readonly succeeded?: boolean }).succeeded === true ? "success" : "failure";
@@ -50,12 +52,12 @@ export class Store {
     return true;
   }
 
-  /** The revision that was the latest at this time. */
+  /** Returns the store's latest revision at the given time. */
   revisionAt(timeUs: number): number {
     return this.versions.findLast((version) => version.timeUs <= timeUs)?.revision ?? 1;
   }
 
-  /** That revision and all later ones. */
+  /** Returns the version at `revision` and all later versions. */
   from(revision: number): Version[] {
     return this.versions.filter((version) => version.revision >= revision);
   }

@@ -1,13 +1,16 @@
-/** Puts the records together: which boot of an instance read which request, and which calls it made for it. */
+/**
+ * Correlates the observations of the gateway: which boot of an instance read each request, and which calls to functions
+ * it made for that request.
+ */
 import type { HostRecords, Listeners, Moment } from "../monitor.ts";
 import { type Carried, carriedBy, deliveryName } from "./events.ts";
 import type { Route } from "./model.ts";
 import type { GatewayRecords, HttpRequest, HttpResponse, Status } from "./record.ts";
 import { Store, type Version } from "./store.ts";
 
-/** The flags of the instances. */
+/** The limits that the gateway instances were given as command-line flags. */
 export type Limits = Readonly<Record<"staleUs" | "functionUs" | "drainUs" | "backlog" | "concurrency", number>> & {
-  /** The only faults are graceful restarts of instances. */
+  /** True if the only faults in the run are graceful restarts of instances. */
   readonly isCalm: boolean;
 };
 
@@ -15,7 +18,10 @@ export type Exchange = {
   readonly boot: Boot;
   readonly request: HttpRequest;
   readonly timeUs: number;
-  /** The store's revision when the request was read, and the oldest one that the cache was allowed to have. */
+  /**
+   * The store's revision when the request was read. `oldest` is the oldest revision that the instance's cache was
+   * allowed to have at that time.
+   */
   readonly revision: number;
   readonly oldest: number;
   response: HttpResponse | null;
@@ -27,14 +33,14 @@ export type Call = Carried & {
   readonly boot: Boot;
   readonly name: string;
   readonly request: HttpRequest;
-  /** Undefined in the call of an authorizer. */
+  /** The subscription that the call delivers to. Undefined for a call to an authorizer. */
   readonly subscriptionId: string | undefined;
   readonly isSync: boolean;
   readonly beganUs: number;
-  /** The oldest revision that the cache was allowed to have then. */
+  /** The oldest revision that the instance's cache was allowed to have when the call began. */
   readonly oldest: number;
   answer: HttpResponse | null;
-  /** When it was answered or lost; null while it runs. */
+  /** The time at which the call got its response or lost its connection. Null while the call is in progress. */
   endedUs: number | null;
 };
 
@@ -44,21 +50,26 @@ export class Boot {
   readonly name: string;
   readonly events: Event[] = [];
   readonly calls: Call[] = [];
-  /** By connection. */
+  /** The client requests that have no response yet, by connection number. */
   readonly exchanges: Map<number, Exchange | Event> = new Map();
   readonly connecting: Map<number, Beginning> = new Map();
   readonly running: Map<number, Call> = new Map();
-  /** Connections to functions that are kept for the next call. */
+  /** The idle connections to functions, which the instance keeps open for reuse. */
   readonly idle: Set<number> = new Set();
-  /** Connections on which a call may have failed unseen: attempts that ended, and idle ones that a function ended. */
+  /**
+   * The number of connections on which a call may have failed without being observed: failed attempts to connect, and
+   * idle connections that the function closed.
+   */
   unconnected = 0;
-  /** It has shown that its cache has this revision. */
+  /** The highest revision that the instance's cache is known to have reached. */
   knownRevision = 1;
   status: Status | null = null;
   statusUs = 0;
   hasServed = false;
   signalledUs: number | null = null;
-  /** When its last pause ended; infinite during a pause, and negative if it had none. */
+  /**
+   * The time at which the instance last resumed from a pause. Infinity during a pause, and -1 if it was never paused.
+   */
   resumedUs = -1;
   hasExited = false;
 
@@ -67,54 +78,61 @@ export class Boot {
   }
 }
 
-/** What a check can hear. */
+/** The callbacks through which a check is notified of the gateway's traffic and of changes to the store. */
 export type Hooks = {
   changed?(after: Version, before: Version): void;
-  /** Requests to the configuration API. */
+  /** Called when an instance reads a request to the configuration API. */
   asked?(exchange: Exchange): void;
   answered?(exchange: Exchange, response: HttpResponse): void;
   responded?(event: Event, response: HttpResponse): void;
   called?(call: Call): void;
-  /** The instance has closed the connection of a call that had no answer. */
+  /** Called when an instance closes the connection of a call that has no response yet. */
   abandoned?(call: Call): void;
   arrived?(request: HttpRequest): void;
-  /** In the response to `GET /v1/status`, or in the last line of its log. */
+  /**
+   * Called when an instance reports its status, in response to `GET /v1/status` or in its last log line before it
+   * exits.
+   */
   reported?(boot: Boot, status: Status): void;
   ended?(boot: Boot): void;
   finished?(): void;
 };
 
-/** More than clocks drift within any of the limits, plus the rounding of timers. */
+/**
+ * Tolerance for comparisons of times. It exceeds the clock drift over the longest limit, plus the rounding of timers.
+ */
 export const SLACK_US = 5_000;
 
 export class Traffic {
   readonly limits: Limits;
   readonly store: Store = new Store();
   readonly boots: Boot[] = [];
-  /** By the id that the client gave. */
+  /** The events that instances have received, by the id that the client gave them. */
   readonly events: Map<string, Event> = new Map();
   readonly hooks: Hooks[] = [];
   nowUs = 0;
   readonly #current: Map<string, Boot> = new Map();
   readonly #loggedStatus: (host: string) => Status | null;
 
-  /** `loggedStatus` returns the counts in the last line that a host has printed. */
+  /** `loggedStatus` returns the status in the last line that a host printed, or null if that line has none. */
   constructor(limits: Limits, loggedStatus: (host: string) => Status | null) {
     this.limits = limits;
     this.#loggedStatus = loggedStatus;
   }
 
-  /** Undefined while the instance is down, or has done nothing yet. */
+  /** Returns the host's current boot, or undefined if its instance is down or has not been observed yet. */
   bootOf(host: string): Boot | undefined {
     return this.#current.get(host);
   }
 
-  /** Whether the instance has drained for so long that it may give up its deliveries. */
+  /** True if the instance's drain timeout has passed since SIGTERM, so that it may abandon its deliveries. */
   isDrainOver({ signalledUs }: Boot): boolean {
     return signalledUs !== null && this.nowUs - signalledUs >= this.limits.drainUs - SLACK_US;
   }
 
-  /** Pass on the lifecycle records of instances only. */
+  /**
+   * The listeners for observations. The caller must pass on "host.*" observations only for hosts of gateway instances.
+   */
   readonly listens: Listeners<GatewayRecords & HostRecords> = {
     "etcd.applied": (record, { timeUs }) => {
       this.nowUs = timeUs;
@@ -131,7 +149,8 @@ export class Traffic {
     "gateway.response": ({ connection, response }, moment) => {
       const boot = this.#bootAt(moment);
       const exchange = boot.exchanges.get(connection);
-      // Node itself answers a request that has not arrived in time.
+      // Ignore a response without a request. Node's HTTP server sends one by itself if a request does not arrive in
+      // time.
       if (exchange === undefined) return;
       boot.exchanges.delete(connection);
       exchange.response = response;
@@ -162,7 +181,8 @@ export class Traffic {
     },
     "gateway.closed": ({ connection, isByGateway }, moment) => {
       const boot = this.#bootAt(moment);
-      // Node can give a call a connection whose end it has already read. The call then fails without a write.
+      // Node can assign a call to a pooled connection that the peer has already closed. That call fails without any
+      // write.
       const wasLost = boot.idle.delete(connection) && !isByGateway;
       if (boot.connecting.delete(connection) || wasLost) boot.unconnected++;
       const call = this.#end(boot, connection);
@@ -256,7 +276,7 @@ export function promisedBy(response: HttpResponse | null): number | null {
   return count === undefined ? null : Number(count);
 }
 
-/** Whether the response says what went wrong, as the gateway's own refusals must. */
+/** True if the response has a JSON body with an error message, as every refusal by the gateway itself must. */
 export function hasError({ headers, body }: HttpResponse): boolean {
   return headers["content-type"]?.startsWith("application/json") === true && /^\{"error":"[^"]/.test(body);
 }

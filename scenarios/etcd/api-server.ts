@@ -1,7 +1,7 @@
 /**
- * What an API server of Kubernetes does with etcd, by its storage layer (k8s.io/apiserver/pkg/storage/etcd3): objects
- * change by optimistic transactions on their mod revision, lists come in pages of one revision, and a cache follows a
- * watch from the revision of its list on.
+ * A client that uses etcd as the storage layer of a Kubernetes API server does (k8s.io/apiserver/pkg/storage/etcd3). It
+ * changes objects with optimistic transactions on their mod revision, lists them in pages at one revision, and keeps a
+ * cache current with a watch that starts after the revision of the list.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Fields, listOf, plain, textOf } from "../../checkers/etcd/requests.ts";
@@ -12,11 +12,11 @@ import { Requests, Unanswered } from "./requests.ts";
 import type { EtcdStub } from "./stub.ts";
 import { watchFor } from "./watching.ts";
 
-/** The API servers agree here on who compacts, and how far. */
+/** The key through which the API servers agree on which of them performs each compaction. */
 const COMPACT_KEY = "compact_rev_key";
 
 type Cache = {
-  /** Everything up to here is in it; 0: it has to be listed first. */
+  /** The cache contains all changes up to this revision. 0 means that it must first be filled from a list. */
   revision: number;
   readonly objects: Map<string, Fields>;
 };
@@ -24,9 +24,12 @@ type Cache = {
 export class ApiServer implements Client {
   readonly #host: Host;
   readonly #stub: EtcdStub;
-  /** By the prefix of a resource. */
+  /** The caches, by the key prefix of their resource. */
   readonly #caches: Map<string, Cache> = new Map();
-  /** How often the servers have compacted, and where the next compaction goes: what was new at the last one. */
+  /**
+   * `time` is the number of compaction rounds of all API servers, as last seen. `revision` is the store's revision at
+   * this server's previous attempt, and the target of its next compaction.
+   */
   #compaction = { time: 0, revision: 0 };
 
   constructor(host: Host, stub: EtcdStub) {
@@ -56,7 +59,7 @@ export class ApiServer implements Client {
     return {};
   }
 
-  /** Writes the object, or deletes it when there is no value, if nobody has changed it since `revision`. */
+  /** Writes the object, or deletes it if `value` is undefined, provided that its mod revision is still `revision`. */
   async #swap(requests: Requests, { key, value }: Fields, revision: number): Promise<Fields> {
     return await requests.ask("kv/txn", {
       compare: [{ target: "MOD", key: key!, mod_revision: revision }],
@@ -65,13 +68,16 @@ export class ApiServer implements Client {
     });
   }
 
-  /** Begins with what the cache has, however old, and goes on with what the store answers. */
+  /**
+   * Updates or deletes an object by compare-and-swap. The first attempt uses the cached revision, however stale, and
+   * each retry uses the revision that the store returned.
+   */
   async #update(requests: Requests, object: Fields): Promise<void> {
     const { key = "" } = object;
     const cached = [...this.#caches.values()].map(({ objects }) => objects.get(textOf(key)));
     let known =
       cached.find((each) => each !== undefined) ?? listOf((await requests.ask("kv/range", { key }))["kvs"])[0];
-    // Where there is nothing to update, or to delete, that is the answer.
+    // Retry until the swap succeeds or the object no longer exists.
     while (known !== undefined) {
       const answer = await this.#swap(requests, object, Number(known["mod_revision"]));
       if (answer["succeeded"] === true) return;
@@ -79,7 +85,10 @@ export class ApiServer implements Client {
     }
   }
 
-  /** One of the servers compacts what was new when it, or another, compacted last. */
+  /**
+   * Tries to claim the next compaction round. On success, compacts up to the revision that was current at this server's
+   * previous attempt.
+   */
   async #compact(requests: Requests): Promise<void> {
     const { time, revision } = this.#compaction;
     const answer = await requests.ask("kv/txn", {
@@ -94,12 +103,14 @@ export class ApiServer implements Client {
     try {
       await requests.ask("kv/compaction", { revision });
     } catch (error) {
-      // The transaction has happened, whatever came of the compaction.
+      // The transaction took effect, so the operation succeeds even if the compaction fails.
       if (!(error instanceof Unanswered)) throw error;
     }
   }
 
-  /** The cache goes on where it was; then it is compared with a list at its own revision. */
+  /**
+   * Updates a cache by watching from its last revision, and lists the store at the cache's new revision for comparison.
+   */
   async #follow(requests: Requests, prefix: string, limit: number, forUs: number): Promise<Fields> {
     const cache = this.#caches.get(prefix) ?? { revision: 0, objects: new Map<string, Fields>() };
     this.#caches.set(prefix, cache);
@@ -121,7 +132,7 @@ export class ApiServer implements Client {
     cache.revision = Math.max(cache.revision, seen.last, seen.progress);
     const watches = [{ from, progress: seen.progress, responses, ...range }];
     if (seen.compacted > 0) {
-      // Some of it was never sent: it has to begin again.
+      // A compaction removed events that the cache needs, so it must be filled from a new list.
       cache.objects.clear();
       cache.revision = 0;
       return { watches };
@@ -133,13 +144,13 @@ export class ApiServer implements Client {
   }
 }
 
-/** The record that the other branch of a transaction has read. */
+/** Returns the record that the failure branch of a transaction read, or undefined if the key does not exist. */
 function foundBy({ responses }: Fields): Fields | undefined {
   const [first] = listOf(responses);
   return listOf((first?.["response_range"] as Fields | undefined)?.["kvs"])[0];
 }
 
-/** In pages, all of the revision of the first one. */
+/** Lists all keys with the prefix in pages, each at the revision of the first page. */
 async function list(
   requests: Requests,
   prefix: string,
@@ -154,11 +165,11 @@ async function list(
     if (revision === 0) revision = Number((page["header"] as Fields)["revision"]);
     kvs.push(...listOf(page["kvs"]));
     if (page["more"] !== true) return { revision, kvs };
-    from = `${textOf(kvs.at(-1)!["key"])}\0`; // a page with more after it has some
+    from = `${textOf(kvs.at(-1)!["key"])}\0`; // a page with `more` set is never empty
   }
 }
 
-/** Null when the revision is compacted by now, or no member answers. */
+/** Lists the range at a revision. Returns null if that revision has been compacted, or if no member responds. */
 async function listAt(requests: Requests, range: Fields, revision: number): Promise<PlainJson> {
   try {
     return (await requests.ask("kv/range", { ...range, revision }))["kvs"] ?? [];

@@ -1,4 +1,4 @@
-/** The etcd store on Raft as a scenario: what kv-etcd and kv-lease share. */
+/** Builds a scenario for the etcd store on Raft, from the parts that kv-etcd, kv-lease and their variants share. */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { linkOf } from "../../run/environment.ts";
@@ -24,15 +24,18 @@ import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
 const WATCH_TO_END_US = 1_000_000;
-/** Several large values, with their previous values. */
+/** The assumed size of a long response: several large values with their previous values. */
 const RESPONSE_BYTES = 24_000;
 const BACKUP_US_MAX = 3_000_000;
-/** Of the leases that most workloads grant. */
+/** The default for the longest time to live of a workload's leases. */
 const TTL_US = 1_000_000;
-/** Clients compact several times meanwhile, and write more than small buffers hold. */
+/**
+ * How long a reader stalls: long enough for clients to compact several times, and to write more than small buffers
+ * hold.
+ */
 const STALLED_US = 1_500_000;
 
-/** Steps of the store on disk at which a fault may be injected. */
+/** The marks of the on-disk store at which a fault may be triggered. */
 export const ETCD_MARKS: readonly string[] = ["etcd.journal-written", "etcd.database-filled"];
 
 export type EtcdVariant = {
@@ -42,21 +45,27 @@ export type EtcdVariant = {
   readonly settings?: SettingsOverride<typeof ETCD_SETTINGS>;
   readonly operations: EtcdScenario["operations"];
   readonly checks?: readonly Check[];
-  /** For operations that are not single requests, watches or hashes. */
+  /** Creates a client for the variant's own operations, which are those that `EtcdProcess` does not handle. */
   readonly client?: (host: Host, stub: EtcdStub) => Client;
-  /** Members come and go: this many nodes form the group at its start. */
+  /** The number of nodes that form the initial cluster, for variants that change the membership. Default: all nodes. */
   readonly founders?: number;
-  /** Runs on the host of each client. What it returns is called at each operation of that client. */
+  /**
+   * Called on each client's host when the client starts. The function that it returns, if any, is called before each
+   * operation of that client.
+   */
   readonly operate?: (host: Host, context: EtcdContext) => (() => void) | null;
   /** The longest time to live of the workload's leases. Default: 1 s. */
   readonly ttlUsMax?: number;
-  /** Default: all that the store must survive. */
+  /** The fault kinds to inject. Default: all that the store must survive. */
   readonly kinds?: EtcdScenario["faults"]["kinds"];
   readonly operationsMin?: number;
   readonly plan?: EtcdScenario["plan"];
-  /** Instead of etcdServer, unless it returns null. Its runs are not validated against the specification. */
+  /**
+   * Returns the program to run on a node, or null to run `etcdServer`. A variant that sets this is not validated
+   * against the TLA+ specification.
+   */
   readonly node?: (name: string, context: EtcdContext) => Program | null;
-  /** Instead of watchEtcd; to call it, and watch more. */
+  /** Replaces `watchEtcd`, so that a variant can call it and add further monitors. */
   readonly watch?: EtcdScenario["watch"];
 };
 
@@ -99,14 +108,15 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     livenessOperations: livenessOf,
     finalOperations,
     faults: {
-      // A clock that leaves its declared bound may end a lease early: no store can promise otherwise.
+      // Omit "clock-rho": a clock that drifts beyond its declared bound may expire a lease early, which no store can
+      // prevent.
       kinds: variant.kinds ?? [
         ...FAULT_KINDS.filter((kind) => kind !== "clock-rho"),
         "reader-stall",
         ...CONNECTION_KINDS,
       ],
       lastingHarmMax: ({ nodes }) => Math.floor(((variant.founders ?? nodes) - 1) / 2),
-      // A member whose disk is empty at a later boot refuses to vote.
+      // A member that restarts with a wiped disk refuses to vote, so it needs no quarantine from the simulator.
       selfQuarantined: ["wipe"],
       intensityPerMille: 1500,
       points: {
@@ -121,7 +131,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
           state: ["snapshot-installed"],
         },
         transfers: ["snapshot-chunk"],
-        // An election, the grace that its winner gives to leases, and their time to live.
+        // Long enough for an election, the extra time that the new leader gives to leases, and their time to live.
         deposedUs: 4 * electionTimeoutUsMin + (variant.ttlUsMax ?? TTL_US),
         stalledUs: STALLED_US,
       }),
@@ -146,7 +156,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
 
 export function livenessOf(process: number, context: EtcdContext): PlannedOperation[] {
   const keys = etcdKeys(context);
-  const key = keys[process % keys.length]!; // below the length
+  const key = keys[process % keys.length]!; // the index is below the length
   const value = `live.${process}`;
   const operations: Pick<PlannedOperation, "f" | "value">[] = [
     { f: "kv/put", value: { key, value, isFresh: true } },
@@ -163,9 +173,13 @@ export function livenessOf(process: number, context: EtcdContext): PlannedOperat
   return operations.map((operation) => ({ process, afterUs: 0, ...operation }));
 }
 
-/** The watchers see what is left, the members show their hashes, and the client's longer tasks have to complete. */
+/**
+ * Returns the last operation of each client. The watchers catch up, and other clients collect the members' hashes, read
+ * a backup, follow a watch or read all keys.
+ */
 function finalOperations({ clients, settings }: EtcdContext): PlannedOperation[] {
-  // A long response passes a small buffer in many round trips, and shows no progress until its end.
+  // Extra time for a long response, which needs many round trips through a small buffer and shows no progress until it
+  // ends.
   const transferUs = Math.floor(RESPONSE_BYTES / settings.windowBytes) * 4 * settings.latencyUs;
   const watch = { f: "watch", value: { forUs: WATCH_TO_END_US, isToEnd: true, isPatient: true } };
   const tasks = [

@@ -1,4 +1,4 @@
-/** What clients of the etcd store saw, judged promise by promise. */
+/** The checks of the history of etcd's clients, one for each guarantee. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { ENDS, type Evidence, HOLDS, readEvidence } from "../../checkers/etcd/evidence.ts";
 import { judgeCaches } from "../../checkers/etcd/caches.ts";
@@ -16,14 +16,17 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check, RunData } from "../../run/scenario.ts";
 
-/** Of the clocks that members may have; the declared bound is far below. */
+/**
+ * The clock drift that the checks tolerate in members, in parts per million. The scenarios declare a far lower bound.
+ */
 const DRIFT_PPM_MAX = 50_000;
-/** Violations that a verdict shows. */
+/** Maximum number of violations listed in a verdict. */
 const SHOWN_MAX = 5;
 
 /**
- * Strictly serializable: revisions give the order, a model the answers. Where watches have left too much out, clients alone
- * cannot decide it: then the log of the group is asked what has changed. It may only confirm.
+ * Checks strict serializability: revisions give the order, and a model gives the expected responses. If the watches
+ * missed too many revisions, the check uses the members' applied log instead. That log can turn an unknown verdict into
+ * a valid one, but never into an invalid one.
  */
 export function etcdLinearizable(): Check {
   return {
@@ -47,8 +50,8 @@ export function etcdLinearizable(): Check {
 }
 
 /**
- * The second verdict: with the applied log as witness. Clients and log have to tell the same story, so a run fails
- * where the log refutes what clients alone accept or leave open. What they refute themselves is not asked again.
+ * Checks the history against the members' applied log. The verdict is invalid if the log contradicts responses that the
+ * history alone accepts or leaves undecided. Violations that the history alone reveals are not reported again.
  */
 export function witnessVerdict(history: RunData["history"], applied: EtcdLogMonitor): Verdict {
   if (applied.violations.length > 0)
@@ -66,7 +69,7 @@ export function etcdWatches(): Check {
   return checkOf("watches", ({ watches }) => watches.length, judgeWatches);
 }
 
-/** Nobody else holds a lock while its holder's lease is alive. */
+/** Checks that no other client acquires a lock while the holder's lease is alive. */
 export function etcdLocks(): Check {
   return {
     name: "locks",
@@ -79,7 +82,7 @@ export function etcdLocks(): Check {
   };
 }
 
-/** What a cache holds that follows a watch is what the store lists at its revision. */
+/** Checks that a cache that follows a watch equals the store's contents at the cache's revision. */
 export function etcdCaches(): Check {
   return {
     name: "caches",
@@ -94,7 +97,10 @@ export function etcdMembersAgree(): Check {
   return checkOf("members-agree", ({ hashes }) => hashes.length, judgeHashes);
 }
 
-/** `dropsWaiters`: the server deletes the key of a lock or election request that is abandoned, as etcd itself does. */
+/**
+ * Checks that leases do not end early. Set `dropsWaiters` if the server deletes the key of an abandoned lock or
+ * election request, as etcd itself does.
+ */
 export function etcdLeases(dropsWaiters: boolean = false): Check {
   return {
     name: "leases",
@@ -107,7 +113,9 @@ export function etcdLeases(dropsWaiters: boolean = false): Check {
   };
 }
 
-/** Clients that want to end a lease, or delete keys, and have no answer: it may have happened. */
+/**
+ * Collects the leases that clients may have ended, and the keys that requests with an unknown outcome may have deleted.
+ */
 function pendingEnds(
   { history, clients }: RunData,
   dropsWaiters: boolean,
@@ -123,7 +131,9 @@ function pendingEnds(
 }
 
 /**
- * An invocation says "my lease" or "my lock" (knowledge.ts): which those were follows from the client's answers before.
+ * Returns the leases that clients may have given up, and the keys of lock requests with an unknown outcome. An
+ * invocation refers to the client's own lease or lock implicitly (knowledge.ts), so the ids are derived from its
+ * earlier responses.
  */
 function givenUp(
   history: readonly HistoryEvent[],
@@ -133,8 +143,8 @@ function givenUp(
   const waiters = new Set<string>();
   const own = Array.from({ length: clients }, () => ({ granted: "", held: new Set<string>() }));
   for (const { process, f, type, value } of history) {
-    // A process that has no answer goes on under another number.
-    const client = own[process % clients]!; // below the length
+    // After an unknown outcome, a client continues under a process number that is higher by `clients`.
+    const client = own[process % clients]!; // the index is below the length
     const { ID, answered } = (value ?? {}) as { readonly ID?: string; readonly answered?: { readonly ID?: string } };
     if (type === "ok" && f === "lease/grant") client.granted = answered?.ID ?? "";
     else if (type === "ok" && HOLDS.includes(f)) client.held.add(client.granted);
@@ -148,7 +158,10 @@ function givenUp(
 
 type Reading = { readonly history: RunData["history"]; readonly evidence: Evidence; order?: OrderVerdict };
 
-/** All checks of a run read the same events, each in a list of its own: by the first event. */
+/**
+ * Caches the parsed history for all checks of a run. The key is the first event, because each check gets its own array
+ * of the same events.
+ */
 const READINGS = new WeakMap<object, Reading>();
 
 function readingOf(history: RunData["history"]): Reading {

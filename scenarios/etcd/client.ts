@@ -1,6 +1,6 @@
 /**
- * One process of the workload: turns planned operations into requests, with what it has learned from earlier answers,
- * and records both as `{ asked, answered }` (checkers/etcd/evidence.ts).
+ * A client process of the etcd workload. It turns planned operations into requests, using what it learned from earlier
+ * responses, and records each request and response as `{ asked, answered }` (checkers/etcd/evidence.ts).
  */
 import { DRILL_MEMBER } from "../../checkers/etcd/alarms.ts";
 import { plain } from "../../checkers/etcd/requests.ts";
@@ -16,14 +16,14 @@ import { keepAliveFor, observeFor, readBackup } from "./streaming.ts";
 import type { StreamingStub } from "./stub.ts";
 import { followFor, watchFor, type WatchPlan } from "./watching.ts";
 
-/** True for what EtcdProcess can do. */
+/** True if `EtcdProcess` can perform the operation named `f`. */
 export function isRequest(f: string): boolean {
   return ["watch", "hashes", "keep-alive", ...DIRECT].includes(f) || isMethod(f) || isStreamMethod(f);
 }
 
-/** An alarm is sometimes left raised until it refuses another request. */
+/** The probability that a client refused by an alarm leaves it active, so that it refuses further requests. */
 const LINGERS_PER_MILLION = 400_000;
-/** Revisions that the last `follow` of a run has to deliver. */
+/** The number of past revisions that the final `follow` operation of a run must deliver. */
 const FOLLOWED_MAX = 10;
 
 type Planned = { readonly [name: string]: PlainJson };
@@ -31,7 +31,7 @@ type Planned = { readonly [name: string]: PlainJson };
 /** Performs the operations that are listed in DIRECT. */
 export type Direct = { invoke(f: string, planned: Planned): Promise<Outcome> };
 
-/** How a process reaches the members, simulated or real. */
+/** The clients through which a workload process reaches the members, whether simulated or real. */
 export type EtcdAccess = {
   readonly client: StreamingStub;
   readonly servers: number;
@@ -44,7 +44,7 @@ export class EtcdProcess implements Client {
   readonly #direct: Direct;
   readonly #servers: number;
   readonly #knowledge: Knowledge = new Knowledge();
-  /** Where the next watch goes on. */
+  /** The revision at which this client's next watch starts. */
   #watchFrom = 1;
   #freshValues = 0;
 
@@ -82,7 +82,10 @@ export class EtcdProcess implements Client {
     return { type: "ok", value: { asked: plain(asked), answered } };
   }
 
-  /** As an operator does: makes room where a member lacks it, and clears each alarm. */
+  /**
+   * Clears all alarms as an operator would. First compacts the store to free space, unless the workload raised the
+   * alarms on purpose.
+   */
   async #clearAlarms(): Promise<void> {
     const outcome = await this.#client.call("maintenance/alarm", { action: "GET" });
     if (outcome.kind !== "answered") return;
@@ -94,14 +97,16 @@ export class EtcdProcess implements Client {
     for (const alarm of alarms) await this.#client.call("maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
   }
 
-  /** An operation that is tried again until it is answered writes another value each time. */
+  /**
+   * Appends a counter to the value if `isFresh` is set, so that each retry of the operation writes a different value.
+   */
   #withFreshValue(planned: Planned): Planned {
     if (planned["isFresh"] === undefined) return planned;
     const { isFresh, ...fields } = planned;
     return isFresh === true ? { ...fields, value: `${fields["value"]}.${this.#freshValues++}` } : fields;
   }
 
-  /** Of all members that answer: some may be down. */
+  /** Collects the hash of the keys from every member that responds. Members that are down are left out. */
   async #hashes(): Promise<Outcome> {
     const hashes: PlainJson[] = [];
     for (let server = 0; server < this.#servers; server++) {
@@ -111,13 +116,16 @@ export class EtcdProcess implements Client {
     return { type: "ok", value: hashes };
   }
 
-  /** Revision; 0 when there was no answer. */
+  /** Returns the store's current revision, or 0 if the request fails. */
   async #newest(): Promise<number> {
     const now = await this.#client.call("kv/range", { key: "k" });
     return now.kind === "answered" ? (now.response.header?.revision ?? 0) : 0;
   }
 
-  /** Goes on where the last one ended. With `isToEnd` it is ok only once it has seen all that was there when it began. */
+  /**
+   * Watches from where the client's previous watch ended. With `isToEnd`, the operation fails unless the watch reaches
+   * the revision that was current at its start, or is cancelled by a compaction.
+   */
   async #watch(planned: Planned): Promise<Outcome> {
     let from = this.#watchFrom;
     let target = 0;

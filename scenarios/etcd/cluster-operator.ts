@@ -1,7 +1,7 @@
 /**
- * An operator who knows the group through etcd's API alone. It replaces members that have stopped answering, and during
- * the chaos phase healthy ones too: it adds a member on a free host, has it promoted, and only then removes a voter.
- * It lingers between these steps, and is quiet from the end of the chaos phase until the clients resume.
+ * An operator that manages the cluster only through etcd's API. It replaces members that have stopped responding, and
+ * during the chaos phase also healthy ones: it adds a member on a free host, has it promoted, and only then removes a
+ * voter. It sometimes waits between these steps, and is idle from the end of the chaos phase until the clients resume.
  */
 import { MemberLists } from "../../checkers/etcd/member-lists.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
@@ -13,17 +13,22 @@ import type { Id, Message } from "../../systems/etcd/messages.ts";
 import { clientOptions, membersOf } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 
-/** The size of the group between two replacements. */
+/** The number of voters while no replacement is in progress. */
 export const VOTERS = 3;
-/** On which the hosts of an open cluster also accept other members. */
+/**
+ * Additional ports on which each host of an open cluster accepts peer connections, so that a member's URL can change.
+ */
 export const OTHER_PEER_PORTS: readonly number[] = [7100, 7101];
 const CLOSED_PORT = 7199;
 const MOVES_PER_MILLION = 250_000;
 const PAUSE_US_MAX = 150_000;
 const PROBE = { attemptTimeoutUs: 150_000, requestTimeoutUs: 150_000, backoffUsMax: 100_000 };
-/** A member that has not answered for this long is lost. A new one may have to boot first. */
+/** A member that has not responded for this long counts as lost. The time allows for a new member to boot. */
 const SILENCE_US_MAX = 1_500_000;
-/** Of healthy members; the specification of a run has room for a few only. */
+/**
+ * Number of additions after which the operator stops replacing healthy members. The TLA+ specification of a run
+ * supports only a few members.
+ */
 const REPLACEMENTS_MAX = 5;
 const MISTAKES_PER_MILLION = 100_000;
 const LINGERS_PER_MILLION = 150_000;
@@ -37,19 +42,22 @@ export class ClusterOperator {
   readonly #chaosUs: number;
   readonly #client: EtcdClient;
   readonly #probe: EtcdClient;
-  /** When each member answered last, or was first listed. */
+  /** The time at which each member last responded, or was first listed. */
   readonly #heardUs: Map<Id, number> = new Map();
-  /** A removal whose fate is unknown may happen yet: until this voter is gone no other is removed. */
+  /**
+   * The member whose removal has an unknown outcome, or null. The removal may still take effect, so no other member is
+   * removed until this one is gone.
+   */
   #leaving: Id | null = null;
   #additions = 0;
-  /** Members that were added as voters: the group promotes them itself. */
+  /** The learners that were requested as voters. The cluster promotes them automatically. */
   readonly #leftToGroup: Set<Id> = new Set();
-  /** Null once the clients have resumed. */
+  /** The time from which the operator stays idle. Null once the clients have resumed after healing. */
   #quietFromUs: number | null;
   readonly #lists = new MemberLists();
 
   readonly #movesMembers: boolean;
-  /** The lists of peer URLs that each moved member may have. */
+  /** For each member whose URLs the operator updated, the lists of peer URLs that it may now have. */
   readonly #urls: Map<Id, Set<string>> = new Map();
 
   constructor(host: Host, context: EtcdContext, movesMembers: boolean) {
@@ -63,7 +71,7 @@ export class ClusterOperator {
     this.#probe = new EtcdClient(host, { ...options, settings: PROBE });
   }
 
-  /** The client on the operator's host begins an operation. */
+  /** Called when the client on the operator's host begins an operation. Ends the operator's idle period. */
   notice(): void {
     if (this.#isQuiet()) this.#quietFromUs = null;
   }
@@ -72,7 +80,7 @@ export class ClusterOperator {
     return this.#quietFromUs !== null && this.#host.clock.monotonicUs() >= this.#quietFromUs;
   }
 
-  /** Never ends. */
+  /** Runs the operator's loop forever. */
   async run(): Promise<void> {
     for (;;) {
       await this.#host.timers.sleep(this.#host.random.between(1, PAUSE_US_MAX));
@@ -96,7 +104,8 @@ export class ClusterOperator {
     else if (isRestless && members.length > VOTERS && random.chance(LINGERS_PER_MILLION))
       await this.#host.timers.sleep(random.between(PAUSE_US_MAX, LINGER_US_MAX));
     else if (learner !== undefined) {
-      // The group has to refuse this: the host has a member, or there is a learner already.
+      // Sometimes attempt an addition that the cluster must refuse, because the host has a member or a learner already
+      // exists.
       if (isRestless && random.chance(MISTAKES_PER_MILLION)) await this.#add(random.pick(this.#hosts));
       else if (lost.includes(learner)) await this.#remove(learner.ID);
       else if (!this.#leftToGroup.has(learner.ID)) await this.#change("cluster/member/promote", { ID: learner.ID });
@@ -127,7 +136,10 @@ export class ClusterOperator {
     if (outcome.kind === "answered" && !isLearner) this.#leftToGroup.add(outcome.response.member?.ID ?? "");
   }
 
-  /** The new list may begin with a URL that nobody listens on. Another member's URL has to be refused. */
+  /**
+   * Changes a member's peer URLs. The new list sometimes begins with a closed port, and is sometimes another member's
+   * list, which the cluster must refuse.
+   */
   async #move(member: Member, members: readonly Member[]): Promise<void> {
     const { random } = this.#host;
     const { ID } = member;
@@ -145,7 +157,7 @@ export class ClusterOperator {
     this.#judge(outcome.response.members);
   }
 
-  /** An update without a response may happen at any later time. */
+  /** True if the member's URLs are uncertain, because an update without a response may still take effect. */
   #isUncertain({ ID }: Member): boolean {
     return (this.#urls.get(ID)?.size ?? 0) > 1;
   }
@@ -179,6 +191,7 @@ export class ClusterOperator {
   }
 
   #hostOf({ peerURLs }: Member): EtcdMember {
-    return this.#hosts.find((host) => peerURLs[0]?.startsWith(`http://${host.host}:`))!; // no other URL is accepted
+    // A host is always found, because the operator uses only URLs of these hosts.
+    return this.#hosts.find((host) => peerURLs[0]?.startsWith(`http://${host.host}:`))!;
   }
 }

@@ -1,4 +1,7 @@
-/** The store is compacted all the time, at deletions above all, while clients read the past and watches go on from there. */
+/**
+ * The kv-compaction scenario. The store is compacted constantly, often right at deletions, while clients read past
+ * revisions and watches resume from them.
+ */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
@@ -7,9 +10,9 @@ import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 import { etcdOperations, WATCHERS } from "./workload.ts";
 
-/** Of the operations, one in this many becomes one of these. */
+/** One in this many operations is replaced by a compaction, a deletion or a read of a past revision. */
 const EVERY = 4;
-/** Revisions before the newest that a client knows of. */
+/** Maximum number of revisions by which a compaction or read precedes the newest revision that the client knows. */
 const BACK_MAX = 3;
 
 export const kvCompaction: Scenario = etcdScenario({

@@ -1,6 +1,6 @@
 /**
- * What the workloads of the etcd store never do, no campaign of them can judge: so every method, option, value of an
- * enum and refusal has to be reached, at rest and within a moment of a fault.
+ * Tracks which parts of etcd's API the workloads exercise, since a campaign cannot check the others. Every method,
+ * option, enum value and refusal must occur both close to a fault and far from any.
  */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -12,9 +12,12 @@ import { isStreamMethod, STREAMS } from "../../systems/etcd/streams.ts";
 import { expectedOf, note } from "./options.ts";
 
 const NEAR_US = 100_000;
-/** Clients try again after these: what is left of them is a mark of the run, which has no time. */
+/** The refusals after which clients retry. They appear only as marks, not in the history, so their time is unknown. */
 const REPEATED = ["not-the-leader", "leader-changed", "timeout", "too-many-requests", "no-session"];
-/** The same holds for what the operator of kv-operator and joining hosts ask, who are not in the history. */
+/**
+ * The refusals that only the operator of kv-operator and joining hosts receive. They appear only as marks, not in the
+ * history, so their time is unknown.
+ */
 const OF_MEMBERS = ["member-exists", "urls-exist", "too-many-learners", "learner-lags"];
 const UNTIMED: ReadonlySet<string> = new Set([...REPEATED, ...OF_MEMBERS]);
 const CHANGES = ["add", "promote", "remove"].map((change) => `etcd.operator.cluster/member/${change}`);
@@ -32,11 +35,12 @@ const methods = [...asked.map(([method]) => method), "watch", "follow", "keep-al
 const messages = asked.map(([, [request]]): MessageName => request);
 const options = [...expectedOf([...messages, "WatchRequest"])];
 /**
- * The operator adds before it removes, and so hardly ever risks the quorum: systems/etcd/operations.long.test.ts does.
+ * The refusals to reach. "no-quorum" is omitted, because the operator adds a member before it removes one, and so
+ * rarely risks the quorum. systems/etcd/operations.long.test.ts covers it.
  */
 const refusals = ERROR_NAMES.filter((name) => name !== "no-quorum").map((name) => `refusal ${name}`);
 
-/** What one completion shows. */
+/** Returns the methods, options and refusals that one history event exercised. */
 function reachedBy({ f, type, value, error }: HistoryEvent): ReadonlySet<string> {
   const reached = new Set<string>();
   if (type === "ok" && (f === "watch" || isMethod(f))) {
@@ -55,8 +59,8 @@ const timed = [...methods, ...options, ...refusals.filter((name) => !UNTIMED.has
 const WANTED = [...methods, ...options, ...refusals, ...CHANGES, ...RARE_PATHS, ...timed.map(nearFault)];
 
 /**
- * All that is wanted, and whether this run has reached it. A name without "near a fault" means far from any, if it has
- * a time.
+ * Returns every coverage goal, and whether the run reached it. For goals with a known time, the name without "near a
+ * fault" means that the goal was reached far from any fault.
  */
 export function coverageOf({ history, faultWindows }: RunEnd, marks: Iterable<string>): { [name: string]: boolean } {
   const untimed = [...marks]

@@ -1,6 +1,7 @@
 /**
- * Operations that speak the protocol without the client library, which would leave a deposed leader, keeps one watch on
- * a connection and sends only well-formed requests. The monitors judge what the members respond.
+ * Operations that use etcd's wire protocol directly, to do what the client library does not: stay with a deposed
+ * leader, put several watches on one connection, and send malformed requests. The monitors check the members'
+ * responses.
  */
 import { type Fields, listOf, numberOf, plain, textOf } from "../../checkers/etcd/requests.ts";
 import type { Outcome } from "../../run/scenario.ts";
@@ -16,7 +17,7 @@ import { messageOf } from "./message-of.ts";
 
 export const DIRECT: readonly string[] = ["ask-all", "watch-many", "ask-newer", "ask-malformed", "repeat"];
 
-/** Fields 90 to 93, which no request has: one of each wire type. */
+/** Encoded protobuf fields 90 to 93, one of each wire type. No request defines these fields. */
 const UNKNOWN_FIELDS =
   "\xd0\x05\x96\x01\xd9\x05\x0a\x0a\x0a\x0a\x0a\x0a\x0a\x0a\xe2\x05\x02\x0a\x0a\xed\x05\x0a\x0a\x0a\x0a";
 const UNANSWERED: Outcome = { type: "fail", error: "no answer in time" };
@@ -45,7 +46,7 @@ export class DirectClient {
     if (f === "ask-malformed") return await this.#askMalformed(server, { method, body: textOf(planned["body"]) });
     const asked = this.#knowledge.complete(method, planned["asked"] as Fields);
     if (asked === null) return NOTHING_KNOWN;
-    // A client of a newer release sends fields that this one does not know.
+    // "ask-newer" imitates a client of a newer release, which sends fields that the server does not know.
     const body = (f === "ask-newer" ? UNKNOWN_FIELDS : "") + bodyOf(method, asked);
     const asks = (f === "ask-all" ? [...servers.keys()] : [server]).map((each) => this.#ask(each, { method, body }));
     const requests = (await Promise.all(asks)).flatMap((response) =>
@@ -63,7 +64,9 @@ export class DirectClient {
     return { type: "fail", error: "the request is malformed" };
   }
 
-  /** Commands that change nothing, in a session on the client's lease, with numbers that repeat and go back. */
+  /**
+   * Sends commands without an effect in a session on the client's lease, with sequence numbers that repeat or decrease.
+   */
   async #repeat(first: number, steps: readonly Fields[]): Promise<Outcome> {
     const { lease } = this.#knowledge;
     if (lease === "") return NOTHING_KNOWN;
@@ -78,7 +81,10 @@ export class DirectClient {
     return DONE;
   }
 
-  /** Each step sends a request of the watch protocol and then waits; with `isStalled` it reads nothing meanwhile. */
+  /**
+   * Opens one connection. Each step sends a watch request on it and then waits. With `isStalled`, the client does not
+   * read during the wait.
+   */
   async #watchMany(server: number, steps: readonly Fields[]): Promise<Outcome> {
     const { servers, settings } = this.#options;
     const frames = new StreamFrames();
@@ -86,7 +92,7 @@ export class DirectClient {
       for (const payload of frames.push(bytes)) decodeBytes("WatchResponse", decode("WireResponse", payload).body);
     };
     const connection = await this.#host.net
-      .connect(servers[server]!.address, () => ({ onData }), { timeoutUs: settings.attemptTimeoutUs }) // below the length
+      .connect(servers[server]!.address, () => ({ onData }), { timeoutUs: settings.attemptTimeoutUs })
       .catch(() => null);
     if (connection === null) return UNANSWERED;
     for (const { forUs, startBack, isStalled, ...request } of steps) {
@@ -113,7 +119,7 @@ export class DirectClient {
 
   #open(server: number): Promise<Link | null> {
     const { servers, settings } = this.#options;
-    return Link.open(this.#host, servers[server]!.address, settings.attemptTimeoutUs); // below the length
+    return Link.open(this.#host, servers[server]!.address, settings.attemptTimeoutUs); // the index is below the length
   }
 }
 

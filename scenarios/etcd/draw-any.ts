@@ -1,6 +1,6 @@
 /**
- * Draws a request of any method, with any of its options, and now and then one that has to be refused. A test lists what
- * the workloads reach (tests/etcd/coverage.long.test.ts).
+ * Generates random requests for all methods and options, including some that the store must refuse.
+ * tests/etcd/coverage.long.test.ts checks what the workloads reach.
  */
 import { DRILL_MEMBER } from "../../checkers/etcd/alarms.ts";
 import type { Fields } from "../../checkers/etcd/requests.ts";
@@ -11,11 +11,13 @@ import { OPERATIONS_MAX } from "./settings.ts";
 
 type Asked = Pick<PlannedOperation, "f" | "value">;
 
-/** More than a request may have where the setting `requestBytesMax` is small. */
+/** The length of a value that exceeds the request size limit in runs where the setting `requestBytesMax` is small. */
 const LONG_VALUE_CHARACTERS = 3_000;
 const OBSERVE_US_MAX = 200_000;
 const TTL_TOO_LARGE = 9_000_000_001;
-/** Few, so that clients ask for leases that are there, and for some that are not. */
+/**
+ * The lease ids that clients choose. There are only two, so requests often find an existing lease and sometimes do not.
+ */
 const LEASES: readonly string[] = ["11", "12"];
 const ELECTIONS: readonly string[] = ["k.e0", "k.e1"];
 
@@ -45,7 +47,7 @@ function drawLease({ random }: Draw): Asked {
   ]);
 }
 
-/** `lease`, `leader` and `key` are the client's own (knowledge.ts). */
+/** Draws an election or lock request. The client fills in its own `lease`, `leader` and `key` later (knowledge.ts). */
 function drawElection({ random, value }: Draw): Asked {
   const name = random.pick(ELECTIONS);
   const campaign = { f: "election/campaign", value: { name, value } };

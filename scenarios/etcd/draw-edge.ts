@@ -1,4 +1,4 @@
-/** Draws what well-behaved clients seldom do: requests at the limits of the API, and the operations of direct.ts. */
+/** Generates unusual operations: requests at the limits of the API, and the wire-level operations of direct.ts. */
 import { DRILL_MEMBER } from "../../checkers/etcd/alarms.ts";
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
@@ -13,10 +13,10 @@ export type Asked = Pick<PlannedOperation, "f" | "value">;
 const STEP_US_MAX = 40_000;
 const STALL_US_MAX = 800_000;
 const TTL_MAX = 9_000_000_000;
-/** More than the codec accepts. */
+/** A nesting depth of transactions that exceeds the decoder's limit. */
 const NESTED_TOO_DEEP = 160;
 
-/** A read or renewal for every member at once, so that a deposed leader keeps its clients. */
+/** Draws a read or lease renewal that is sent to all members at once, so that a deposed leader still gets requests. */
 export function drawAskAll({ random }: Pick<Draw, "random">): Asked {
   const value = random.pick<Fields>([
     { method: "kv/range", asked: ALL_KEYS },
@@ -29,7 +29,7 @@ export function drawAskAll({ random }: Pick<Draw, "random">): Asked {
   return { f: "ask-all", value };
 }
 
-/** Several watches on one connection, which come and go, with a reader that may stall. */
+/** Draws an operation that creates and cancels several watches on one connection, and sometimes stops reading. */
 export function drawWatches({ random, keys }: Pick<Draw, "random" | "keys">): Asked {
   const create = (): Fields => {
     const key = random.pick(keys);
@@ -60,7 +60,7 @@ export function drawWatches({ random, keys }: Pick<Draw, "random" | "keys">): As
   return { f: "watch-many", value: { steps: [...steps, ...(random.chance(400_000) ? stall : []), last] } };
 }
 
-/** For a group whose members do not change. */
+/** Draws a request at the limits of the API. Use it only for a cluster whose membership does not change. */
 export function drawEdge(draw: Draw): Asked {
   const kind = draw.random.below(100);
   if (kind < 35) return { f: "kv/txn", value: drawEdgeTxn(draw) };
@@ -168,12 +168,12 @@ function drawEdgeWire(draw: Draw): Asked {
 
 function drawMalformed(random: Random): Fields {
   const ofRange = [
-    "\x0a\x02k", // the key is cut short
-    "\x0a\x01k\x18", // so is the limit
-    "\x08\x01", // the key is a number
-    "\x0a\x01k\x28\x09", // there is no such sort order
+    "\x0a\x02k", // the key is truncated
+    "\x0a\x01k\x18", // the `limit` field is truncated
+    "\x08\x01", // the key has the wire type of a number
+    "\x0a\x01k\x28\x09", // the sort order is invalid
     `\x0a\x01k\x18${"\x80".repeat(10)}\x00`, // the limit has more than 64 bits
-    "\x0a\x01k\xd3\x05", // there is no such wire type
+    "\x0a\x01k\xd3\x05", // the wire type is invalid
     `\x0a${"\xff".repeat(9)}\x01k`, // the key has a negative length
   ];
   const others = [

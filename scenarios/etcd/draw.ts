@@ -1,17 +1,23 @@
-/** Draws requests with any of their options, around what the client will know when it asks (knowledge.ts). */
+/**
+ * Generates random range, put and transaction requests. Revisions are relative to what the client knows when it sends
+ * the request (knowledge.ts).
+ */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { Random } from "../../sim/random.ts";
 import { ENUMS } from "../../systems/etcd/messages.ts";
 import { ALL_KEYS } from "./keys.ts";
 
-/** `value` is written by no other request. */
+/** The inputs for generating one request. `value` is unique: no other request writes it. */
 export type Draw = { readonly random: Random; readonly keys: readonly string[]; readonly value: string };
 
 const NESTED_MAX = 2;
 const COMPARISONS_MAX = 2;
 const OPERATIONS_MAX = 3;
 const BACK_MAX = 10;
-/** Such puts are refused where the key is not there, and their transaction with them. */
+/**
+ * The probability that a put sets `ignore_lease` or `ignore_value`. If its key does not exist, the store refuses the
+ * put and any transaction that executes it.
+ */
 const KEPT_PER_MILLION = 100_000;
 
 export function drawRange({ random, keys }: Draw): Fields {
@@ -26,8 +32,8 @@ export function drawRange({ random, keys }: Draw): Fields {
 }
 
 /**
- * Revisions begin at 1, and grow to some hundreds in a run. Half of the bounds lie among the keys, where a limit shows
- * them.
+ * Sometimes draws a filter on the mod or create revision. Revisions start at 1 and reach a few hundred in a run. Half
+ * of the filters lie close to the current revision and have a limit, which tests that the filter is applied first.
  */
 function drawBound(random: Random): Fields {
   if (!random.chance(150_000)) return {};
@@ -53,10 +59,14 @@ export function drawPut({ random, keys, value }: Draw): Fields {
   };
 }
 
-/** Comparisons of every kind, both branches, transactions within them. Most write each key once, as they must. */
+/**
+ * Draws a transaction with comparisons of any kind, both branches and nested transactions. Most write each key at most
+ * once, as etcd requires.
+ */
 export function drawTxn(draw: Draw, depth: number = NESTED_MAX): Fields {
   const { random } = draw;
-  // A key that one operation has written is left out by the next, except now and then: then the store refuses it.
+  // Later operations of a branch avoid the keys of earlier ones. They occasionally reuse one, to test that the store
+  // refuses a duplicate write.
   const branch = (): readonly Fields[] => {
     let keys = draw.keys;
     return some(random, OPERATIONS_MAX, () => {

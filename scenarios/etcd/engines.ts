@@ -11,7 +11,7 @@ import type { EtcdContext } from "./settings.ts";
 
 const DIRECTORY = "/engine";
 
-/** The limits are small enough for a run to reach tables, compactions, splits and cleaning. */
+/** Options of the LSM engine, small enough for a run to write tables and compact them. */
 export const SMALL_LSM: LsmOptions = {
   memtableBytes: 4_096,
   blockBytes: 512,

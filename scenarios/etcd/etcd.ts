@@ -21,7 +21,9 @@ export const kvEtcd: Scenario = etcdScenario({
   operations: wideOperations,
 });
 
-/** A share of the operations, which differs from run to run, is drawn from the whole API and its edges. */
+/**
+ * Replaces some of the usual operations with requests from the whole API and its edge cases. The share varies by run.
+ */
 function wideOperations(random: Random, context: EtcdContext): PlannedOperation[] {
   const own = random.fork("edges");
   const perMillion = own.pick([0, 150_000, 400_000, 600_000]);

@@ -1,7 +1,7 @@
 /**
- * Directed: figure 8 of the Raft paper, with clients that wait for their answers all the while. Entries that were cut off
- * the log of their leader, and replaced there, are committed after all. Drawn plans hardly ever get there: three leaders
- * in a row must be elected and then reach no majority.
+ * A directed scenario for figure 8 of the Raft paper, with clients waiting for responses throughout. Entries that were
+ * truncated and overwritten in their leader's log get committed after all. Random plans rarely reach this, because
+ * three successive leaders must each be elected and then fail to reach a majority.
  */
 import type { Fault, Plan } from "../../nemesis/index.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
@@ -13,26 +13,26 @@ import type { EtcdContext } from "./settings.ts";
 import { WATCHERS, watching } from "./workload.ts";
 
 const NODES = ["n1", "n2", "n3", "n4", "n5"];
-/** They elect whoever can reach them. */
+/** The two nodes that give a majority to whichever candidate can reach them. */
 const ELECTORS = ["n4", "n5"];
 const TURNS = 30;
 const START_US = 300_000;
 
 type Stage = {
   readonly forUs: number;
-  /** Only the links between this node and its `peers` carry anything, so that no other can win an election. */
+  /** Only the links between this node and its `peers` are open, so that no other node can win an election. */
   readonly hub: string;
   readonly peers: readonly string[];
-  /** The hub loses its peers at the moment when it wins. */
+  /** If true, the `hub` node is cut off from its peers as soon as it becomes the leader. */
   readonly isCutAsLeader?: boolean;
 };
 
 const STAGES: readonly Stage[] = [
   { forUs: 1_500_000, hub: "n1", peers: ["n2", "n3", ...ELECTORS] },
-  // What n1 appends now reaches only n2.
+  // In this stage, the entries that the leader n1 appends reach only n2.
   { forUs: 300_000, hub: "n1", peers: ["n2"] },
   { forUs: 300_000, hub: "n3", peers: ELECTORS, isCutAsLeader: true },
-  // n3 cuts the log of n1, and n1 leads again and puts other commands there.
+  // n3 truncates n1's log. In the next stage, n1 leads again and appends other commands at the same indexes.
   { forUs: 100_000, hub: "n3", peers: ["n1"] },
   { forUs: 500_000, hub: "n1", peers: ELECTORS, isCutAsLeader: true },
   { forUs: 500_000, hub: "n2", peers: ELECTORS },
@@ -64,7 +64,7 @@ export const kvFigure8: Scenario = etcdScenario({
   plan: figure8,
 });
 
-/** Each value is written once, and watchers see all of them: a command that is applied twice shows. */
+/** Plans puts of unique values, and watches of all keys, so that a command that is applied twice is detected. */
 function writes(random: Random, context: EtcdContext): PlannedOperation[] {
   const keys = etcdKeys(context);
   const operationOf = (process: number, turn: number): PlannedOperation => {
@@ -78,7 +78,7 @@ function writes(random: Random, context: EtcdContext): PlannedOperation[] {
 }
 
 function figure8(): Plan {
-  // Whoever led before must not go on.
+  // Restart all nodes first, so that the initial leader loses its leadership.
   const faults: Fault[] = [{ kind: "kill", hosts: ["all"], atUs: START_US, forUs: 10_000 }];
   const everyLink = NODES.flatMap((node) => linksFrom(node, NODES));
   let atUs = START_US;

@@ -1,7 +1,7 @@
 /** The keys of the workloads. */
 import type { EtcdContext } from "./settings.ts";
 
-/** Their names begin with "k". */
+/** The range that contains all workload keys, which begin with "k". */
 export const ALL_KEYS = { key: "k", range_end: "l" } as const;
 
 export function etcdKeys({ settings }: EtcdContext): readonly string[] {

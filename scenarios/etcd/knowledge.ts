@@ -1,36 +1,38 @@
 /**
- * What a client has learned from its answers, and requests made of it. A plan is drawn before the run, so it speaks of
- * what only the run can tell in terms of what the client will know:
+ * Tracks what a client has learned from its responses, and uses that to complete planned requests. Operations are
+ * planned before the run, so they refer to run-time values through these fields:
  *
- * - `back: n` in a range or compaction: at the revision that many before the newest that the client has heard of;
- * - `boundBack: n` in a range: its bound of revisions lies that many before the newest;
- * - `isLeased: true` in a put: with the client's own lease;
- * - `near: n` in a comparison: with what the client has seen of the key, n more;
- * - `isLock: true` in a comparison: the key by which the client holds a lock;
- * - `isFormer: true` in a resignation or proclamation: with the place in the election that the client had before its
- *   last.
+ * - `back: n` in a range or compaction: use the revision n before the newest one that the client has seen.
+ * - `boundBack: n` in a range: set the revision filter to n before the newest revision.
+ * - `isLeased: true` in a put: use the client's own lease.
+ * - `near: n` in a comparison: compare with the key's last seen version or revision, plus n.
+ * - `isLock: true` in a comparison: compare the key with which the client holds a lock.
+ * - `isFormer: true` in a resignation or proclamation: use the leader key from the client's previous campaign, not its
+ *   latest.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Fields, type KeyValue, listOf, partsOf, textOf } from "../../checkers/etcd/requests.ts";
 
 const RELATIVE: readonly string[] = ["back", "boundBack", "isLeased", "near", "isLock", "isFormer"];
 
-/** There is nothing yet that the request could speak of. */
+/** Thrown when a planned request needs a lease, lock or leader key that the client does not have yet. */
 class NothingKnown extends Error {}
 
 export class Knowledge {
-  /** Of the newest answer. */
+  /** The highest revision in any response so far. */
   revision = 1;
   lease = "";
-  /** The key by which this process holds a lock, or held it last. */
+  /** The key with which this process holds, or last held, a lock. Empty if it has held none. */
   lock = "";
-  /** The place in an election that this process holds, or held last. */
+  /** The leader key from this process's latest successful campaign, or null if it has had none. */
   #leader: Fields | null = null;
   #formerLeader: Fields | null = null;
-  /** When this process read or wrote each key last; what is absent is not here. */
+  /** The record of each key as this process last read or wrote it. Keys that it believes to be absent have no entry. */
   readonly #seen: Map<string, KeyValue> = new Map();
 
-  /** Null when it cannot be asked yet. */
+  /**
+   * Turns a planned request into a concrete one. Returns null if it needs a value that the client does not have yet.
+   */
   complete(method: string, planned: Fields): Fields | null {
     try {
       return { ...this.#own(method, planned), ...(this.#completed(planned) as Fields) };
@@ -40,7 +42,9 @@ export class Knowledge {
     }
   }
 
-  /** Who renews a lease, or gives back a lock, speaks of its own unless the plan names another. */
+  /**
+   * Returns the client's own lease, lock key or leader key for a request that needs one, unless the plan specifies it.
+   */
   #own(method: string, planned: Fields): Fields {
     if (method === "lock/lock" || method === "election/campaign")
       return "lease" in planned ? {} : { lease: required(this.lease) };
@@ -69,7 +73,7 @@ export class Knowledge {
 
   #operand(compare: Fields, near: number): Fields {
     const kv = this.#seen.get(textOf(compare["key"]));
-    // Of a whole range it knows how new it can be.
+    // For a comparison over a key range, default to the newest revision that the client has seen.
     const revision = textOf(compare["range_end"]) === "" ? 0 : this.revision;
     switch (compare["target"]) {
       case "VALUE":
@@ -111,7 +115,7 @@ export class Knowledge {
   }
 
   #learnRange({ key, range_end }: Fields, { kvs }: Fields): void {
-    // What was asked for and not found is not there.
+    // Forget a single requested key first. If it exists, the loop below adds it again.
     if (range_end === undefined) this.#seen.delete(textOf(key));
     for (const kv of listOf(kvs)) {
       const { value, lease, ...numbers } = kv;
@@ -120,7 +124,10 @@ export class Knowledge {
     }
   }
 
-  /** Somebody may have written the key in between: a client that goes by this is wrong now and then, as all are. */
+  /**
+   * Predicts the key's record after a put. The prediction is wrong if another client wrote the key in between, as it
+   * can be for any real client.
+   */
   #learnPut(put: Fields, revision: number): void {
     const key = textOf(put["key"]);
     const before = this.#seen.get(key);

@@ -1,6 +1,6 @@
 /**
- * API servers of Kubernetes on the store: some change objects and compact, others keep caches, each of a resource. The
- * cache must equal the list of its revision.
+ * The kv-kubernetes scenario, in which the clients act as Kubernetes API servers. Some change objects and compact, and
+ * others keep a cache for each resource. A cache must equal a list of the store at the cache's revision.
  */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { Random } from "../../sim/random.ts";
@@ -53,7 +53,7 @@ function apiOperations(random: Random, { settings, clients }: EtcdContext): Plan
 function stepOf(random: Random, process: number, turn: number, objects: number): Step {
   const prefix = random.pick(RESOURCES);
   const limit = random.between(1, PAGE_MAX);
-  // Every other server changes nothing: it keeps caches.
+  // API servers with an odd process number only maintain caches, and never write.
   if (process % 2 === 1) return { f: "follow", value: { prefix, limit, forUs: random.between(1, FOLLOW_US_MAX) } };
   const f = random.pick(KIND_LIST);
   const key = `${prefix}o${random.below(objects)}`;
@@ -62,5 +62,5 @@ function stepOf(random: Random, process: number, turn: number, objects: number):
 }
 
 function asRead({ f, value }: PlannedOperation): Step {
-  return f === "watch" || f === "follow" ? { f, value } : { f: "list", value: { prefix: RESOURCES[0]!, limit: 0 } }; // there are two
+  return f === "watch" || f === "follow" ? { f, value } : { f: "list", value: { prefix: RESOURCES[0]!, limit: 0 } };
 }

@@ -1,6 +1,7 @@
 /**
- * Locks, elections and leases under leader changes: clients take a lock with a lease of its own, keep it alive or do not,
- * write what the lock guards, and give it back or forget it. With elections they do the same.
+ * The kv-lease scenario: locks, elections and leases across leader changes. A client acquires a lock with a new lease,
+ * may renew the lease, writes the key that the lock guards, and then releases or abandons the lock. Elections are used
+ * in the same way.
  */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -19,13 +20,15 @@ const ROUNDS_PER_PROCESS = 30;
 const LOCKS: readonly string[] = ["k.a", "k.b"];
 const ELECTION = "k.e";
 const ELECTIONS_PER_MILLION = 250_000;
-/** Seconds: a member may be without a leader for longer. */
+/** Maximum time to live of a lease, in seconds. A member may be without a leader for longer than this. */
 const TTL_MAX = 3;
-/** Long, so that others lead and proclaim meanwhile. */
+/** Maximum duration of an observation of the election, long enough to see other clients win and proclaim. */
 const OBSERVE_US_MAX = 1_000_000;
 const ASK_ALL_PER_MILLION = 300_000;
 const STEPS_MAX = 8;
-/** A holder may think for longer than its lease lives. */
+/**
+ * Maximum duration of a client's occasional long pause. It exceeds the shortest leases, so a holder can lose its lock.
+ */
 const PAUSE_US_MAX = 1_500_000;
 
 type Step = Pick<PlannedOperation, "f" | "value">;
@@ -34,7 +37,7 @@ export const kvLease: Scenario = etcdScenario({
   ...listed("kv-lease"),
   settings: {
     hasLeases: { kind: "choice", of: [true], about: "all operations involve leases" },
-    // A forgotten lock keeps everybody waiting for up to TTL_MAX seconds.
+    // The chaos phase is long because an abandoned lock blocks all waiters for up to TTL_MAX seconds.
     chaosUs: {
       kind: "integer",
       min: 9_000_000,
@@ -69,7 +72,9 @@ export function lockOperations(
   return paced(operations, random, settings, { operationUs: 4 * settings.latencyUs, asRead: keptAlive });
 }
 
-/** The second watcher observes the election between its watches. */
+/**
+ * Returns one round of steps for a watcher process. The second watcher also observes the election between its watches.
+ */
 function lookOf(random: Random, process: number): readonly Step[] {
   const observe = { f: "election/observe", value: { name: ELECTION, forUs: random.between(1, OBSERVE_US_MAX) } };
   return process === 0 ? [watching(random, process)] : [watching(random, process), observe];
@@ -79,7 +84,10 @@ function roundOf(random: Random, value: string): readonly Step[] {
   return random.chance(ELECTIONS_PER_MILLION) ? electionOf(random, value) : lockOf(random, value);
 }
 
-/** Whoever leads says something now and then, or asks who leads. */
+/**
+ * Returns one round of an election. The client campaigns, then renews its lease, proclaims values or queries the
+ * leader, and may resign.
+ */
 function electionOf(random: Random, value: string): readonly Step[] {
   const held = Array.from({ length: random.between(0, STEPS_MAX) }, (_, i) =>
     random.pick<Step>([
@@ -91,7 +99,7 @@ function electionOf(random: Random, value: string): readonly Step[] {
   if (random.chance(300_000)) held.push({ f: "keep-alive", value: { forUs: random.between(1, PAUSE_US_MAX) } });
   const grant = { f: "lease/grant", value: { TTL: random.between(1, TTL_MAX) } };
   const resign = { f: "election/resign", value: {} };
-  // As if the first resignation had been repeated, and arrived late.
+  // Imitate a duplicate of the first resignation that arrives after the client's next campaign.
   const again = [
     resign,
     { f: "election/campaign", value: { name: ELECTION, value: `${value}+` } },
@@ -115,7 +123,10 @@ function lockOf(random: Random, value: string): readonly Step[] {
   return [grant, { f: "lock/lock", value: { name } }, ...held, ...end];
 }
 
-/** Writes while the lock's key stands: what a lock guards has to ask for that, since its lease may have ended. */
+/**
+ * Returns a transaction that writes only if the client's lock key still exists. A guarded write needs this check,
+ * because the lock's lease may have expired.
+ */
 function ifLocked(request_put: Fields): PlainJson {
   return { compare: [{ target: "VERSION", version: 1, isLock: true }], success: [{ request_put }] };
 }

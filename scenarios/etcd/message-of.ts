@@ -1,9 +1,9 @@
-/** Messages of etcd's protocol out of what plans say of them. */
+/** Converts the JSON requests of a plan to messages of etcd's protocol. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { layoutOf, type Message, type MessageName } from "../../systems/etcd/messages.ts";
 import type { Values } from "../../systems/etcd/record-access.ts";
 
-/** The whole message again. Fields that it does not have are left out. */
+/** Builds a complete message from JSON. Missing fields get their zero values, and unknown fields are dropped. */
 export function messageOf<N extends MessageName>(message: N, record: PlainJson): Message<N> {
   const { fields, recordOf, valuesOf } = layoutOf(message);
   const given = valuesOf(record as Values) as (PlainJson | undefined)[];

@@ -1,4 +1,4 @@
-/** The store's client, which reports each call with its attempts (checkers/etcd/clients-monitor.ts). */
+/** An etcd client that publishes each call and its attempts as an observation, for checkers/etcd/clients-monitor.ts. */
 import type { EtcdAttempt, EtcdCalledRecord } from "../../checkers/etcd/record.ts";
 import type { Host } from "../../sim/host.ts";
 import { EtcdClient, type EtcdClientOptions, type Outcome } from "../../systems/etcd/client.ts";

@@ -1,6 +1,7 @@
 /**
- * The member that `seedbed serve etcd` runs, while an operator replaces members and changes their URLs. No member has a
- * list of the hosts, and followers pass renewals and changes of the members on to the leader.
+ * The kv-open-cluster scenario. It runs the member of `seedbed serve etcd` while an operator replaces members and
+ * changes their URLs. Members have no fixed list of hosts, and followers forward lease renewals and membership changes
+ * to the leader.
  */
 import type { Scenario } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
@@ -16,7 +17,7 @@ import { membersOf, peersOf, serverSettings } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 
 const ASK_EVERY_US = 250_000;
-/** A few of the workload's larger values. */
+/** Size of the log that triggers a snapshot: a few of the workload's larger values. */
 const SNAPSHOT_BYTES = 6_000;
 
 const operated = operatedVariant({ isOpen: true });
@@ -36,11 +37,12 @@ export const kvOpenCluster: Scenario = etcdScenario({
 });
 
 /**
- * Follows docs/systems/serve-etcd.md: a host whose member is lost or removed erases its disk, and waits to be added.
+ * Runs a member on the host, following the procedure in docs/systems/serve-etcd.md: if the member is lost or removed,
+ * the host erases its disk and waits to be added again.
  */
 async function runHost(host: Host, context: EtcdContext): Promise<void> {
   const hosts = membersOf(context);
-  const self = hosts.find((each) => each.host === host.name)!; // it is a node
+  const self = hosts.find((each) => each.host === host.name)!; // the host is one of the nodes
   const isJoining = !host.boot.isClusterFirst || self.id > VOTERS;
   const settings = serverSettings(context.settings, host);
   const options = {
@@ -74,7 +76,10 @@ export function orNull<T>(work: Promise<T>): Promise<T | null> {
   return work.catch((error: unknown) => (error instanceof MemberError ? null : Promise.reject(error)));
 }
 
-/** As behind forwarded ports: the operator can change a member's URL without a restart. */
+/**
+ * Wraps a host so that its peer listener also accepts connections on other ports, as with port forwarding. The operator
+ * can then change the member's URL without a restart.
+ */
 function withOtherPorts(host: Host, peerPort: number): Host {
   const { net } = host;
   const listen: typeof net.listen = (port, accept, options) => {

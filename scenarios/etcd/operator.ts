@@ -1,6 +1,6 @@
 /**
- * The etcd store while an operator replaces its members. A voter whose disk is wiped, damaged beyond repair or in
- * quarantine has to be out of the group in the end, with another one in its place.
+ * The kv-operator scenario, in which an operator replaces members of the etcd store. A voter that is wiped, damaged
+ * beyond repair or quarantined must eventually be removed and replaced.
  */
 import { EtcdMembersMonitor } from "../../checkers/etcd/members-monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
@@ -14,12 +14,18 @@ import { ClusterOperator, VOTERS } from "./cluster-operator.ts";
 import { watchEtcd } from "./watch.ts";
 import { etcdOperations } from "./workload.ts";
 
-/** The operator's patience with the lost voter and with a few learners, and a snapshot in small pieces. */
+/**
+ * Time allowed for replacing a lost voter. It covers the operator's timeouts for that voter and a few learners, and a
+ * snapshot transfer in small chunks.
+ */
 const REPLACED_US_MAX = 30_000_000;
 
 export const kvOperator: Scenario = etcdScenario({ ...listed("kv-operator"), ...operatedVariant({ isOpen: false }) });
 
-/** `isOpen`: members are known by their URLs, which the operator changes too. */
+/**
+ * Returns the common parts of the scenarios with an operator. With `isOpen`, members are located by their URLs, which
+ * the operator also changes.
+ */
 export function operatedVariant({ isOpen }: { readonly isOpen: boolean }): Omit<EtcdVariant, keyof Listing> {
   return {
     settings: {

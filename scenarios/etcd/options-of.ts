@@ -1,4 +1,6 @@
-/** The options of the store's members and clients, and the limits that the monitors hold them to, from a run's settings. */
+/**
+ * Derives from a run's settings the options of etcd's members and clients, and the limits that the monitors enforce.
+ */
 import type { ClientLimits } from "../../checkers/etcd/clients-monitor.ts";
 import type { EtcdLimits } from "../../checkers/etcd/group.ts";
 import type { Host } from "../../sim/host.ts";
@@ -14,9 +16,12 @@ import { type EtcdContext, OPERATIONS_MAX } from "./settings.ts";
 
 const RAFT_PORT = 7000;
 const CLIENT_PORT = 7001;
-/** Some snapshots need the journal. */
+/**
+ * Size of a write batch of the on-disk store, small enough that some snapshots need several batches and thus the
+ * journal.
+ */
 const BATCH_BYTES = 8_000;
-/** No workload has this many commands, or bytes of commands, pending at once. */
+/** Numbers of pending commands and bytes that no workload reaches. A limit this high never throttles clients. */
 const PENDING = { commandsMax: 1_000, bytesMax: 1_000_000 };
 
 export function membersOf({ nodes }: EtcdContext): EtcdMember[] {
@@ -39,7 +44,7 @@ export function isOnDisk({ isOnDisk, engine }: EtcdContext["settings"]): boolean
   return isOnDisk && engine === "memory";
 }
 
-/** What `productionSettings` adds for a store on disk, at the size of a run. */
+/** Returns the options that `productionSettings` adds for an on-disk store, scaled down to the size of a run. */
 function scaledDown({ pageEntries, hasInputChecks }: EtcdContext["settings"]): {
   disk: DiskSettings;
   raft: Partial<RaftOptions>;
@@ -52,14 +57,14 @@ function scaledDown({ pageEntries, hasInputChecks }: EtcdContext["settings"]): {
       cacheBytes: 256 * pageEntries,
       level0Tables: 2,
     },
-    // The checks of Raft's inputs model none of these.
+    // Omit these Raft options when Raft's inputs are checked, because those checks do not model them.
     raft: hasInputChecks
       ? {}
       : { hasCommitNotices: true, hasEagerBacklog: true, snapshotThresholdBytes: 6_000, snapshotKeepBytes: 200 },
   };
 }
 
-/** `host` is the one that boots with them. */
+/** Returns a member's settings. `host` is the host that is booting, whose first boot may keep the store in memory. */
 export function serverSettings(settings: EtcdContext["settings"], host?: Host): EtcdServerSettings {
   const hasDisk = isOnDisk(settings) && !(settings.beginsInMemory && host?.boot.isClusterFirst === true);
   const served = hasDisk && settings.isAsServed ? scaledDown(settings) : null;
@@ -74,7 +79,8 @@ export function serverSettings(settings: EtcdContext["settings"], host?: Host): 
     ttlMin: 1,
     tickUs: 50_000,
     checkpointEveryUs: settings.checkpointEveryUs,
-    // No compaction would make room in a store that a few values fill.
+    // Limit a request to a third of the quota. If a few values could fill the store, no compaction would free enough
+    // space.
     requestBytesMax: Math.min(settings.requestBytesMax, Math.floor(settings.quotaBytes / 3)),
     operationsMax: OPERATIONS_MAX,
     eventsPerTurn: settings.eventsPerTurn,
@@ -97,7 +103,7 @@ export function limitsOf(context: EtcdContext): EtcdLimits {
     hosts: membersOf(context),
     clusterId: String(raft.cluster),
     confirmTimeoutUs: 2 * raft.electionTimeoutUsMax,
-    // An engine on the disk waits out a stall, which can last for the whole chaos phase.
+    // A call to an on-disk engine blocks during a disk stall, which can last for the whole chaos phase.
     engineUsMax: engine === "memory" && !isOnDisk(context.settings) ? engineUsMax : chaosUs,
     hasSessions: sessionTtl > 0,
     isThrottled: pendingMax < PENDING.commandsMax || uncommittedBytesMax < PENDING.bytesMax,

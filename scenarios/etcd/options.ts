@@ -1,8 +1,10 @@
-/** What requests can say, and what some have said: every field, and every value of an enum. */
+/** Lists the fields and enum values of etcd's requests, to measure which of them the workloads use. */
 import type { Json } from "../../systems/etcd/json.ts";
 import { ENUMS, fieldsOf, isEnum, isMessage, type MessageName } from "../../systems/etcd/messages.ts";
 
-/** Notes each option that a request makes use of, and each value of an enum. */
+/**
+ * Adds to `seen` each field that the request sets and each enum value that it uses, including those of nested messages.
+ */
 export function note(seen: Set<string>, message: MessageName, request: Json): void {
   const given = request as { readonly [name: string]: Json };
   for (const { name, type, isList } of fieldsOf(message)) {
@@ -17,7 +19,7 @@ export function note(seen: Set<string>, message: MessageName, request: Json): vo
   }
 }
 
-/** All that `note` can find in requests of these types. */
+/** Returns every field and enum value that requests of these types can use, including those of nested messages. */
 export function expectedOf(messages: readonly MessageName[], expected: Set<string> = new Set()): Set<string> {
   for (const message of messages) {
     for (const { name, type } of fieldsOf(message)) {

@@ -1,6 +1,6 @@
 /**
- * The storage of `serve etcd`, with crashes within each path of several steps. That member never repairs its disk, so runs
- * with `hasRepair` use `etcdServer` instead.
+ * Scenarios that crash the storage of `serve etcd` in the middle of its multi-step operations. That member never
+ * repairs its disk, so runs with `hasRepair` use `etcdServer` instead.
  */
 import { interrupt } from "../../nemesis/draw/chains.ts";
 import { SETUP_US } from "../../run/timeline.ts";
@@ -24,7 +24,10 @@ import { currentOf } from "./stored-monitor.ts";
 import { watchEtcd } from "./watch.ts";
 import { etcdOperations } from "./workload.ts";
 
-/** A receiver buffers the first 2 KiB of a snapshot, so a few revisions must exceed that. */
+/**
+ * The length to which values are padded. A receiver buffers the first 2 KiB of a snapshot, so a few revisions must
+ * exceed that.
+ */
 const VALUE_BYTES = 150;
 const CURRENT = `${STORE_DIRECTORY}/current`;
 const CURRENT_RENAMED = "etcd.current-renamed";
@@ -75,7 +78,10 @@ export const etcdRecovery: Scenario = etcdScenario({
   },
 });
 
-/** It is in the default campaign, so it has one round of faults, which is too short for the rare paths. */
+/**
+ * A short version of etcd-recovery for the default campaign. It has one round of faults, so it is not expected to reach
+ * the rare recovery paths.
+ */
 export const etcdBrief: Scenario = etcdScenario({
   ...RECOVERY,
   ...listed("etcd-brief"),
@@ -100,7 +106,10 @@ function planRounds(random: Random, context: EtcdContext): RecoveryPlan {
   });
 }
 
-/** A disk trigger cannot name a path, and few of all renames switch the database. */
+/**
+ * Wraps a host to report a mark when a rename switches the current database. A disk trigger cannot select a path, and
+ * most renames are of other files.
+ */
 function markingRenames(host: Host): Host {
   const rename = async (from: string, to: string): Promise<void> => {
     await host.disk.rename(from, to);
@@ -109,7 +118,10 @@ function markingRenames(host: Host): Host {
   return { ...host, disk: { ...host.disk, rename } };
 }
 
-/** The next boot then reads a name that is not durable yet. */
+/**
+ * Plans a kill right after a rename that switches the database, so that the next boot reads a name that is not durable
+ * yet.
+ */
 function killsAtRenames(random: Random, { settings }: EtcdContext): readonly object[] {
   if (!settings.hasFaults || settings.hasRepair) return [];
   const when = { on: "mark", name: CURRENT_RENAMED, afterUs: SETUP_US, count: random.between(1, 4) } as const;
@@ -120,9 +132,13 @@ function watchMembers(control: Control, context: EtcdContext, options: WatchOpti
   return watchEtcd(control, context, options, context.nodes.length, context.settings.hasRepair);
 }
 
-/** Some boots first back up what the crash has left. A member that refuses its disk stays out. */
+/**
+ * Starts the member of `serve etcd`. Some boots first take an offline backup of what the crash left. If the member
+ * rejects its disk, the host stays out of the cluster.
+ */
 async function runMember(host: Host, context: EtcdContext): Promise<void> {
-  const { raftPort: peerPort, clientPort } = membersOf(context).find((each) => each.host === host.name)!; // it is a node
+  // The lookup succeeds, because only nodes run this program.
+  const { raftPort: peerPort, clientPort } = membersOf(context).find((each) => each.host === host.name)!;
   if (host.random.chance(400_000)) {
     const backup = await orExit(host, () => orNull(backUpMember(host)));
     if (backup !== null) host.observe("etcd.offline-backup", () => backup);
@@ -149,7 +165,10 @@ function largeOperations(random: Random, context: EtcdContext): PlannedOperation
   });
 }
 
-/** A member keeps only its current database, and at most one later one for a transfer. A failed removal waits for a boot. */
+/**
+ * The liveness condition that each member keeps only its current database, and at most one newer one for a snapshot
+ * transfer. It is waived if a removal failed, because only the next boot retries that.
+ */
 function tidy(control: Control, { nodes }: EtcdContext): Eventually {
   const pending = (): string | null => {
     if (control.world.properties.marks.has("etcd.removal-failed")) return null;

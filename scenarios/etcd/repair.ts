@@ -1,6 +1,7 @@
 /**
- * One member's disk rots again and again, and each time the member boots at once, before the damage is compacted away: drawn
- * plans seldom do both. Now and then the leader fails during the repair, or the member does.
+ * The kv-repair scenario. It repeatedly corrupts one member's disk and restarts that member at once, before compaction
+ * can discard the damage. Random plans seldom do both. Sometimes the leader or the member also crashes during the
+ * repair.
  */
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -25,7 +26,7 @@ export const kvRepair: Scenario = etcdScenario({
   },
   operations: etcdOperations,
   plan: rotAndRestart,
-  // As where members come and go, harm to its disk does not excuse a member that comes back with less than it had.
+  // Count all nodes as founders. As with membership changes, a host that waits to be added then need not participate.
   watch: (control, context, options) => watchEtcd(control, context, options, context.nodes.length),
 });
 

@@ -1,11 +1,11 @@
-/** The requests that one operation of a workload makes, noted as checkers/etcd/evidence.ts reads them. */
+/** Sends the requests of one operation, and records them in the format that checkers/etcd/evidence.ts reads. */
 import { type Fields, plain } from "../../checkers/etcd/requests.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { METHODS, type Method } from "../../systems/etcd/handler.ts";
 import { messageOf } from "./message-of.ts";
 import type { EtcdStub } from "./stub.ts";
 
-/** The operation ends here: a request was refused, or its fate is not known. */
+/** Thrown to end an operation when one of its requests is refused or has an unknown outcome. */
 export class Unanswered extends Error {
   readonly outcome: Outcome;
   constructor(outcome: Outcome & { readonly type: "fail" | "info" }) {
@@ -22,7 +22,10 @@ export class Requests {
     this.#stub = stub;
   }
 
-  /** Rejects with Unanswered. */
+  /**
+   * Sends and records a request, and returns the response. Rejects with `Unanswered` if it is refused or gets no
+   * response.
+   */
   async ask(method: Method, asked: Fields): Promise<Fields> {
     const outcome = await this.#stub.call(method, messageOf(METHODS[method][0], asked));
     if (outcome.kind === "unknown") throw new Unanswered({ type: "info", error: "no answer" });

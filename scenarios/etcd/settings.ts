@@ -1,8 +1,8 @@
-/** The settings of the scenarios of the etcd store: those of a Raft group, and its own. */
+/** The settings of the etcd scenarios: those of a Raft group, plus those of the store. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { RAFT_SETTINGS, STORE_CHECKS_SETTING } from "../raft/settings.ts";
 
-/** In a transaction, as in etcd. */
+/** Maximum number of operations in a transaction. The value is etcd's default. */
 export const OPERATIONS_MAX = 128;
 
 const OWN_SETTINGS = {

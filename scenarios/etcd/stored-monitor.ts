@@ -1,6 +1,7 @@
 /**
- * Compares each member's files with a store in memory that applies the log once and never restarts. When Raft reports a
- * snapshot, it drops the entries before it, so the durable files must hold exactly the keys and values of that index.
+ * A monitor that compares each member's files with an in-memory store that applies the log once and never restarts.
+ * When Raft reports a snapshot, it drops the entries before it, so the durable files must hold exactly the keys and
+ * values at that index.
  */
 import type { EtcdAppliedRecord, EtcdRecords } from "../../checkers/etcd/record.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
@@ -64,9 +65,9 @@ export class EtcdStoredMonitor extends DiskFindings implements Monitor<Records> 
   readonly #engine = new MemoryEngine();
   readonly #store = new Store(STORE_OPTIONS);
   readonly #states: State[] = [];
-  /** By host, the last snapshot of this boot that was checked. Absent while its store is in memory. */
+  /** For each host, the index of the last snapshot checked in its current boot. Absent while its store is in memory. */
   readonly #checked = new Map<string, number>();
-  /** By term, what its leader has committed. */
+  /** The latest commit index of each term's leader, by term. */
   readonly #commits = new Map<number, number>();
   readonly #backups: (OfflineBackup & { readonly host: string })[] = [];
 
@@ -76,7 +77,10 @@ export class EtcdStoredMonitor extends DiskFindings implements Monitor<Records> 
     this.#keepState(0);
   }
 
-  /** A backup includes the whole log of its member, so it can be checked only if that was committed later. */
+  /**
+   * Checks the offline backups. A backup includes its member's whole log, so it is checked only if that log was
+   * eventually committed.
+   */
   finish(): void {
     for (const { host, term, index, backup } of this.#backups) {
       if (index > Math.min(this.#commits.get(term) ?? 0, this.#states.at(-1)!.index)) continue;
@@ -108,7 +112,7 @@ export class EtcdStoredMonitor extends DiskFindings implements Monitor<Records> 
   }
 
   #stateAt(index: number): State {
-    return this.#states.findLast((state) => state.index <= index)!; // the first has index 0
+    return this.#states.findLast((state) => state.index <= index)!; // the first state has index 0
   }
 
   #flawOf(files: readonly FileCopy[], index: number): string | null {
@@ -131,7 +135,7 @@ export class EtcdStoredMonitor extends DiskFindings implements Monitor<Records> 
   }
 }
 
-/** The number of the database in use. */
+/** Returns the number of the database that the file `current` names, or null if that file does not exist. */
 export function currentOf(files: readonly FileCopy[]): number | null {
   const file = files.find(({ path }) => path === `${STORE_DIRECTORY}/current`);
   return file === undefined ? null : openChecksum(file.bytes).u32();

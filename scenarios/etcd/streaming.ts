@@ -1,6 +1,6 @@
 /**
- * Operations that last: streams and renewals. They are recorded as the requests that they amount to, and judged as
- * such.
+ * Long-running operations: backups, election streams and lease renewals. Each is recorded as the equivalent single
+ * requests, so that the usual checks apply.
  */
 import { SECOND_US } from "../../checkers/etcd/renewals.ts";
 import { plain } from "../../checkers/etcd/requests.ts";
@@ -20,7 +20,7 @@ import type { StreamingStub } from "./stub.ts";
 
 const BACKUP_US_MAX = 400_000;
 
-/** Restores a backup into a store of the client's own, and reads all keys there. */
+/** Fetches a backup, restores it into a local store, and records a read of all keys in that store. */
 export async function readBackup(host: Host, client: StreamingStub, forUs: number = BACKUP_US_MAX): Promise<Outcome> {
   const backup = await fetchBackup(host, client, forUs);
   if (backup === null) return { type: "fail", error: "no answer in time" };
@@ -32,7 +32,7 @@ export async function readBackup(host: Host, client: StreamingStub, forUs: numbe
   return { type: "ok", value: { requests: [{ method: "kv/range", asked: ALL_KEYS, answered }] } };
 }
 
-/** Each response says who led at its revision. */
+/** Observes an election for `forUs`. Each response is recorded as a query for the leader at the response's revision. */
 export async function observeFor(host: Host, client: StreamingStub, name: string, forUs: number): Promise<Outcome> {
   const requests: PlainJson[] = [];
   const note = (response: object): void =>
@@ -46,15 +46,18 @@ export async function observeFor(host: Host, client: StreamingStub, name: string
     : { type: "ok", value: { requests } };
 }
 
-/** Renews a lease by the client's own `keepAlive`. */
+/** Renews a lease for `forUs` with the client library's `keepAlive`, and checks the timing of the renewals. */
 export async function keepAliveFor(host: Host, client: StreamingStub, ID: string, forUs: number): Promise<Outcome> {
   if (ID === "") return { type: "fail", error: "there is nothing to ask for yet" };
   const requests: PlainJson[] = [];
-  /** Of the last response, and when it came. */
+  /**
+   * The time to live in the last response to a renewal. `renewedUs` is when it arrived, or null if the last call
+   * failed.
+   */
   let ttl: number | null = null;
   let renewedUs: number | null = null;
   const call: EtcdClient["call"] = async (method, asked) => {
-    // Each renewal comes after a third of the time to live.
+    // Each renewal must be sent about a third of the time to live after the previous response.
     const share = renewedUs === null ? 1 / 3 : (host.clock.monotonicUs() - renewedUs) / (Number(ttl) * SECOND_US);
     host.always(share > 0.3 && share < 0.4, "etcd.keeps-alive", () => ({ ttl, perMille: Math.round(1000 * share) }));
     const outcome = await client.call(method, asked);

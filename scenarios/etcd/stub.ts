@@ -1,4 +1,4 @@
-/** What the workloads ask of a client: any that speaks etcd's protocol can have these, whatever server answers. */
+/** The client methods that the workloads need. A client of any server that speaks etcd's protocol can provide them. */
 import type { EtcdClient } from "../../systems/etcd/client.ts";
 
 export type EtcdStub = Pick<EtcdClient, "call" | "watch">;

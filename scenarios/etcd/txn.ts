@@ -1,6 +1,6 @@
 /**
- * Transactions of every form: comparisons of all that a record has, over single keys and ranges, both branches, and
- * transactions within transactions. Every answer is compared with that of a model, so they are strictly serializable.
+ * The kv-txn scenario, with transactions of every form: comparisons of every field, on single keys and ranges, with
+ * both branches and nesting. Every response is compared with a model, to check strict serializability.
  */
 import type { Random } from "../../sim/random.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
@@ -12,9 +12,9 @@ import { etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 import { etcdOperations, WATCHERS } from "./workload.ts";
 
-/** Of the operations of those who do not watch, this share are transactions of any form. */
+/** The share of the operations of non-watching clients that are replaced by random transactions. */
 const TXN_PER_MILLION = 700_000;
-/** Of those, this share is at a limit of the API, or beyond it. */
+/** The share of the random transactions that are at or beyond a limit of the API. */
 const EDGE_PER_MILLION = 200_000;
 
 export const kvTxn: Scenario = etcdScenario({

@@ -1,6 +1,6 @@
 /**
- * Watches above all: half of the clients write, the others watch single keys, ranges and kinds of changes, in parts and
- * with word of their progress. What each was sent is compared with what those see who watch everything.
+ * The kv-watch scenario. Half of the clients write, and the others watch single keys or ranges, with filters, fragments
+ * and progress notifications. Their events are compared with those of the clients that watch all keys.
  */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -13,11 +13,11 @@ import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 import { etcdOperations, watching, WATCHERS } from "./workload.ts";
 
-/** Of the watches of parts, this share has several on one connection. */
+/** The share of watch operations that put several watches on one connection. */
 const MANY_PER_MILLION = 350_000;
 
 const SLOW_PER_MILLION = 60_000;
-/** Clients compact several times meanwhile. */
+/** How long a slow reader stalls: long enough for the clients to compact several times. */
 const STALL_US = { min: 1_000_000, max: 2_500_000 };
 
 export const kvWatch: Scenario = etcdScenario({
@@ -51,7 +51,10 @@ export function watchOperations(random: Random, context: EtcdContext, turns?: nu
   });
 }
 
-/** Several watches of all keys soon fill their connection, whose reader stalls and then catches up. */
+/**
+ * Plans several watches of all keys on one connection. The reader stalls, so that the connection fills, and then
+ * catches up.
+ */
 function slowReaderOf(random: Random): PlainJson {
   const create = { create_request: { ...ALL_KEYS, prev_kv: true }, forUs: 1 };
   const stall = { isStalled: true, forUs: random.between(STALL_US.min, STALL_US.max) };

@@ -1,4 +1,4 @@
-/** Watches the replicas of the etcd store, and the Raft group below them. */
+/** Sets up the monitors and liveness conditions for the etcd store and its Raft group. */
 import { EtcdAnswersMonitor } from "../../checkers/etcd/answers-monitor.ts";
 import { EtcdClientsMonitor } from "../../checkers/etcd/clients-monitor.ts";
 import { EtcdCommandsMonitor } from "../../checkers/etcd/commands-monitor.ts";
@@ -24,12 +24,18 @@ import { clientLimitsOf, isOnDisk, limitsOf, peersOf, serverSettings } from "./o
 import type { EtcdContext } from "./settings.ts";
 import { EtcdStoredMonitor } from "./stored-monitor.ts";
 
-/** An election, the promotion of its winner, and a slow log. */
+/**
+ * Time allowed for abandoned leases to expire. It covers an election, the new leader's restart of the lease timers, and
+ * slow commits.
+ */
 const EXPIRED_US_MAX = 20_000_000;
-/** Seconds. A run does not wait for the end of longer leases. */
+/** A run waits only for the expiry of leases whose time to live is at most this many seconds. */
 const AWAITED_TTL_MAX = 1;
 
-/** `founders`: where members come and go. `hasListedHosts`: ids name hosts, which the monitors of calls rely on. */
+/**
+ * Creates the monitors of a run. `founders` is the number of initial members if the membership changes, or else null.
+ * `hasListedHosts` is true if a member's id determines its host, which the monitors of requests require.
+ */
 export function watchEtcd(
   control: Control,
   context: EtcdContext,
@@ -47,7 +53,8 @@ export function watchEtcd(
   const ofRaft = watchRaft(control, context, options, founders, (host) => spares.has(host));
   const ofLog = new EtcdLogMonitor();
   const store = new EtcdCommandsMonitor(ofLog, serverSettings(context.settings).ttlMin);
-  // The model decides how long the silence lasts, so it follows the log in runs without monitors, too.
+  // Create the monitors of requests only if enabled. The log and store models run even without monitors, because they
+  // determine how long the run waits for leases to expire.
   const ofCalls = options.hasMonitors && hasListedHosts ? monitorsOfCalls(control, context, store) : [];
   const isStoreRead = options.hasMonitors && context.settings.hasStoreChecks && isOnDisk(context.settings);
   const firstState = hasListedHosts ? [] : foundingOf(peersOf(context).slice(0, founders ?? undefined), "").firstState;
@@ -84,7 +91,7 @@ function monitorsOfCalls(
   ];
 }
 
-/** Leases that nobody renews end, although no request wakes the leader. */
+/** The liveness condition that leases that no client renews expire, even if the leader receives no requests. */
 function leasesExpire(store: EtcdCommandsMonitor): Eventually {
   const pending = (): string | null => {
     const { alarms, leases } = store.last;

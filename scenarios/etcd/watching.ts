@@ -1,4 +1,4 @@
-/** One watch of a client, from a revision on, for some time; and what it was sent. */
+/** Runs one watch of a client from a given revision for a given time, and collects what it receives. */
 import type { Host } from "../../sim/host.ts";
 import type { EtcdStub } from "./stub.ts";
 import { follow } from "../../systems/etcd/client-tasks.ts";
@@ -6,40 +6,43 @@ import { make, type Message } from "../../systems/etcd/messages.ts";
 
 export type WatchPlan = {
   readonly from: number;
-  /** It may end before its time once it has seen this revision; 0: it may not. */
+  /** The watch ends early once it has received this revision. 0 means that it runs for all of `forUs`. */
   readonly target: number;
   readonly forUs: number;
-  /** Everything when absent. */
+  /** The first key of the watched range. If `key` and `range_end` are absent, all keys are watched. */
   readonly key?: string;
   readonly range_end?: string;
   readonly filters?: Message<"WatchCreateRequest">["filters"];
   readonly fragment?: boolean;
   readonly progress_notify?: boolean;
-  /** Its number on the connection; 0: the member gives it one. */
+  /** The watch's id on its connection. With 0, the member assigns one. */
   readonly watch_id?: number;
-  /** How much longer `follow` waits for a response before it leaves a member. */
+  /** Extra time that `follow` waits for a response before it switches to another member. */
   readonly transferUs?: number;
-  /** At its end it waits for a connection that has stalled. */
+  /** If true, the watch waits longer for its final progress response, in case its connection has stalled. */
   readonly isPatient?: boolean;
-  /** At its end it is cancelled before the connection is closed. */
+  /** If true, the watch is cancelled explicitly before its connection is closed. */
   readonly isCanceled?: boolean;
   /**
-   * Asks for the newest revision. A member that is cut off goes on as if nothing happened: who must not miss anything
-   * compares, and leaves one that is behind. Absent: it stays.
+   * Returns the store's newest revision, so that the watch can end when its member lags behind it. A partitioned member
+   * reports no error, and just sends nothing. If absent, the watch stays with its member.
    */
   readonly newest?: () => Promise<number>;
 };
 
 type Response = Message<"WatchResponse">;
 
-/** How long a watch waits for the word that it has seen everything. */
+/** How long a watch waits for the response to its final progress request or cancellation. */
 const PROGRESS_US = 150_000;
 const PATIENT_US = 3_000_000;
-/** Between two questions for the newest revision: a member that has not sent by now what was there before is behind. */
+/**
+ * Interval between queries for the newest revision. A member that has not sent that revision by the next query counts
+ * as lagging.
+ */
 const LOOK_US = 100_000;
 const BREAKS_PER_MILLION = 300_000;
 
-/** Null: there was no connection. */
+/** Runs a watch as planned and returns what it received, or null if it could not connect. */
 export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen | null> {
   const { from: start_revision, target, forUs, watch_id = 0, newest } = plan;
   const create_request = createRequestOf(plan);
@@ -83,7 +86,8 @@ export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): P
 }
 
 /**
- * The same by the client's own `follow`, which goes from member to member: all that it hands on counts as one watch.
+ * Runs a watch with the client library's `follow`, which switches between members. All events that it delivers are
+ * recorded as one watch.
  */
 export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen> {
   const create = createRequestOf(plan);
@@ -99,7 +103,10 @@ export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): 
   return seen;
 }
 
-/** Its watches often break between two fragments, where faults hardly ever strike. */
+/**
+ * Wraps a client so that its watches often stop receiving between two fragments. Injected faults rarely hit that
+ * moment.
+ */
 function brittle({ random }: Host, client: EtcdStub): EtcdStub {
   return {
     call: (method, fields) => client.call(method, fields),
@@ -121,20 +128,20 @@ function createRequestOf(plan: WatchPlan): Message<"WatchCreateRequest"> {
   return { key, range_end, start_revision, filters, fragment, progress_notify, watch_id, prev_kv: true };
 }
 
-/** What a watch was sent. */
+/** Collects the responses that a watch receives. */
 export class Seen {
-  /** The events of each response; one that came in parts is put together, and left out while parts are missing. */
+  /** The events of each response. A fragmented response is reassembled, and appears only once it is complete. */
   readonly responses: Response["events"][] = [];
-  /** The revision of the last event. */
+  /** The revision of the last event received, or 0. */
   last = 0;
-  /** Up to where the member said that everything was sent. */
+  /** The revision up to which the member has reported that all events were sent, or 0. */
   progress = 0;
-  /** Where the log begins for whoever was overtaken by a compaction. */
+  /** The compacted revision if a compaction cancelled the watch, and otherwise 0. */
   compacted = 0;
   isClosed = false;
-  /** The member has answered a request for progress. */
+  /** True once the member has responded to a progress request. */
   isConfirmed = false;
-  /** What the member was asked for, each kind of request once. */
+  /** The watch requests that were sent to the member, one of each kind. */
   readonly asked: { [request: string]: object };
   onChange: () => void = () => undefined;
   #parts: Response["events"] = [];

@@ -1,6 +1,6 @@
 /**
- * Operations on the etcd store. What depends on an answer (the revision to read at, the lease to renew) is left to the
- * client: a plan says it relative to what the client has seen.
+ * Generates the workload for the etcd store. Values that depend on responses, such as the revision to read or the lease
+ * to renew, are planned relative to what the client has seen, and the client fills them in.
  */
 import type { Fields } from "../../checkers/etcd/requests.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -13,14 +13,14 @@ import { drawAskAll } from "./draw-edge.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
 import type { EtcdContext } from "./settings.ts";
 
-/** The first processes do nothing but watch. */
+/** The number of processes that only watch. They have the lowest process numbers. */
 export const WATCHERS = 2;
 const OPERATIONS_PER_PROCESS = 220;
 const HOT_KEY_PER_MILLION = 500_000;
 const ASK_ALL_PER_MILLION = 25_000;
 const WATCH_US_MAX = 600_000;
 
-/** Usual weights; a run doubles, keeps or drops each. */
+/** The default weight of each kind of operation. A run doubles, keeps or drops each weight, except those for leases. */
 const WEIGHTS = {
   put: 30,
   range: 25,
@@ -35,7 +35,7 @@ const WEIGHTS = {
   revoke: 1,
   any: 12,
 } as const;
-/** The client's own lease, or the one that the key has. */
+/** The options of a put with a lease: use the client's own lease, or keep the key's current one. */
 const LEASED: readonly Fields[] = [{ isLeased: true }, { isLeased: true }, { ignore_lease: true }];
 type Kind = keyof typeof WEIGHTS;
 const KINDS = Object.keys(WEIGHTS) as readonly Kind[];
@@ -72,7 +72,7 @@ export function etcdOperations(
   return paced(operations, random, settings, { operationUs: 4 * settings.latencyUs, asRead: readInstead });
 }
 
-/** The first of the watchers stays at a member that is behind or slow, the others leave it. */
+/** Plans a watch of all keys. Process 0 stays with a member that lags or is slow, while other processes leave it. */
 export function watching(random: Random, process: number): Pick<PlannedOperation, "f" | "value"> {
   const restless = process === 0 ? { isPatient: true } : { isRestless: true };
   return { f: "watch", value: { forUs: random.between(1, WATCH_US_MAX), ...restless } };
@@ -96,7 +96,7 @@ function operationOf(
       return { f: "kv/deleterange", value: { key, prev_kv: true } };
     case "swap":
       return { f: "kv/txn", value: ifUnchanged(key, [{ request_put: { key, value } }]) };
-    // Two keys in one revision.
+    // A move changes two keys in one revision.
     case "move": {
       const request_put = { key: key === other ? `${key}+` : other, value };
       return { f: "kv/txn", value: ifUnchanged(key, [{ request_put }, { request_delete_range: { key } }]) };
@@ -119,7 +119,10 @@ function operationOf(
   }
 }
 
-/** Done if nobody has written the key since this client read it last; otherwise it reads the key again. */
+/**
+ * Returns a transaction that runs `success` if the key is unchanged since this client last saw it, and otherwise reads
+ * the key.
+ */
 function ifUnchanged(key: string, success: readonly Fields[]): PlainJson {
   return { compare: [{ target: "MOD", key, near: 0 }], success, failure: [{ request_range: { key } }] };
 }
@@ -128,7 +131,7 @@ function readInstead({ f, value }: PlannedOperation): Pick<PlannedOperation, "f"
   return f === "watch" || f === "kv/range" ? { f, value } : { f: "kv/range", value: ALL_KEYS };
 }
 
-/** A kind is repeated to make it likelier. */
+/** Returns the kinds of operation for a run. Each kind is repeated according to its weight, for a uniform pick. */
 function drawKinds(random: Random, { settings }: EtcdContext): readonly Kind[] {
   const kinds = KINDS.flatMap((kind) => {
     const factor = random.pick([0, 1, 1, 1, 2]);

@@ -1,4 +1,4 @@
-/** A client that changes the configuration and emits events. It repeats nothing. */
+/** A client that changes the gateway's configuration and emits events. It never retries a request. */
 import { HTTP_REQUEST, ID_HEADER } from "../../checkers/gateway/events.ts";
 import type { Fields } from "../../checkers/gateway/model.ts";
 import type { HttpRequest, HttpResponse } from "../../checkers/gateway/record.ts";
@@ -9,14 +9,17 @@ import { HttpClient } from "./http.ts";
 import { FUNCTIONS_ADDRESS, PORTS } from "./layout.ts";
 import { NEWER } from "./newer-format.ts";
 
-/** The argument of "emit". */
+/** The value of an "emit" operation, which describes the event to send. */
 export type Emit = Readonly<Record<"space" | "method" | "path" | "type", string>> & {
   readonly isStructured?: boolean;
   readonly behaviour?: Behaviour;
   readonly headers?: HttpRequest["headers"];
 };
 
-/** The argument of "create", "ensure" (create unless it exists), "update", "delete", "get" and "list". */
+/**
+ * The value of a configuration operation: "create", "ensure" (create unless it exists), "update", "delete", "get" or
+ * "list".
+ */
 export type Change = {
   readonly space: string;
   readonly kind: string;
@@ -24,7 +27,9 @@ export type Change = {
   readonly isMalformed?: boolean;
 };
 
-/** The instance to ask, and the time until which the client waits first, so that requests race. */
+/**
+ * `at` selects the gateway instance to use. The client waits until `untilUs` before it sends, so that requests race.
+ */
 export type Timed = { readonly at: number; readonly untilUs: number };
 
 const TIMEOUT_US = 1_200_000;
@@ -48,7 +53,7 @@ function eventRequest(id: string, emit: Emit): HttpRequest {
   return request({ ...Object.fromEntries(headers), "content-type": "application/json" }, data);
 }
 
-/** What tells subscriptions, and CORS rules, apart. */
+/** Returns the fields that identify a subscription or CORS rule, joined into one string. */
 function identityOf({ type, eventType, functionId, method, path }: Fields): string {
   return [type, eventType, functionId, method, path].join();
 }
@@ -56,7 +61,7 @@ function identityOf({ type, eventType, functionId, method, path }: Fields): stri
 export class GatewayClient implements Client {
   readonly #host: Host;
   readonly #apis: readonly Readonly<Record<"events" | "config", HttpClient>>[];
-  /** The ids that the gateway has derived, by identity. */
+  /** The ids that the gateway has assigned to subscriptions and CORS rules, by `identityOf`. */
   readonly #ids: Map<string, string> = new Map();
   #count = 0;
 
@@ -98,7 +103,10 @@ export class GatewayClient implements Client {
     return { type: "fail", error: "not serving" };
   }
 
-  /** The tag makes each write unique, and is part of a function's URL. */
+  /**
+   * Builds a request to the configuration API, or returns null if the record's id cannot be found. `tag` makes each
+   * write unique, and is part of a function's URL.
+   */
   async #configRequest(f: string, change: Change, tag: string, config: HttpClient): Promise<HttpRequest | null> {
     const { space, kind, fields } = change;
     const folder = kind === "spaces" ? "/v1/spaces" : `/v1/spaces/${space}/${kind}`;

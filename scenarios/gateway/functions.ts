@@ -1,10 +1,16 @@
-/** The HTTP functions and authorizers, and a prober that reads each instance's status and cache, as monitoring would. */
+/**
+ * The HTTP server for the scenario's functions and authorizers. It also polls each gateway instance's status and cache,
+ * as a monitoring system would.
+ */
 import type { HttpRequest } from "../../checkers/gateway/record.ts";
 import type { Connection, Host } from "../../sim/host.ts";
 import { encode, HttpClient, readRequests } from "./http.ts";
 import { PORTS } from "./layout.ts";
 
-/** An event tells its functions how to behave. System events are answered at once. */
+/**
+ * How a function responds to an event, as specified in the event's body. System events always get an immediate
+ * response.
+ */
 export type Behaviour = "quick" | "slow" | "error" | "silent" | "close";
 
 const SLOW_US = { min: 20_000, max: 120_000 };

@@ -1,4 +1,6 @@
-/** The event gateway, unmodified, as guests against the etcd guest. See docs/systems/gateway.md. */
+/**
+ * Scenarios that run the unmodified event gateway and etcd as guests on simulated hosts. See docs/systems/gateway.md.
+ */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import type { Limits } from "../../checkers/gateway/traffic.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
@@ -35,7 +37,10 @@ const SETTINGS = {
   retentionMs: { kind: "choice", of: [200, 200, 5_000], about: "the history that etcd keeps" },
 } as const;
 
-/** Longer than the slowest packets and syncs, so that nothing times out without a fault. */
+/**
+ * The settings of gateway-calm. Its timeouts exceed the slowest packets and syncs, so that nothing times out without a
+ * fault.
+ */
 const CALM_SETTINGS = {
   ...SETTINGS,
   clients: { ...SETTINGS.clients, of: [3] },
@@ -47,7 +52,10 @@ const CALM_SETTINGS = {
 
 type Context = ScenarioContext<typeof SETTINGS | typeof CALM_SETTINGS>;
 
-/** Not `clock-rho`, since the bound on staleness is measured by an instance's clock, and no lasting damage of etcd. */
+/**
+ * The fault kinds to inject. They exclude `clock-rho`, because an instance measures staleness with its own clock, and
+ * faults that damage etcd permanently.
+ */
 const KINDS: readonly FaultKind[] = [
   ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "slow-link"] as const),
   ...CONNECTION_KINDS,
@@ -87,7 +95,9 @@ function limitsOf({ settings }: Context, isCalm: boolean): Limits {
   return { ...times, backlog, concurrency, isCalm };
 }
 
-/** Stops each instance once, just after a round of events, and kills it if it drains for too long. */
+/**
+ * Plans one SIGTERM for each instance, just after a round of events. An instance that drains for too long is killed.
+ */
 function rollingRestart(random: Random, { nodes, settings }: Context): object {
   const stopOf = (name: string): object => ({
     kind: "stop",
@@ -125,7 +135,7 @@ function gatewayScenario(name: string, nodeNames: readonly string[], isCalm: boo
 const SMALL = ["e1", "g1", "g2", FUNCTIONS_HOST];
 const LARGE = ["e1", "e2", "e3", "g1", "g2", "g3", FUNCTIONS_HOST];
 
-/** The scenario `gateway` for another copy of the program, such as a patched one. */
+/** Returns the scenario `gateway` for another copy of the program, such as a patched one. `entry` is its entry file. */
 export function gatewayFrom(entry: string): Scenario {
   return gatewayScenario("gateway", SMALL, false, entry);
 }

@@ -1,4 +1,4 @@
-/** As much of HTTP/1.1 as the clients, the functions and the tap need. Bodies are ASCII. */
+/** A minimal implementation of HTTP/1.1 for the scenario's clients, functions and socket observer. Bodies are ASCII. */
 import type { HttpRequest, HttpResponse } from "../../checkers/gateway/record.ts";
 import { bodyOf, headOf } from "../../servers/http/message.ts";
 import type { Address, Connection, Host } from "../../sim/host.ts";
@@ -36,7 +36,7 @@ export function encode(start: string, headers: Headers, body: string): Uint8Arra
   return arrayOfBytes([start, ...lines, "", body].join("\r\n"));
 }
 
-/** Sends requests to one server, one at a time, over a connection that it keeps. It never repeats a request. */
+/** Sends requests to one server, one at a time, over a persistent connection. It never retries a request. */
 export class HttpClient {
   readonly #host: Host;
   readonly #to: Address;
@@ -48,7 +48,10 @@ export class HttpClient {
     this.#to = to;
   }
 
-  /** "unsent": there was no connection. "unanswered": the server may have received the request. */
+  /**
+   * Sends a request and returns the response. Returns "unsent" if it could not connect, and "unanswered" if the server
+   * may have received the request but no response arrived.
+   */
   async send(request: HttpRequest, timeoutUs: number): Promise<HttpResponse | "unsent" | "unanswered"> {
     const connection = this.#connection ?? (await this.#connect(timeoutUs));
     if (connection === null) return "unsent";

@@ -1,4 +1,4 @@
-/** The scenarios of the event gateway. None is a default one, because guests need optional packages. */
+/** The scenarios of the event gateway. None is in the default campaign, because their guests need optional packages. */
 import { type Listed, type Listing, listingIn } from "../listed.ts";
 
 const PACKAGES = ["@grpc/grpc-js", "cloudevents", "etcd3"];

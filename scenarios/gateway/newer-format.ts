@@ -1,14 +1,17 @@
-/** Makes an instance write some records in the format of a later version, which no instance can read. */
+/** Makes a gateway instance write some records in a future format version, which no instance can read. */
 import type { Host, Net } from "../../sim/host.ts";
 import { arrayOfBytes, bytesOfArray } from "../../systems/kit/byte-string.ts";
 import { PORTS } from "./layout.ts";
 
-/** The end of the tag of such a record. */
+/** The suffix of a record's tag that selects it for the future format version. */
 export const NEWER = "-newer";
 
 const VERSION = new RegExp(`1(?= [0-9a-f]{8} \\{[^{]*\\{"tag":"[^"]*${NEWER}")`);
 
-/** It changes the version on the way to etcd, which costs less than another guest with an etcd client. */
+/**
+ * Wraps a host so that the format version of tagged records is changed in the bytes sent to etcd. This is cheaper than
+ * running another guest with an etcd client.
+ */
 export function withNewerFormat(host: Host): Host {
   const connect: Net["connect"] = (to, open, options) => {
     if (to.port !== PORTS.etcd) return host.net.connect(to, open, options);

@@ -1,4 +1,7 @@
-/** Observes an instance from outside: the HTTP on its sockets, SIGTERM and its exit. It changes nothing. */
+/**
+ * Observes a gateway instance from outside, without affecting it: the HTTP messages on its sockets, SIGTERM and its
+ * exit.
+ */
 import type { GatewayRecords } from "../../checkers/gateway/record.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
 import { readRequests, readResponses } from "./http.ts";

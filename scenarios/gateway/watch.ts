@@ -1,4 +1,4 @@
-/** The monitors of a run, what must come true after healing, and the rare paths that a campaign should reach. */
+/** Sets up the monitors of a gateway run, its liveness conditions, and the situations that a campaign should reach. */
 import { unsettled } from "../../checkers/gateway/accounting.ts";
 import { gatewayMonitors } from "../../checkers/gateway/monitors.ts";
 import type { Status } from "../../checkers/gateway/record.ts";
@@ -7,7 +7,10 @@ import { watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 
-/** A full backlog of calls that all time out takes up to 8 s. */
+/**
+ * Time allowed for the instances to become idle after healing. A full backlog of calls that all time out takes up to 8
+ * s.
+ */
 const QUIET_US = 12_000_000;
 
 function loggedStatus(control: Control, host: string): Status | null {

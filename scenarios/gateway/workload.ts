@@ -1,4 +1,6 @@
-/** The workload: a first configuration, and then rounds in which all clients act at the same instant. */
+/**
+ * The gateway's workload: an initial configuration, followed by rounds in which the clients act at the same instant.
+ */
 import { HTTP_REQUEST } from "../../checkers/gateway/events.ts";
 import { type Fields, SYSTEM_PREFIX } from "../../checkers/gateway/model.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
@@ -8,10 +10,13 @@ import type { Change, Emit } from "./client.ts";
 
 export type Step = readonly [f: string, value: Change | Emit];
 
-/** The first configuration is complete by then. */
+/** The time of the first round, by which the initial configuration is complete. */
 export const START_US = 1_100_000;
 export const ROUND_US = 110_000;
-/** The clients that act in rounds. All further ones are operators. */
+/**
+ * The number of clients that act in rounds. Any further clients are operators, which keep creating and deleting
+ * functions.
+ */
 const RACERS = 3;
 const ROTATION_US = 330_000;
 const ORIGIN = "https://shop.example";
@@ -44,15 +49,20 @@ const SYSTEM = ["event.received", "function.invoking", "function.invoked", "func
   subscription("async", SYSTEM_PREFIX + name, "g"),
 );
 
-/** A run has only some of these groups, since every change costs more than several events. */
+/**
+ * Optional groups of records for the initial configuration. A run uses only some, because one change costs more to
+ * simulate than several events.
+ */
 const EXTRAS: readonly (readonly Change[])[] = [
-  // The same names in another space.
+  // Records with the same names in a second space, to test that spaces are isolated.
   [space("b"), inB(F), inB(eventType("order")), inB(ORDERS)],
   [eventType(HTTP_REQUEST), subscription("sync", HTTP_REQUEST, "f", "/*rest"), CORS],
   [subscription("sync", "refund", "g", "/users/:id"), subscription("sync", "order", "g", "/*rest", "PUT")],
 ];
 
-/** Steps that prepare a race, the steps that race, and those that clean up. */
+/**
+ * A race between configuration changes: the steps that prepare it, the concurrent steps, and the steps that clean up.
+ */
 type Race = { readonly before?: readonly Step[]; readonly racing: readonly Step[]; readonly after?: readonly Step[] };
 
 function drawRace(random: Random): Race {
@@ -162,8 +172,9 @@ function firstConfiguration(random: Random): Change[] {
 }
 
 /**
- * An operator replaces functions through one instance. The racers soon all wait for an instance that has a fault, so
- * without operators the configuration would stand still just when a cache can miss a change.
+ * Plans the operations of an operator, which creates and deletes functions through one instance. The other clients are
+ * soon all blocked on a faulty instance. Without operators, the configuration would not change just when a cache can
+ * miss a change.
  */
 function rotation(random: Random, process: number, endUs: number): PlannedOperation[] {
   const operations: PlannedOperation[] = [];
@@ -183,7 +194,7 @@ export function drawOperations(random: Random, clients: number, endUs: number, i
     const sinceUs = untilUs - START_US;
     const pace = stretches.find(({ fromUs, toUs }) => sinceUs >= fromUs && sinceUs < toUs)?.kind;
     if (pace === "sparse" && random.chance(800_000)) continue;
-    // Neighbours ask different instances, because the changes of one instance take turns.
+    // Send consecutive steps to different instances, because one instance executes its changes one at a time.
     const first = random.below(RACERS);
     const at = random.below(6);
     const add = (step: Step, i: number, timeUs: number): void =>
@@ -195,7 +206,7 @@ export function drawOperations(random: Random, clients: number, endUs: number, i
       for (const [i, step] of racing.entries()) add(step, i, untilUs);
       left = after;
     }
-    // Now and then a burst, which fills a backlog.
+    // Occasionally send a burst of events, to fill an instance's backlog.
     const count = random.chance(100_000) ? 3 * RACERS : random.between(1, RACERS);
     for (let i = 0; i < count; i++) add(drawEmit(random), i, untilUs);
   }
@@ -203,7 +214,10 @@ export function drawOperations(random: Random, clients: number, endUs: number, i
   return operations;
 }
 
-/** Each client must get a change and an event through an instance of its own. */
+/**
+ * Returns the operations that must succeed after healing: two configuration changes and an event, through the client's
+ * own instance.
+ */
 export function livenessOperations(process: number): PlannedOperation[] {
   const own = "alive";
   return [

@@ -1,8 +1,8 @@
 /**
- * Alarms are raised and cleared through the log, so all members refuse the same commands.
+ * The store's alarms. They are raised and cleared through the log, so all members refuse the same commands.
  *
- * NOSPACE refuses what would add records; deletions and compactions go on, to make room. CORRUPT refuses every change of
- * keys and leases. Reads are answered under both.
+ * NOSPACE refuses commands that would add records, but allows deletions and compactions, which free space. CORRUPT
+ * refuses every change to keys and leases. Reads are served under both.
  */
 import { ask, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
@@ -16,12 +16,12 @@ const ALARMS = "alarms";
 export class Alarms {
   #raised: readonly Alarm[] = [];
 
-  /** Oldest first. */
+  /** The active alarms, oldest first. */
   get raised(): readonly Alarm[] {
     return this.#raised;
   }
 
-  /** Returns the alarms that were asked for, raised or cleared. */
+  /** Applies an alarm request. Returns the alarms that it listed, raised or cleared. */
   *apply({ action, memberID, alarm }: Message<"AlarmRequest">): Work<readonly Alarm[]> {
     if (action === "GET") return this.#raised.filter((each) => alarm === "NONE" || each.alarm === alarm);
     const others = this.#raised.filter((each) => each.memberID !== memberID || each.alarm !== alarm);
@@ -50,7 +50,7 @@ export class Alarms {
   }
 }
 
-/** A transaction needs space if either branch has a put. */
+/** True if the command may add records: a put, a lease grant, or a transaction with a put in either branch. */
 export function needsSpace({ put, txn, lease_grant }: Command): boolean {
   return put !== null || lease_grant !== null || (txn !== null && hasPut(txn));
 }

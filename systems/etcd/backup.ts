@@ -1,6 +1,7 @@
 /**
- * The whole store as bytes. An image is the chunks of the engine's checkpoint, each in a frame, so that it may be cut
- * anywhere on its way: Raft's snapshots hold one. A backup, which the Snapshot stream sends, is an image and its CRC-32.
+ * Serialises the whole store. An image consists of the chunks of the engine's checkpoint, each in a frame, so that it
+ * can be split at any offset in transit. Raft snapshots contain an image. A backup, which the Snapshot stream sends, is
+ * an image followed by its CRC-32.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32 } from "../kit/checksum.ts";
@@ -16,9 +17,9 @@ export function* takeImage(): Work<readonly Uint8Array[]> {
   return (yield* ask("checkpoint")).map(streamFrame);
 }
 
-/** Replaces all that the store and its engine hold. */
+/** Replaces the entire contents of the store and its engine with the image. */
 export function* restoreImage(store: Store, image: readonly Uint8Array[]): Work<void> {
-  // A chunk is as long as its longest record, and an image has a checksum.
+  // Frames need no size limit here: a chunk must fit a record of any length, and a checksum protects the image.
   const frames = new StreamFrames(Number.POSITIVE_INFINITY);
   yield* ask(
     "restore",
@@ -34,7 +35,7 @@ export function* takeBackup(store: Store): Work<{ readonly revision: number; rea
   return { revision: store.mvcc.revision, backup: new Chunks([...image, seal.finish()]) };
 }
 
-/** The image of these entries, a frame at a time. */
+/** Yields the image (the serialised form) of the entries, one frame at a time. */
 export async function* imageOf(
   pages: AsyncIterable<readonly EngineEntry[]>,
   frameBytes?: number,
@@ -42,7 +43,7 @@ export async function* imageOf(
   for await (const chunk of chunksOfPages(pages, frameBytes)) yield streamFrame(chunk);
 }
 
-/** The backup of the store at one moment. A store on disk is read again by each call of `read`. */
+/** A point-in-time backup of the store. For an on-disk store, each call of `read` reads the data again. */
 export type OpenBackup = {
   readonly revision: number;
   read(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -69,7 +70,10 @@ async function* sealed(image: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Ar
   yield seal.finish();
 }
 
-/** Throws DecodeError for a backup that is damaged or incomplete. */
+/**
+ * Verifies a backup's checksum and returns the image without it. Throws DecodeError if the backup is damaged or
+ * incomplete.
+ */
 export function imageOfBackup(blobs: readonly Uint8Array[]): readonly Uint8Array[] {
   const backup = new Chunks(blobs);
   const image = backup.slice(0, backup.length - CHECKSUM_BYTES);

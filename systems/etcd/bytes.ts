@@ -3,15 +3,18 @@ import { arrayOfBytes, type Bytes, bytesOfArray } from "../kit/byte-string.ts";
 
 export { arrayOfBytes, type Bytes, bytesOfArray, bytesOfText, compareBytes, textOfBytes } from "../kit/byte-string.ts";
 
-/** The end of a range that has none, as requests write it: everything from the key on. */
+/** The `range_end` that means no upper bound: the range covers all keys from its start. */
 export const FROM_KEY: Bytes = "\0";
 
-/** A copy for keeping. V8 makes a decoded key a slice of its whole message, which would stay in memory with it. */
+/**
+ * Copies a key for long-term storage. V8 represents a decoded key as a slice of its message, which would keep the whole
+ * message in memory.
+ */
 export function detached(key: Bytes): Bytes {
   return bytesOfArray(arrayOfBytes(key));
 }
 
-/** The end of the range of all keys that begin with `prefix`. */
+/** Returns the `range_end` that selects all keys that begin with `prefix`. */
 export function endOfPrefix(prefix: Bytes): Bytes {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const last = prefix.charCodeAt(i);

@@ -1,4 +1,7 @@
-/** What a request must be before the store looks at it. The order of the checks decides between two errors. */
+/**
+ * Validates requests before they reach the store. If a request has several errors, the order of the checks determines
+ * which is returned.
+ */
 import { EtcdError } from "./errors.ts";
 import { type KeyRange, isInRange } from "./key-index.ts";
 import type { Message, RequestOp } from "./messages.ts";
@@ -14,7 +17,10 @@ export function checkPut(put: Message<"PutRequest">): void {
   if (put.ignore_lease && put.lease !== "0") throw new EtcdError("lease-provided");
 }
 
-/** `operationsMax` bounds each list of the transaction; those of a nested one get what its parent leaves. */
+/**
+ * Throws EtcdError for an invalid transaction. `operationsMax` limits the length of each of its lists. For a nested
+ * transaction, the limit is reduced by the length of its parent's longest list.
+ */
 export function checkTxn(txn: Message<"TxnRequest">, operationsMax: number): void {
   checkShape(txn, operationsMax);
   checkWrites(txn.success);
@@ -29,7 +35,7 @@ function checkShape({ compare, success, failure }: Message<"TxnRequest">, operat
 }
 
 function checkOperation(operation: RequestOp, operationsMax: number): void {
-  // It is one of the four, as the protocol says; etcd has this error for none.
+  // An operation must contain exactly one of the four request types. etcd returns "key not found" for an empty one.
   if (Object.values(operation).filter((request) => request !== null).length !== 1) throw new EtcdError("key-not-found");
   if (operation.request_range !== null) checkKey(operation.request_range);
   else if (operation.request_put !== null) checkPut(operation.request_put);
@@ -40,8 +46,8 @@ function checkOperation(operation: RequestOp, operationsMax: number): void {
 type Writes = { readonly puts: ReadonlySet<Bytes>; readonly deletes: readonly KeyRange[] };
 
 /**
- * A key may be written once in a transaction: all its writes have one revision, and a second one would have no place in
- * it. Branches of which only one can run may write the same keys.
+ * Throws EtcdError if a transaction could write a key twice, because all its writes share one revision. The two
+ * branches of a nested transaction may write the same key, since only one of them runs.
  */
 function checkWrites(operations: readonly RequestOp[]): Writes {
   const deletes = operations.flatMap(({ request_delete_range: range }) => (range === null ? [] : [range as KeyRange]));

@@ -1,9 +1,11 @@
-/** The format of an engine's checkpoint: its entries in order, in chunks. It is the same for every engine. */
+/**
+ * The format of a storage engine's checkpoint: its entries in key order, in chunks. It is the same for every engine.
+ */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import type { EngineEntry } from "../storage/engine.ts";
 import { bytesOfArray } from "./bytes.ts";
 
-/** A chunk ends with the entry that takes it past this size. */
+/** Target size of a chunk. A chunk ends with the entry that takes it to this size or beyond. */
 const CHUNK_BYTES = 65_536;
 
 export function chunksOf(entries: Iterable<EngineEntry>, expectedBytes: number): readonly Uint8Array[] {
@@ -18,7 +20,7 @@ export function chunksOf(entries: Iterable<EngineEntry>, expectedBytes: number):
   return writer.length === 0 ? chunks : [...chunks, writer.finish()];
 }
 
-/** The same chunks, one at a time. */
+/** Encodes pages of entries as checkpoint chunks, and yields one chunk at a time. */
 export async function* chunksOfPages(
   pages: AsyncIterable<readonly EngineEntry[]>,
   chunkBytes: number = CHUNK_BYTES,
@@ -41,7 +43,7 @@ function writeEntry(writer: ByteWriter, { key, value }: EngineEntry): void {
   writer.blob(value);
 }
 
-/** Throws DecodeError for bytes that are not a chunk. */
+/** Decodes the entries of a checkpoint chunk. Throws DecodeError if the bytes are not a valid chunk. */
 export function entriesOf(chunk: Uint8Array): EngineEntry[] {
   const entries: EngineEntry[] = [];
   const reader = new ByteReader(chunk);

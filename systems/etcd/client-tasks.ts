@@ -1,4 +1,4 @@
-/** What takes a client more than one request: watches and leases that outlive members and leaders, and backups. */
+/** Client helpers for long-running tasks: watches and lease renewals that survive failures of members, and backups. */
 import type { Host } from "../../sim/host.ts";
 import { arrayOfBytes } from "./bytes.ts";
 import type { EtcdClient } from "./client.ts";
@@ -6,17 +6,17 @@ import type { Event, Id, Message } from "./messages.ts";
 
 export type Following = {
   readonly create: Partial<Message<"WatchCreateRequest">> & { readonly start_revision: number };
-  /** Whole revisions, in order, each once. */
+  /** Called with the events of whole revisions, in order and without duplicates. */
   readonly onEvents: (events: readonly Event[]) => void;
-  /** Between two looks at whether the member keeps up with the group. */
+  /** Interval between checks that the watched member keeps up with the cluster. */
   readonly lookEveryUs: number;
   readonly isWanted: () => boolean;
 };
 
 /**
- * Watches for as long as it is wanted, and goes on at another member when one fails or falls behind. Resolves with the
- * response by which a member has canceled the watch (a compaction has overtaken it), otherwise with null. It needs a client of
- * its own, and throws RangeError without a revision to start at.
+ * Watches while `isWanted` returns true, and resumes at another member if the current one fails or lags. Resolves with
+ * the member's response if it cancels the watch, as after a compaction, and otherwise with null. Needs a client that
+ * nothing else uses. Throws RangeError if `start_revision` is below 1.
  */
 export async function follow(
   host: Host,
@@ -52,8 +52,8 @@ export async function follow(
 }
 
 /**
- * Renews a lease three times in its time to live, at whoever leads, for as long as it is wanted. Resolves with false when the
- * lease has ended. It needs a client of its own.
+ * Renews a lease at the current leader, three times per time to live, while `isWanted` returns true. Resolves with
+ * false if the lease has ended, and otherwise with true. Needs a client that nothing else uses.
  */
 export async function keepAlive(
   host: Host,
@@ -72,7 +72,10 @@ export async function keepAlive(
 
 export type Backup = { readonly revision: number; readonly blobs: readonly Uint8Array[] };
 
-/** The whole store, for `backup` of a new cluster. Null: the stream broke, or has not ended in time. */
+/**
+ * Downloads a backup of the whole store, which can be passed as `backup` to a new cluster. Resolves with null if the
+ * stream fails or does not finish within `timeoutUs`.
+ */
 export async function fetchBackup(
   host: Host,
   client: Pick<EtcdClient, "stream">,

@@ -1,9 +1,10 @@
 /**
- * The client of the etcd store: finds a member that can answer, and says honestly what it knows of a request's fate.
+ * The client of the etcd store. It finds a member that can serve a request, and reports whether the request succeeded,
+ * was refused or has an unknown outcome.
  *
- * As etcd's own clients do, it repeats what only reads, and what a member has refused without effect. A change whose
- * answer is lost may have happened, and is repeated only within a session (sessions.ts).
- * One request at a time, on one connection.
+ * Like etcd's own clients, it retries reads, and requests that a member refused without effect. A write whose response
+ * is lost may have taken effect, so it is retried only within a session (sessions.ts). The client sends one request at
+ * a time, on one connection.
  */
 import type { EtcdAttempt } from "../../checkers/etcd/record.ts";
 import type { Address, Host } from "../../sim/host.ts";
@@ -19,13 +20,19 @@ import { STREAMS, type StreamMethod, type StreamRequest, type StreamResponse } f
 import { isReadOnly } from "./txn.ts";
 
 export type EtcdClientSettings = {
-  /** A member that has not answered for this long is left for the next. */
+  /**
+   * How long to wait for a member to connect or respond before trying the next one. A write without a session cannot be
+   * retried, and waits until the request's deadline.
+   */
   readonly attemptTimeoutUs: number;
-  /** A request without an answer for this long is over. */
+  /** Total time allowed for a request, including all retries. */
   readonly requestTimeoutUs: number;
-  /** Pause before the next attempt: a random time up to this. */
+  /** Upper bound of the random pause before a retry. */
   readonly backoffUsMax: number;
-  /** Seconds that a session lives, more while commands are slow; the next one is opened as needed. Absent or 0: no sessions. */
+  /**
+   * Minimum time to live of a session, in seconds. It grows while commands are slow. The client opens a new session
+   * when one expires. If absent or 0, the client uses no sessions.
+   */
   readonly sessionTtl?: number;
 };
 
@@ -38,17 +45,20 @@ export type EtcdClientOptions = {
 
 export type Outcome<T> =
   | { readonly kind: "answered"; readonly response: T }
-  /** It had no effect, and never will. `error` is null where no member could be asked. */
+  /**
+   * The request had no effect, and never will. `error` is null if the last attempt got no refusal, for example because
+   * no member was reachable.
+   */
   | { readonly kind: "refused"; readonly error: EtcdError | null }
-  /** It may have happened, or may happen yet. */
+  /** The request may have taken effect, or may still do so. */
   | { readonly kind: "unknown" };
 
-/** Between its attempts a request keeps these. */
+/** The parts of a request that stay the same across its attempts. */
 type Request = { readonly method: Method; readonly body: Bytes; readonly isRead: boolean; readonly deadlineUs: number };
 
 const COMMANDS_PER_SESSION_MIN = 4;
 
-/** Those that are one command each, and so can be part of a session. */
+/** The methods that produce exactly one log command, and can therefore be part of a session. */
 const COMMANDS: readonly Method[] = [
   "kv/put",
   "kv/deleterange",
@@ -72,18 +82,18 @@ const READS: readonly Method[] = [
 export class EtcdClient {
   readonly #host: Host;
   readonly #options: EtcdClientOptions;
-  /** Index of the member to ask next. */
+  /** Index in `servers` of the member that gets the next request. */
   #target: number;
-  /** Index of the member of the last watch or stream. */
+  /** Index in `servers` of the member used for the last watch or stream. */
   #streamTarget: number;
   #link: Link | null = null;
   #nextId = 1;
   /**
-   * How long an attempt of a command that may be repeated is waited for. Each repetition is one more entry of the log, so
-   * this outlives the request: clients that began each one afresh would keep a slow group overloaded.
+   * The adaptive timeout for one attempt of a command that may be retried. Each retry adds a log entry, so the value
+   * carries over between requests. Resetting it for each request would keep a slow cluster overloaded.
    */
   #commandUs: number;
-  /** With the sequence number of the last request. */
+  /** The current session, with the sequence number of its last request. Null if none is open. */
   #session: Session | null = null;
 
   constructor(host: Host, options: EtcdClientOptions) {
@@ -94,7 +104,10 @@ export class EtcdClient {
     this.#streamTarget = this.#target;
   }
 
-  /** Never rejects. `server`: ask this member alone, by its place in the list. */
+  /**
+   * Sends a request, retrying where that is safe, and resolves with its outcome. Never rejects. If `server` is given,
+   * only the member at that index in `servers` is used.
+   */
   async call<M extends Method>(
     method: M,
     fields: Partial<RequestOf<M>>,
@@ -117,7 +130,8 @@ export class EtcdClient {
       return await this.#ask(request, null, server);
     for (;;) {
       const last = this.#session ?? (await this.#openSession(TTL, request.deadlineUs));
-      // An alarm may refuse the lease, and allow the request. Without a session it is not repeated.
+      // An alarm may refuse the session's lease but allow the request. The request is then sent without a session, and
+      // is not retried if its response is lost.
       this.#session = last === null ? null : { ...last, sequence: last.sequence + 1 };
       const outcome = await this.#ask(request, this.#session, server);
       if (outcome.kind !== "refused" || outcome.error?.reason !== "no-session") return outcome;
@@ -126,11 +140,12 @@ export class EtcdClient {
   }
 
   async #openSession(ttlMin: number, deadlineUs: number): Promise<Session | null> {
-    // Each session costs the log a grant, a revocation and a refused command. Were it to end after one command or none, a
-    // slow log would get slower, until it carried nothing else.
+    // Make the session last for several commands. Each session adds a grant, a revocation and a refused command to the
+    // log. If sessions expired after one command or none, this overhead would crowd out all other work in a slow
+    // cluster.
     const TTL = Math.max(ttlMin, Math.floor((COMMANDS_PER_SESSION_MIN * this.#commandUs) / 1_000_000));
     const body = encodeBytes("LeaseGrantRequest", { ID: "0", TTL });
-    // Repeated as a read is: a lease that nobody has heard of ends by itself.
+    // The grant is as safe to retry as a read, because a lease whose response was lost simply expires.
     const outcome = await this.#ask({ method: "lease/grant", body, isRead: true, deadlineUs }, null, undefined);
     if (outcome.kind !== "answered") return null;
     return { lease: decodeBytes("LeaseGrantResponse", outcome.response).ID, sequence: 0 };
@@ -176,7 +191,10 @@ export class EtcdClient {
     return mayHaveHappened ? { kind: "unknown" } : { kind: "refused", error: refusal };
   }
 
-  /** On a connection of its own, to any member; null without one. A refusal closes it. */
+  /**
+   * Opens a response stream on a new connection to any member. Resolves with null if it cannot connect. A refusal
+   * closes the stream.
+   */
   async stream<M extends StreamMethod>(
     method: M,
     request: StreamRequest<M>,
@@ -194,8 +212,9 @@ export class EtcdClient {
   }
 
   /**
-   * Watches on a connection of its own, to any member, until it breaks or is closed. Whoever goes on after that begins
-   * at the revision after the last event: nothing is missed, and nothing comes twice.
+   * Opens a watch on a new connection to any member, or resolves with null if it cannot connect. The watch lasts until
+   * the connection fails or is closed. To resume without gaps or duplicates, start a new watch at the revision after
+   * the last event.
    */
   async watch(
     create: Partial<Message<"WatchCreateRequest">>,
@@ -234,7 +253,10 @@ export class EtcdClient {
     return this.#link;
   }
 
-  /** Members take turns: drawn each time, those that are cut off or removed might come up many times in a row. */
+  /**
+   * Connects to the members in round-robin order. A random choice could pick partitioned or removed members many times
+   * in a row.
+   */
   #openStream(): Promise<Link | null> {
     this.#streamTarget = (this.#streamTarget + 1) % this.#options.servers.length;
     return this.#open(this.#streamTarget);
@@ -242,10 +264,13 @@ export class EtcdClient {
 
   #open(server: number): Promise<Link | null> {
     const { servers, settings } = this.#options;
-    return Link.open(this.#host, servers[server]!.address, settings.attemptTimeoutUs); // below the length
+    return Link.open(this.#host, servers[server]!.address, settings.attemptTimeoutUs); // the index is below the length
   }
 
-  /** Turns to the leader that the member named, else to the next member. */
+  /**
+   * Closes the connection and selects the next member to try: the leader named in the response, or else the next in the
+   * list.
+   */
   #leave(response: WireResponse | null): void {
     const { servers } = this.#options;
     this.#link?.close();
@@ -257,12 +282,12 @@ export class EtcdClient {
 
 export type Watch = {
   requestProgress(): void;
-  /** Once the member has answered (`canceled`), it sends nothing more. */
+  /** Requests cancellation of the watch. The member sends nothing more after its response with `canceled`. */
   cancel(): void;
   close(): void;
 };
 
-/** Another member, or the same a moment later, may answer. */
+/** True if the refusal is transient, so that a retry may succeed at another member or a moment later. */
 function isRepeatable({ reason }: EtcdError): boolean {
   return ["not-the-leader", "leader-changed", "timeout", "too-many-requests"].includes(reason);
 }

@@ -1,8 +1,8 @@
 /**
  * etcd's Cluster service: lists, adds, updates, promotes and removes members.
  *
- * Every member begins as a learner; one that was added as a voter is promoted once it has caught up. So an addition never
- * costs the quorum.
+ * Every new member starts as a learner. If it was added as a voter, it is promoted once it has caught up. So adding a
+ * member never endangers the quorum.
  */
 import { hostOf, newIdAt } from "../raft/identities.ts";
 import type { ChangeRefusal } from "../raft/changes.ts";
@@ -14,7 +14,10 @@ import type { Group } from "./handler.ts";
 import { findMember, requireUnclaimed } from "./members.ts";
 import { type Id, make, type Message } from "./messages.ts";
 
-/** A host. `id` is its place in the list of all, from 1, and the id of its member if it founds the group. */
+/**
+ * A host that can run a member. `id` is its position in the list of hosts, from 1. It is also the member id if the host
+ * is part of the initial cluster.
+ */
 export type EtcdMember = {
   readonly id: NodeId;
   readonly host: string;
@@ -24,10 +27,13 @@ export type EtcdMember = {
 
 type Members = Message<"MemberListResponse">;
 
-/** As in etcd. */
+/** Maximum number of learners at a time, as in etcd. */
 const LEARNERS_MAX = 1;
 
-/** What a client hears when Raft refuses a change. It tries again after the first three. */
+/**
+ * The error that a client gets for each reason why Raft refuses a membership change. Clients retry after the first
+ * three.
+ */
 export const CHANGE_ERRORS: { readonly [refusal in ChangeRefusal]: ErrorName } = {
   "not-leader": "not-the-leader",
   "under-way": "too-many-requests",
@@ -42,21 +48,24 @@ export function peerUrlOf({ host, raftPort }: EtcdMember): string {
   return `http://${host}:${raftPort}`;
 }
 
-/** What depends on how members are located: by a list of hosts, or by their records (open/roster.ts). */
+/**
+ * The membership operations that depend on how members are located: by a fixed list of hosts, or by their stored
+ * records (open/roster.ts).
+ */
 export type Roster = {
-  /** Throws EtcdError for URLs that no member can have. */
+  /** Throws EtcdError if the peer URLs are not valid for a member. */
   check(peerURLs: readonly string[]): void;
-  /** The present member that has one of these URLs. */
+  /** Returns the current member that has one of these URLs, if any. */
   ownerOf(peerURLs: readonly string[]): NodeId | undefined;
-  /** The present member that a host with an empty disk asks for. */
+  /** Returns the current member whose id a joining host with an empty disk is requesting, if any. */
   wantedBy(request: Message<"MemberStartRequest">): NodeId | undefined;
   newRecord(peerURLs: readonly string[]): Work<Partial<Message<"MemberRecord">> & { readonly ID: Id }>;
-  /** Gives a member URLs that no other has. */
+  /** Changes a member's peer URLs. The caller has checked that no other member uses them. */
   move(id: NodeId, peerURLs: readonly string[]): Promise<void>;
   describe(id: NodeId): Work<Partial<Message<"Member">>>;
 };
 
-/** All methods reject with EtcdError. */
+/** Implements the requests that list or change the membership. Each method rejects with EtcdError if it is refused. */
 export class Cluster {
   readonly #group: Group;
   readonly #roster: Roster;
@@ -67,7 +76,7 @@ export class Cluster {
     this.#roster = roster;
   }
 
-  /** Linearizable. */
+  /** Lists the members. The result is linearizable. */
   async list(): Promise<Members> {
     await this.#group.confirm();
     return await this.#group.read(this.#members());
@@ -100,7 +109,10 @@ export class Cluster {
     });
   }
 
-  /** Two at a time could take the same id or URL, and the one that is refused would overwrite the other's record. */
+  /**
+   * Runs a membership change, or refuses it if another is in progress. Two concurrent changes could take the same id or
+   * URL, and the refused one would overwrite the other's record.
+   */
   async #alone<T>(change: () => Promise<T>): Promise<T> {
     if (this.#isBusy) throw new EtcdError("too-many-requests");
     this.#isBusy = true;
@@ -124,21 +136,23 @@ export class Cluster {
     return await this.#group.read(this.#members());
   }
 
-  /** Gives a host the id that was added for it, unless an earlier boot has had it. */
+  /**
+   * Lets a joining host claim the member id that was added for it. Refuses if another boot has already claimed that id.
+   */
   async start(request: Message<"MemberStartRequest">): Promise<Message<"MemberStartResponse">> {
     const { boot } = request;
     await this.#group.confirm();
     const id = this.#roster.wantedBy(request);
     if (id === undefined) throw new EtcdError("member-not-found");
     const record = await this.#group.read(findMember(String(id)));
-    // A founder has no record, and has started.
+    // A member without a record belongs to the initial cluster, so it has already started.
     if (record === null) throw new EtcdError("member-exists");
     requireUnclaimed(record, boot);
     const member = make("MemberRecord", { ID: record.ID, isLearner: record.isLearner, boot });
     return await this.#group.submit("member", make("Command", { member }));
   }
 
-  /** Resolves once that member leads. */
+  /** Transfers leadership to the member `id`, and resolves once that member is the leader. */
   async moveLeader(id: Id): Promise<Message<"MoveLeaderResponse">> {
     await this.#group.confirmLead();
     if (!isVoter(this.#group.configuration(), Number(id))) throw new EtcdError("bad-transferee");
@@ -146,7 +160,7 @@ export class Cluster {
     return { header: null };
   }
 
-  /** Promotes a learner that was added as a voter, if it has caught up. For the leader to call now and then. */
+  /** Promotes any learner that was added as a voter and has caught up. The leader calls this periodically. */
   async promoteDue(): Promise<void> {
     for (const id of this.#group.configuration().learners) {
       const record = await this.#group.read(findMember(String(id)));
@@ -170,7 +184,7 @@ export class Cluster {
   }
 }
 
-/** The hosts that may have a member are known from the start, and an id says on which its member runs. */
+/** Returns the roster for a fixed list of hosts, in which a member's id determines its host. */
 export function listedHosts(group: Group, hosts: readonly EtcdMember[]): Roster {
   const hostAt = (peerURLs: readonly string[]): EtcdMember => {
     const host = hosts.find((each) => peerURLs.length === 1 && peerUrlOf(each) === peerURLs[0]);
@@ -183,7 +197,7 @@ export function listedHosts(group: Group, hosts: readonly EtcdMember[]): Roster 
     check: hostAt,
     ownerOf: (peerURLs) => memberOn(hostAt(peerURLs).host),
     wantedBy: ({ name }) => memberOn(name),
-    // The id of one that never started may be used again: it has promised nothing.
+    // The id of a member that never started can be reused, because that member has not voted or acknowledged entries.
     *newRecord(peerURLs) {
       for (let generation = 2; ; generation++) {
         const ID = String(newIdAt(hostAt(peerURLs).id, hosts.length, generation));

@@ -1,9 +1,10 @@
 /**
- * Locks and elections, as etcd makes them of its own operations: who waits has a key with its lease below the name, and
- * the oldest key holds.
+ * Locks and elections, built on key-value operations as in etcd. Each waiter creates a key with its lease under the
+ * name of the lock, and the oldest key holds the lock.
  *
- * A lease may end while its owner believes to hold the lock. What the lock guards has to refuse an owner that has been
- * overtaken: by the create revision of the owner's key, which only grows from owner to owner (a fencing token).
+ * A lease may expire while its owner still believes that it holds the lock. The guarded resource must therefore reject
+ * former owners. The create revision of the owner's key serves as a fencing token, because it grows from owner to
+ * owner.
  */
 import { type Bytes, endOfPrefix } from "./bytes.ts";
 import type { Work } from "./engine.ts";
@@ -13,7 +14,7 @@ import { type Id, make, type Message, type RequestOp } from "./messages.ts";
 import type { Mvcc } from "./mvcc.ts";
 import { answerRange } from "./range.ts";
 
-/** Seconds; of the lease that a request without one gets. */
+/** The time to live, in seconds, of the lease that is created for a request that names none. */
 const SESSION_TTL = 60;
 
 type Header = Message<"ResponseHeader"> | null;
@@ -69,7 +70,10 @@ export async function leaderOf(
   return { header, kv: kvs[0] };
 }
 
-/** Who led at the first revision after `revision` that can be read; null when there is no such revision yet. */
+/**
+ * Returns the election's leader at the first uncompacted revision after `revision`, or null if there is no such
+ * revision yet.
+ */
 export function* leaderAfter(mvcc: Mvcc, name: Bytes, revision: number): Work<Message<"LeaderResponse"> | null> {
   const next = Math.max(revision + 1, mvcc.compacted);
   if (next > mvcc.revision) return null;
@@ -77,7 +81,7 @@ export function* leaderAfter(mvcc: Mvcc, name: Bytes, revision: number): Work<Me
   return { header: make("ResponseHeader", { revision: next }), kv: kvs[0] ?? null };
 }
 
-/** Who is not the leader any more has nothing to give up. */
+/** Gives up the leadership of an election. Has no effect if the caller's leader key is no longer valid. */
 export async function resign(
   handler: Handler,
   { leader }: Message<"ResignRequest">,
@@ -94,7 +98,10 @@ async function sessionOf(handler: Handler, lease: Id): Promise<Id> {
   return (await ask(() => handler.handle("lease/grant", grant))).ID;
 }
 
-/** Who asks twice with one lease keeps the place of the first time. */
+/**
+ * Creates the caller's key in the queue of a lock or election. A repeated request with the same lease keeps its
+ * original position.
+ */
 async function queueUp(handler: Handler, prefix: Bytes, lease: Id, value: Bytes): Promise<Place> {
   const key = prefix + BigInt(lease).toString(16);
   const put = operation({ request_put: make("PutRequest", { key, value, lease }) });
@@ -106,18 +113,20 @@ async function queueUp(handler: Handler, prefix: Bytes, lease: Id, value: Bytes)
 }
 
 /**
- * Resolves with the header of a revision at which the place is the oldest below the prefix. The place of a caller who
- * has left stays until it is given up or its lease ends: the caller may have asked again at another member.
+ * Waits until the caller's key is the oldest under the prefix, and resolves with the header of that revision. If the
+ * caller disconnects, its key stays until it is released or its lease ends, because the caller may have retried at
+ * another member.
  */
 async function awaitTurn(handler: Handler, prefix: Bytes, place: Place, isWanted: () => boolean): Promise<Header> {
   const request = { ...oldest(prefix), max_create_revision: place.revision };
   while (isWanted()) {
     const changed = handler.changed();
     const { kvs, header } = await handler.handle("kv/range", request).catch((error: unknown) => {
-      // The place is taken: a refusal would say that nothing has happened.
+      // Report a timeout, because the caller's key already exists. Any other refusal would imply that the request had
+      // no effect.
       throw error instanceof EtcdError ? new EtcdError("timeout", "UNKNOWN") : error;
     });
-    // The lease may have ended while its owner waited: then the key is gone, and it is the turn of another.
+    // The lease may have expired during the wait. The caller's key is then gone, and it must not get the lock.
     if (kvs[0] === undefined) throw new EtcdError("session-expired");
     if (kvs[0].create_revision === place.revision) return header;
     await changed;
@@ -145,7 +154,10 @@ function operation(fields: Partial<RequestOp>): RequestOp {
   return make("RequestOp", fields);
 }
 
-/** These services are clients of the store, and pass on its refusals without their code. */
+/**
+ * Makes a request to the store, and passes on a refusal with the gRPC code UNKNOWN, because the lock and election
+ * services act as clients of the store.
+ */
 async function ask<T>(question: () => Promise<T>): Promise<T> {
   try {
     return await question();

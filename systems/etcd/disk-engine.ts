@@ -1,6 +1,7 @@
 /**
- * An engine on a store such as the LSM tree or the B-link tree. Each boot fills the engine from Raft's snapshot and log,
- * so it starts with an empty directory and never syncs. An error of the store ends the boot.
+ * A storage engine backed by an on-disk store, such as the LSM tree or the B-link tree. Each boot refills the engine
+ * from Raft's snapshot and log, so it starts with an empty directory and never syncs. A storage error exits the
+ * process.
  */
 import { DiskError, type Host } from "../../sim/host.ts";
 import { listFolder, removeFile } from "../kit/files.ts";
@@ -25,7 +26,9 @@ async function read(store: Store, range: KeyRange, limit: number): Promise<Engin
 
 export function diskEngine(host: Host, directory: string, open: () => Promise<Store>): Engine {
   let opening: Promise<Store> | null = null;
-  /** Of keys and values, as MemoryEngine counts: the quota must not depend on a member's files. */
+  /**
+   * Total size of keys and values, counted as in MemoryEngine, because the quota must not depend on a member's files.
+   */
   let bytes = 0;
   const openEmpty = async (): Promise<Store> => {
     for (const name of (await listFolder(host.disk, directory)) ?? [])

@@ -1,4 +1,7 @@
-/** Runs the works of one store, one after another, and each at once unless it or an earlier one waits for the disk. */
+/**
+ * A queue that runs the operations (`Work`) of one store in order. Each runs synchronously, unless it or an earlier one
+ * has to wait for the disk.
+ */
 import { type EagerEngine, runEagerly, type Work } from "./engine.ts";
 import type { WorkQueue } from "./work-queue.ts";
 
@@ -33,7 +36,8 @@ export function eagerQueue(engine: EagerEngine): WorkQueue {
         turns.push(() => {
           try {
             const result = start(work);
-            // Resolving with a promise would queue a job, which a synchronous handler must not do.
+            // Do not resolve with the promise itself: that would queue a promise job, which a synchronous handler must
+            // not do.
             if (result instanceof Promise) result.then(resolve, reject);
             else resolve(result);
           } catch (error) {

@@ -1,21 +1,23 @@
 /**
- * How the store calls its storage engine.
+ * Defines how the store calls its storage engine.
  *
- * The store is written as generators (`Work`) that yield what they ask of the engine. With an engine that answers at
- * once the same code runs to its end within one call (`runNow`); with one
- * that needs time, it waits (`run`). The caller runs one work after another, so what a work reads does not change under
- * it.
+ * Store operations are generators (`Work`) that yield their calls to the engine. With a synchronous engine, `runNow`
+ * runs an operation to completion in one call. With an asynchronous engine, `run` awaits each call. The caller runs one
+ * operation at a time, so the data that an operation reads does not change while it runs.
  */
 import type { Engine, EngineEntry, InstantEngine } from "../storage/engine.ts";
 
-/** All entries at one moment, for reading outside of a work. */
+/** A point-in-time view of all entries, which can be read while other operations change the store. */
 export type EngineView = {
-  /** In the order of the keys. It may be called repeatedly. */
+  /** Yields all entries in key order, a page at a time. May be called more than once. */
   pages(): AsyncIterable<readonly EngineEntry[]>;
   close(): void;
 };
 
-/** An engine that answers at once if it can. It may be too large for a checkpoint, and has views instead. */
+/**
+ * An engine that returns results synchronously when it can, and promises otherwise. Its data may be too large for a
+ * checkpoint in memory, so it offers views instead.
+ */
 export type EagerEngine = {
   readonly [O in "get" | "range" | "write" | "size"]: (
     ...given: Parameters<InstantEngine[O]>
@@ -24,10 +26,10 @@ export type EagerEngine = {
 
 type Question = (engine: InstantEngine | Engine | EagerEngine) => unknown;
 
-/** A computation that asks an engine questions, and comes to a T. */
+/** A store operation: a generator that yields calls to the engine, receives their results, and returns a T. */
 export type Work<T> = Generator<Question, T, unknown>;
 
-/** One question as a work. */
+/** Calls one method of the engine from within a `Work`, and returns its result. */
 export function* ask<O extends keyof InstantEngine>(
   operation: O,
   ...given: Parameters<InstantEngine[O]>
@@ -37,22 +39,25 @@ export function* ask<O extends keyof InstantEngine>(
   return (yield question) as ReturnType<InstantEngine[O]>;
 }
 
-/** Null for another kind of engine. */
+/** Returns the engine if it is an `EagerEngine`, and otherwise null. */
 export function* askEager(): Work<EagerEngine | null> {
   return (yield (engine) => ("view" in engine ? engine : null)) as EagerEngine | null;
 }
 
-/** Lets other events run in the middle of a long work, on an engine that can wait. */
+/** Lets other events run in the middle of a long operation. Does nothing unless the engine is an `EagerEngine`. */
 export function* pause(): Work<void> {
   yield (engine) => ("pause" in engine ? engine.pause() : undefined);
 }
 
-/** Closes the view after `read`. */
+/** Calls `read` with the view, and closes the view when the read settles. */
 export function readView<T>(view: EngineView, read: (view: EngineView) => Promise<T>): Promise<T> {
   return read(view).finally(view.close);
 }
 
-/** A work that asks nothing, but takes its turn: it never sees the store in the middle of another one. */
+/**
+ * Wraps a function as a `Work` without engine calls. It still waits in the queue, so it never sees the store in the
+ * middle of another operation.
+ */
 // biome-ignore lint/correctness/useYield: a work without a question
 export function* look<T>(see: () => T): Work<T> {
   return see();
@@ -64,14 +69,20 @@ export function runNow<T>(engine: InstantEngine, work: Work<T>): T {
   return step.value;
 }
 
-/** An engine that fails ends the work: the error is not thrown into it, since no work could mend it. */
+/**
+ * Runs a `Work` on an asynchronous engine. An engine error rejects the promise without being thrown into the generator,
+ * because no operation could recover from it.
+ */
 export async function run<T>(engine: Engine, work: Work<T>): Promise<T> {
   let step = work.next();
   while (step.done !== true) step = work.next(await step.value(engine));
   return step.value;
 }
 
-/** Returns at once unless an answer takes time. The result is wrapped, because it may be a promise itself. */
+/**
+ * Runs a `Work` synchronously, and returns a promise only if an engine call does. The result is wrapped, because it may
+ * itself be a promise.
+ */
 export function runEagerly<T>(engine: EagerEngine, work: Work<T>): { value: T } | Promise<{ value: T }> {
   let step = work.next();
   while (step.done !== true) {

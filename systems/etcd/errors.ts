@@ -1,6 +1,9 @@
-/** What etcd refuses, with its gRPC status codes and its texts (api/v3rpc/rpctypes/error.go of 3.4). */
+/**
+ * The errors with which etcd refuses requests, with their gRPC status codes and texts (api/v3rpc/rpctypes/error.go of
+ * etcd 3.4).
+ */
 
-/** https://grpc.io/docs/guides/status-codes */
+/** The gRPC status codes (https://grpc.io/docs/guides/status-codes). */
 const CODES = {
   UNKNOWN: 2,
   INVALID_ARGUMENT: 3,
@@ -40,7 +43,7 @@ const ERRORS = {
   "learner-lags": ["FAILED_PRECONDITION", "etcdserver: can only promote a learner member which is in sync with leader"],
   "no-quorum": ["UNKNOWN", "etcdserver: re-configuration failed due to not enough started members"],
   "bad-transferee": ["FAILED_PRECONDITION", "etcdserver: bad leader transferee"],
-  /** Not etcd's, which has no such sessions. */
+  /** This error is not from etcd, which has no sessions for retrying writes. */
   "no-session": ["FAILED_PRECONDITION", "session: the session has ended or has moved on"],
   "session-expired": ["UNKNOWN", "mutex: session is expired"],
   "no-election-leader": ["UNKNOWN", "election: no leader"],
@@ -50,13 +53,13 @@ const ERRORS = {
 export type ErrorName = keyof typeof ERRORS;
 export const ERROR_NAMES = Object.keys(ERRORS) as readonly ErrorName[];
 
-/** A refusal: nothing of the request took effect, or ever will. Only after a "timeout" it may. */
+/** The refusal of a request. The request has had no effect and never will, unless the reason is "timeout". */
 export class EtcdError extends Error {
   readonly reason: ErrorName;
-  /** The status code of gRPC. */
+  /** The gRPC status code. */
   readonly code: number;
   constructor(reason: ErrorName, code: keyof typeof CODES = ERRORS[reason][0]) {
-    // A refusal is an answer, and its stack would cost more than most requests.
+    // Do not capture a stack trace. A refusal is a normal response, and the trace would cost more than most requests.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     super(ERRORS[reason][1]);
@@ -67,7 +70,7 @@ export class EtcdError extends Error {
   }
 }
 
-/** The refusal with this text; null when it is none of etcd's. */
+/** Returns the EtcdError that has this message, or null if the message is not one of etcd's errors. */
 export function refusalOf(message: string): EtcdError | null {
   const reason = ERROR_NAMES.find((name) => ERRORS[name][1] === message);
   return reason === undefined ? null : new EtcdError(reason);

@@ -1,4 +1,4 @@
-/** The keys under which the engine holds events: "e", the main revision (8) and the sub-revision (4). */
+/** The keys under which the engine stores events: "e", the main revision (8 bytes) and the sub-revision (4 bytes). */
 import { crc32 } from "../kit/checksum.ts";
 import type { EngineEntry } from "../storage/engine.ts";
 import { arrayOfBytes, type Bytes } from "./bytes.ts";
@@ -17,10 +17,10 @@ export function isSameRevision(a: Bytes, b: Bytes): boolean {
   return a.startsWith(b.slice(0, MAIN_END));
 }
 
-/** Sorts as revisions do. */
+/** Returns the engine key of the event at a revision. These keys sort in revision order. */
 export function eventKey({ main, sub }: Revision): Bytes {
   const high = Math.floor(main / 0x1_0000_0000);
-  // In one call: a text that was joined from parts has to be copied before it can be compared or looked up.
+  // Build the key in one call, because V8 must copy a concatenated string before it can compare it or look it up.
   // biome-ignore format: a word in each line
   return String.fromCharCode(
     EVENTS.charCodeAt(0),
@@ -40,7 +40,7 @@ function numberIn(key: Bytes, start: number, end: number): number {
   return value;
 }
 
-/** Continues the hash of events by one. */
+/** Extends a running CRC-32 of events with one more entry. */
 export function hashEntry(hash: number, { key, value }: EngineEntry): number {
   return crc32(value, crc32(arrayOfBytes(key), hash));
 }

@@ -1,8 +1,8 @@
 /**
- * Answers the requests of clients, whatever transport they come by.
+ * Handles client requests, independently of the transport.
  *
- * What is wrong with a request itself is refused here, before the group hears of it; what depends on the store is
- * decided there, in the order of the log.
+ * Malformed requests are refused here, before they reach the Raft log. Errors that depend on the store's state are
+ * detected when the command is applied, in log order.
  */
 import type { MembershipChange } from "../raft/changes.ts";
 import type { Configuration } from "../raft/configuration.ts";
@@ -23,7 +23,9 @@ import type { Answers, CommandKind, Store } from "./store.ts";
 import { type Sink, STREAMERS, type StreamMethod, type StreamRequest, type StreamResponse } from "./streams.ts";
 import { isReadOnly } from "./txn.ts";
 
-/** Each method's request and answer. The names are the paths of etcd's JSON gateway below /v3/. */
+/**
+ * The request and response message of each method. The method names are the paths of etcd's JSON gateway below /v3/.
+ */
 export const METHODS = {
   "kv/range": ["RangeRequest", "RangeResponse"],
   "kv/put": ["PutRequest", "PutResponse"],
@@ -46,7 +48,7 @@ export const METHODS = {
   "cluster/member/remove": ["MemberRemoveRequest", "MemberRemoveResponse"],
   "cluster/member/update": ["MemberUpdateRequest", "MemberUpdateResponse"],
   "cluster/member/promote": ["MemberPromoteRequest", "MemberPromoteResponse"],
-  /** Between our own servers. */
+  /** Not part of etcd's API. A joining member calls this method to claim its id. */
   "cluster/member/start": ["MemberStartRequest", "MemberStartResponse"],
   "lock/lock": ["LockRequest", "LockResponse"],
   "lock/unlock": ["UnlockRequest", "UnlockResponse"],
@@ -63,59 +65,79 @@ export type ResponseOf<M extends Method> = Message<(typeof METHODS)[M][1]>;
 export type GroupStatus = {
   readonly clusterId: Id;
   readonly memberId: Id;
-  /** "0": none is known. */
+  /** The id of the leader, or "0" if none is known. */
   readonly leaderId: Id;
   readonly term: number;
   readonly index: number;
   readonly applied: number;
 };
 
-/** The group that agrees on the order of commands, as one member sees it. */
+/** One member's interface to the consensus group that orders the commands. */
 export type Group = {
   status(): GroupStatus;
-  /** Resolves with the answer of the store. Rejects with EtcdError: refused, or its fate is unknown ("timeout"). */
+  /**
+   * Appends a command at the leader, and resolves with the store's response. Rejects with EtcdError if the command is
+   * refused, or with the reason "timeout" if its outcome is unknown.
+   */
   propose<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>>;
   /**
-   * The same for a command that any member may hand to the leader. What a leader has decided by its own clock is never
-   * submitted: it would outlive its term (etcd-io/etcd#15247).
+   * Like `propose`, but a follower may forward the command to the leader. Never use it for a decision based on the
+   * leader's clock, such as a lease expiry, which must not outlive that leader's term (etcd-io/etcd#15247).
    */
   submit<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>>;
-  /** As of the last entry that this member has applied. */
+  /** Returns the membership as of the last entry that this member has applied. */
   configuration(): Configuration;
-  /** Resolves once the change is applied here. Rejects as `propose` does. */
+  /**
+   * Changes the membership, and resolves once this member has applied the change. Rejects with EtcdError as `propose`
+   * does.
+   */
   changeMembers(change: MembershipChange): Promise<void>;
-  /** Resolves once that voter leads instead of this member. Rejects as `propose` does. */
+  /**
+   * Transfers leadership from this member to the voter `to`, and resolves once that voter leads. Rejects with EtcdError
+   * as `propose` does.
+   */
   moveLeader(to: NodeId): Promise<void>;
-  /** Once it resolves, the store of this member has all that any client was answered before the call. */
+  /**
+   * A barrier for linearizable reads: resolves once this member's store has every change acknowledged before the call.
+   */
   confirm(): Promise<void>;
-  /** The same for what only the leader knows; rejects with EtcdError on another member. */
+  /** Like `confirm`, but also verifies that this member is the leader. Rejects with EtcdError if it is not. */
   confirmLead(): Promise<void>;
-  /** Reads the store of this member. A promise that the work ends with does not hold up later works. */
+  /**
+   * Runs a read operation on this member's store. If the operation returns a promise, later operations do not wait for
+   * it.
+   */
   read<T>(work: Work<T | Promise<T>>): Promise<T>;
   /** Resolves after the next change of the store. */
   changed(): Promise<void>;
 };
 
 export type HandlerOptions = {
-  /** Of a request, encoded. */
+  /** Maximum size of an encoded request. */
   readonly requestBytesMax: number;
-  /** In a transaction. */
+  /** Maximum number of operations in a transaction. */
   readonly operationsMax: number;
-  /** Of the engine. A request that would exceed it raises the alarm NOSPACE. */
+  /** Maximum size of the data in the engine. A request that would exceed it raises the NOSPACE alarm. */
   readonly quotaBytes: number;
-  /** All that may have a member. */
+  /** All hosts that may run a member. */
   readonly hosts: readonly EtcdMember[];
-  /** Default: members run on `hosts`. */
+  /** Locates the members. By default, each member's id determines which of `hosts` it runs on. */
   readonly roster?: Roster;
   readonly nowUs: () => number;
-  /** For leases that ask for none, and as the nonce of each: never one that was there before. */
+  /**
+   * Returns an id that was never used before. It serves as the nonce of each lease, and as its id if the client chose
+   * none.
+   */
   readonly newLeaseId: () => Id;
 };
 
-/** What a port needs to answer its clients. */
+/** The part of the handler that a client port needs to serve requests. */
 export type Answerer = Pick<Handler, "handle" | "stream" | "headerOf">;
 
-/** What etcd adds to a command on its way into the log: the number of the request. */
+/**
+ * Size of the header with the request's id, which etcd adds to each command in the log. It counts towards the size
+ * limit.
+ */
 const COMMAND_HEADER_BYTES = 14;
 
 export class Handler {
@@ -124,7 +146,7 @@ export class Handler {
   readonly #group: Group;
   readonly #options: HandlerOptions;
   #hasCaughtUp = false;
-  /** Expired leases whose revocation is on its way through the log. */
+  /** The expired leases whose revocation is proposed but not yet applied. */
   readonly #revoking: Set<Id> = new Set();
   #isCheckpointing = false;
 
@@ -136,8 +158,8 @@ export class Handler {
   }
 
   /**
-   * Rejects with EtcdError. With a session, a change of keys or leases happens once, however often it is asked for. A
-   * lock or campaign stops waiting once nobody wants its answer.
+   * Executes a request, or rejects with EtcdError. With a session, a change to keys or leases takes effect once,
+   * however often it is retried. A lock or campaign stops waiting once `isWanted` returns false.
    */
   async handle<M extends Method>(
     method: M,
@@ -149,14 +171,19 @@ export class Handler {
     return { ...answer, header: this.headerOf(answer.header) };
   }
 
-  /** Resolves when the stream has ended, or the sink is closed. Rejects with EtcdError. */
+  /**
+   * Serves a streaming method. Resolves when the stream ends or the sink is closed. Rejects with EtcdError if it is
+   * refused.
+   */
   stream<M extends StreamMethod>(method: M, request: StreamRequest<M>, sink: Sink<StreamResponse<M>>): Promise<void> {
     const send = (response: StreamResponse<M>): Promise<void> =>
       sink.send({ ...response, header: this.headerOf(response.header) });
     return STREAMERS[method]({ store: this.#store, group: this.#group }, request, { ...sink, send });
   }
 
-  /** With who this member is. A header without a revision gets the newest. */
+  /**
+   * Returns a response header with this member's ids and term. If `header` has no revision, the current one is used.
+   */
   headerOf(header: Message<"ResponseHeader"> | null): Message<"ResponseHeader"> {
     const { clusterId, memberId, term } = this.#group.status();
     const revision = header !== null && header.revision !== 0 ? header.revision : this.#store.mvcc.revision;
@@ -200,7 +227,8 @@ export class Handler {
     "lease/keepalive": async ({ ID }) => {
       await this.#group.confirmLead();
       const { lessor } = this.#store;
-      // The next leader would go by what the log says.
+      // Clear the lease's checkpoint in the log first. Otherwise the next leader would use it and expire the lease
+      // early.
       await lessor.undoCheckpoints(ID, (whole) => this.#checkpoint([whole]));
       return make("LeaseKeepAliveResponse", { ID, TTL: lessor.renew(ID, this.#options.nowUs()) });
     },
@@ -241,24 +269,26 @@ export class Handler {
     return this.#group.changed();
   }
 
-  /** Revokes the leases that nobody has kept alive; only the leader knows of any. To be called now and then. */
+  /** Proposes the revocation of all expired leases. Does nothing on a follower. Call it periodically. */
   async revokeExpired(): Promise<void> {
-    // Each revocation would be committed, refused, and proposed again.
+    // Under the CORRUPT alarm, each revocation would be committed, refused and proposed again.
     if (this.#store.alarms.has("CORRUPT")) return;
     const revoke = async (ID: Id): Promise<void> => {
-      // Asked again at each tick, a log that is slower than the ticks would never catch up.
+      // Skip a revocation that is already pending. Repeating it at each tick could keep a slow log from ever catching
+      // up.
       if (this.#revoking.has(ID)) return;
       this.#revoking.add(ID);
       const command = make("Command", { lease_revoke: { ID }, nonce: this.#store.lessor.find(ID)?.nonce ?? NO_NONCE });
       await this.#group.propose("lease_revoke", command).finally(() => this.#revoking.delete(ID));
     };
-    // All at once: after any wait this member may lead in another term, in which the rest were renewed.
+    // Propose all revocations at once. After an await, this member might lead a later term, in which the remaining
+    // leases were renewed.
     await Promise.all(this.#store.lessor.expired(this.#options.nowUs()).map(revoke));
   }
 
-  /** Tells the log how long leases have left, each this often. To be called now and then. */
+  /** Writes the remaining time of each lease to the log, at most once every `everyUs`. Call it periodically. */
   async checkpointLeases(everyUs: number): Promise<void> {
-    // One at a time, or they would fill a log that is slower than the ticks.
+    // Allow only one pending checkpoint command. Otherwise they would pile up whenever commits take longer than a tick.
     if (this.#isCheckpointing) return;
     const checkpoints = this.#store.lessor.dueCheckpoints(this.#options.nowUs(), everyUs);
     if (checkpoints.length === 0) return;
@@ -272,18 +302,24 @@ export class Handler {
     await this.#group.propose("lease_checkpoint", make("Command", { lease_checkpoint: { checkpoints } }));
   }
 
-  /** Has all members compare their keys with those of this one. For the leader to call now and then. */
+  /**
+   * Proposes a command that makes all members compare their hash of the keys with this member's. The leader calls this
+   * periodically.
+   */
   async checkHashes(): Promise<void> {
     const hash_check = await this.#group.read(hashOfKeys(this.#store, 0));
     await this.#group.propose("hash_check", make("Command", { hash_check }));
   }
 
-  /** Raises an alarm in the name of this member. */
+  /** Raises an alarm under this member's id. */
   async raise(alarm: "NOSPACE" | "CORRUPT"): Promise<void> {
     await this.handle("maintenance/alarm", { action: "ACTIVATE", memberID: this.#group.status().memberId, alarm });
   }
 
-  /** After a boot a member may have less than it has answered from before: its first read is never serializable. */
+  /**
+   * Waits until the store is current, unless the read is serializable. The first read after a boot always waits,
+   * because the member's state may be older than responses that it gave before the restart.
+   */
   async #catchUp(isSerializable: boolean): Promise<void> {
     if (isSerializable && this.#hasCaughtUp) return;
     await this.#group.confirm();
@@ -294,7 +330,7 @@ export class Handler {
     const fits = async (): Promise<boolean> =>
       (await this.#group.read(ask("size"))) + bytes <= this.#options.quotaBytes;
     if (await fits()) return;
-    // This member may not have applied the compaction that has made room.
+    // Catch up and check again, because this member may not have applied a compaction that freed space.
     await this.#group.confirm();
     if (await fits()) return;
     await this.raise("NOSPACE");
@@ -310,8 +346,8 @@ export class Handler {
 }
 
 /**
- * One range that may be answered from this member alone does not make the others so, and comparisons alone are as new as
- * any answer (etcd gives them from what the member has: isTxnSerializable in its v3_server.go).
+ * True if a transaction consists only of serializable ranges, and has at least one. A transaction with only comparisons
+ * is linearizable here, whereas etcd serves it from local state (isTxnSerializable in its v3_server.go).
  */
 function isSerializable({ success, failure }: Message<"TxnRequest">): boolean {
   const operations = [...success, ...failure];

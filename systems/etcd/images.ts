@@ -1,4 +1,4 @@
-/** Observations: "etcd.image" for each snapshot that is taken or restored (checkers/etcd/record.ts). */
+/** Publishes an "etcd.image" observation for each snapshot that is taken or restored (checkers/etcd/record.ts). */
 import type { Host } from "../../sim/host.ts";
 import { Chunks } from "../raft/chunks.ts";
 import type { StateMachine } from "../raft/state-machine.ts";
@@ -6,8 +6,8 @@ import { compareBytes } from "./bytes.ts";
 import type { Store } from "./store.ts";
 
 /**
- * The same state machine. Raft applies nothing until a snapshot is taken or restored, so the store is that of the
- * image.
+ * Wraps a state machine so that its snapshots are observed. Raft applies nothing while a snapshot is taken or restored,
+ * so the store's state at that moment is the snapshot's.
  */
 export function observingImages(host: Host, machine: StateMachine, store: Store): StateMachine {
   const observed = (image: readonly Uint8Array[], isRestored = false): readonly Uint8Array[] => {
@@ -27,13 +27,13 @@ export function observingImages(host: Host, machine: StateMachine, store: Store)
   };
 }
 
-/** What the store keeps beside its engine, and has to make again of an image. */
+/** Describes the state that the store keeps in memory, outside its engine, and must rebuild from a snapshot. */
 export function summaryOf({ mvcc, lessor, alarms }: Store): string {
   const leases = lessor
     .list()
     .toSorted(compareBytes)
     .map((id) => {
-      const { ttl, remaining, nonce, keys } = lessor.find(id)!; // it is listed
+      const { ttl, remaining, nonce, keys } = lessor.find(id)!; // the id came from `list()`
       return `lease ${id}/${nonce} of ${ttl} s (checkpoint ${remaining}) with keys [${[...keys].sort(compareBytes)}]`;
     });
   return [

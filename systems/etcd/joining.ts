@@ -1,8 +1,8 @@
 /**
- * How a host comes into a group that exists. It never adds itself: an operator adds a member for it, and the host, which
- * keeps asking, claims that member's id for an empty disk.
+ * How a host joins an existing cluster. It never adds itself. An operator adds a member for it, and the host polls the
+ * cluster until it can claim that member's id for its empty disk.
  *
- * Observations: "etcd.waiting" when a host begins to wait for that.
+ * The host publishes the observation "etcd.waiting" when it begins to wait.
  */
 import type { Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
@@ -15,7 +15,7 @@ import { type EtcdMember, peerUrlOf } from "./cluster.ts";
 const ASK_EVERY_US = 250_000;
 const TIMING = { attemptTimeoutUs: 300_000, requestTimeoutUs: 600_000, backoffUsMax: 100_000 };
 
-/** Resolves with an id that no other disk has had or will have. */
+/** Waits until a member is added for this host, and claims its id. No other disk has had or will have that id. */
 export async function awaitAdmission(host: Host, hosts: readonly EtcdMember[]): Promise<NodeId> {
   host.observe("etcd.waiting", () => ({ host: host.name }));
   const client = clientOf(host, hosts);
@@ -34,8 +34,8 @@ type Running = {
 };
 
 /**
- * A member that was removed keeps its data until the operator adds another member for its host. Then it deletes them and
- * exits, so that the next boot is that member.
+ * Waits until this member has been removed and the operator has added a new one for its host. Then it deletes the
+ * member's data and exits, so that the next boot starts as the new member.
  */
 export async function makeWayForSuccessor(host: Host, { node, self, hosts, directory }: Running): Promise<void> {
   const client = clientOf(host, hosts);

@@ -27,8 +27,8 @@ function itemToJson(type: string, value: unknown): Json {
 }
 
 /**
- * Fields that the message does not have are skipped, as etcd does, so that newer clients can talk to older servers.
- * Throws TypeError for a value that its field cannot hold.
+ * Parses a message from JSON. Unknown fields are skipped, as in etcd, so that newer clients can talk to older servers.
+ * Throws TypeError for a value of the wrong type.
  */
 export function fromJson<N extends MessageName>(message: N, json: Json, path: string = message): Message<N> {
   if (json === null || typeof json !== "object" || Array.isArray(json)) return refuse(path, "an object", json);
@@ -75,7 +75,7 @@ function refuse(path: string, expected: string, found: Json): never {
   throw new TypeError(`${path}: expected ${expected}, found ${JSON.stringify(found).slice(0, 80)}.`);
 }
 
-/** The gateway accepts either form of a name. */
+/** Converts a snake_case field name to camelCase. etcd's JSON gateway accepts both forms. */
 function camelCase(name: string): string {
   return name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }

@@ -1,24 +1,27 @@
 /**
- * The index of the store: for each key its revisions, oldest first, with what is needed to decide without reading a
- * record. Values are in the engine.
+ * The store's in-memory index. For each key it lists the revisions, oldest first, with enough metadata to avoid reading
+ * most records. The values are in the engine.
  */
 import { type Bytes, detached, FROM_KEY } from "./bytes.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
-/** A transaction has one main revision; the sub-revision counts its writes. */
+/** Identifies one write. All writes of a transaction share the `main` revision, and `sub` numbers them from 0. */
 export type Revision = { readonly main: number; readonly sub: number };
 
-/** A key from one write to the next. */
+/** The state of a key from one write until the next. */
 export type KeyState = Revision & {
   /** The revision that created the key, 0 for a deletion. */
   readonly created: number;
-  /** Writes since it was created, 0 for a deletion. */
+  /** The number of writes since the key was created, or 0 for a deletion. */
   readonly version: number;
-  /** Of its event in the engine. */
+  /** The size of this write's encoded event in the engine. */
   readonly bytes: number;
 };
 
-/** A range of keys as requests name it: one key, all in [key, range_end), or with "\0" all from the key on. */
+/**
+ * A key range as in etcd's requests: [key, range_end). An empty `range_end` means only `key`, and "\0" means all keys
+ * from `key` on.
+ */
 export type KeyRange = { readonly key: Bytes; readonly range_end: Bytes };
 
 export function isInRange(key: Bytes, range: KeyRange): boolean {
@@ -27,12 +30,15 @@ export function isInRange(key: Bytes, range: KeyRange): boolean {
 }
 
 export class KeyIndex {
-  // Invariant: no list is empty, and revisions ascend in each.
+  // The states of each key. Invariant: no list is empty, and each is in ascending order of revision.
   readonly #states: Map<Bytes, KeyState[]> = new Map();
-  // Invariant: the keys of #states.
+  // Invariant: contains exactly the keys of #states, in sorted order.
   readonly #keys: SortedKeys = new SortedKeys();
 
-  /** As of a main revision, which must not be compacted; null where the key is absent. */
+  /**
+   * Returns the key's state at the revision `main`, or null if the key does not exist then. That revision must not be
+   * compacted.
+   */
   at(key: Bytes, main: number): KeyState | null {
     const states = this.#states.get(key);
     if (states === undefined) return null;
@@ -42,7 +48,7 @@ export class KeyIndex {
     return state === undefined || state.version === 0 ? null : state;
   }
 
-  /** All keys of the range that are there as of a main revision, in order. */
+  /** Returns the keys of the range that exist at the revision `main`, with their states, in key order. */
   range(range: KeyRange, main: number): readonly (readonly [Bytes, KeyState])[] {
     const found: (readonly [Bytes, KeyState])[] = [];
     for (const key of this.#keysIn(range)) {
@@ -61,23 +67,24 @@ export class KeyIndex {
     } else states.push(state);
   }
 
-  /** Present or not, in order. */
+  /** Returns up to `limit` indexed keys in order, starting at `from`. Includes deleted keys. */
   keysFrom(from: Bytes, limit: number): readonly Bytes[] {
     return this.#keys.between(from, null, limit);
   }
 
   /**
-   * Forgets what no read of these keys at `main` or later can see, and returns it.
+   * Removes and returns the states of these keys that no read at revision `main` or later can see.
    *
-   * A deletion at `main` itself stays: a watch may begin there, and has to be told (etcd-io/etcd#18089).
+   * A deletion at `main` itself is kept, because a watch may start at that revision and must receive it
+   * (etcd-io/etcd#18089).
    */
   compact(main: number, keys: readonly Bytes[]): readonly KeyState[] {
     const removed: KeyState[] = [];
     for (const key of keys) {
-      const states = this.#states.get(key)!; // #keys has no others
+      const states = this.#states.get(key)!; // the caller passes only indexed keys
       let keep = 0;
       while (keep + 1 < states.length && states[keep + 1]!.main <= main) keep += 1;
-      const oldest = states[keep]!; // no list is empty
+      const oldest = states[keep]!; // every indexed key has at least one state
       if (oldest.version === 0 && oldest.main < main) keep += 1;
       for (const state of states.splice(0, keep)) removed.push(state);
       if (states.length > 0) continue;

@@ -1,9 +1,9 @@
 /**
- * Leases: keys that live as long as somebody keeps their lease alive.
+ * Manages leases. A key that is attached to a lease is deleted when clients stop renewing that lease.
  *
- * Which leases there are, their time to live and their keys is the same on all members. When a lease ends is known to
- * the primary lessor alone, by its own monotonic clock: no other member can revoke one for being silent, and no clock is
- * compared with another.
+ * The set of leases, their times to live and their keys are the same on all members. Expiry times exist only in the
+ * primary lessor, which is the leader's, and use its monotonic clock. So only the leader can expire a lease, and clocks
+ * of different members are never compared.
  */
 import { type Bytes, compareBytes, detached } from "./bytes.ts";
 import { EtcdError } from "./errors.ts";
@@ -12,19 +12,22 @@ import type { Id } from "./messages.ts";
 export const NO_LEASE: Id = "0";
 export const NO_NONCE: Id = "0";
 const SECOND_US = 1_000_000;
-/** Seconds, as in etcd. */
+/** Maximum time to live of a lease in seconds, as in etcd. */
 const TTL_MAX = 9_000_000_000;
 
 export type Lease = {
   readonly id: Id;
   /**
-   * An id that a client has chosen may be revoked and granted again while the leader's verdict on the first lease is
-   * still on its way through the log. This tells the two apart.
+   * Distinguishes leases with the same id. A client may revoke a lease and grant its id again while the leader's
+   * command to expire the first lease is still uncommitted.
    */
   readonly nonce: Id;
-  /** Seconds. */
+  /** The granted time to live, in seconds. */
   readonly ttl: number;
-  /** Seconds that the log says it had left; 0: its whole time. The same on all members. */
+  /**
+   * The seconds that the lease had left at its last checkpoint in the log. 0 means the full `ttl`. Equal on all
+   * members.
+   */
   readonly remaining: number;
   readonly keys: ReadonlySet<Bytes>;
 };
@@ -33,22 +36,24 @@ type KnownLease = Omit<Lease, "keys" | "remaining"> & {
   readonly keys: Set<Bytes>;
   expiresUs: number;
   remaining: number;
-  /** On the primary lessor: when it was last granted, renewed or told of to the log. */
+  /** The time at which the lease was last granted, renewed or checkpointed. Used only on the leader. */
   toldUs: number;
   /**
-   * On the primary lessor: checkpoints that the log has or may get, and up to which of them it has been told that the
-   * lease has its whole time again. Both only grow.
+   * On the leader, the number of this lease's checkpoints that are in the log or may still reach it. `mended` counts
+   * those that a later entry has reset to the full time to live. Both only grow.
    */
   checkpoints: number;
   mended: number;
-  /** Renewals that wait for the log. */
+  /** The number of renewals that are waiting for the log to reset the lease's checkpoint. */
   renewals: number;
 };
 
 export type Checkpoint = { readonly ID: Id; readonly remaining_TTL: number; readonly nonce: Id };
 
 export type LessorOptions = {
-  /** Seconds; who asks for less gets this. etcd takes one and a half election timeouts, rounded up. */
+  /**
+   * Minimum time to live in seconds; shorter requests are raised to it. etcd uses 1.5 election timeouts, rounded up.
+   */
   readonly ttlMin: number;
 };
 
@@ -67,13 +72,16 @@ export class Lessor {
     return this.#isPrimary;
   }
 
-  /** With a nonce: only the lease that has it. */
+  /** Returns the lease with this id, or null. If a nonce is given, the lease must also have that nonce. */
   find(id: Id, nonce: Id = NO_NONCE): Lease | null {
     const lease = this.#leases.get(id) ?? null;
     return nonce === NO_NONCE || nonce === lease?.nonce ? lease : null;
   }
 
-  /** Throws EtcdError for a lease that is there, or would live too long. Returns its time to live in seconds. */
+  /**
+   * Creates a lease and returns its time to live in seconds. Throws EtcdError if the id is "0" or in use, or if `ttl`
+   * is too large.
+   */
   grant(id: Id, ttl: number, nowUs: number, nonce: Id = NO_NONCE): number {
     if (id === NO_LEASE) throw new EtcdError("lease-not-found");
     if (ttl > TTL_MAX) throw new EtcdError("lease-ttl-too-large");
@@ -85,7 +93,10 @@ export class Lessor {
     return granted;
   }
 
-  /** Returns the keys that go with it, in order. Throws EtcdError when there is no such lease. */
+  /**
+   * Removes a lease and returns its keys in order, for the caller to delete. Throws EtcdError if there is no such
+   * lease.
+   */
   revoke(id: Id): readonly Bytes[] {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new EtcdError("lease-not-found");
@@ -95,7 +106,10 @@ export class Lessor {
     return keys;
   }
 
-  /** A key was written with this lease, or with none. */
+  /**
+   * Attaches a key to the lease `id`, and detaches it from its previous lease. With `NO_LEASE`, it only detaches the
+   * key.
+   */
   attach(key: Bytes, id: Id): void {
     this.detach(key);
     const lease = this.#leases.get(id);
@@ -112,7 +126,7 @@ export class Lessor {
     this.#leaseOf.delete(key);
   }
 
-  /** The log says how long a lease had left; 0: its whole time. */
+  /** Applies a checkpoint from the log: the lease had `remaining` seconds left. 0 means its full time to live. */
   checkpoint(id: Id, remaining: number): void {
     const lease = this.#leases.get(id);
     if (lease !== undefined) lease.remaining = remaining;
@@ -123,11 +137,12 @@ export class Lessor {
     this.#leaseOf.clear();
   }
 
-  // The clock of the primary lessor
+  // The methods below manage the lease timers, which run only on the leader.
 
   /**
-   * This member leads from now on. What the one before it has promised is not known here, so every lease gets what the log
-   * says that it had left, or its whole time again, and `extraUs` for clients that have yet to find the new leader.
+   * Starts the lease timers when this member becomes the leader. The previous leader's renewals are unknown, so each
+   * lease gets the time from its last checkpoint, or else its full time to live. `extraUs` is added so that clients can
+   * find the new leader.
    */
   promote(nowUs: number, extraUs: number): void {
     this.#isPrimary = true;
@@ -138,14 +153,15 @@ export class Lessor {
     }
   }
 
-  /** It leads no more: it may not end any lease. */
+  /** Called when this member loses its leadership. From then on, it must not expire any lease. */
   demote(): void {
     this.#isPrimary = false;
   }
 
   /**
-   * What the log should be told, so that the next leader does not begin anew: of each lease that was last spoken of more
-   * than `everyUs` ago, how long it has left. Rounded up, so that no lease ends early. To be proposed at once.
+   * Returns a checkpoint for each lease that was not granted, renewed or checkpointed within `everyUs`. Checkpoints let
+   * the next leader continue the timers instead of restarting them. The remaining times are rounded up, so that no
+   * lease ends early. The caller must propose them at once.
    */
   dueCheckpoints(nowUs: number, everyUs: number): readonly Checkpoint[] {
     if (!this.#isPrimary) return [];
@@ -161,8 +177,9 @@ export class Lessor {
   }
 
   /**
-   * Where the log says, or may yet say, that the lease has less than its whole time left, it has to be told otherwise
-   * before a renewal counts. No new checkpoint is due meanwhile: with a slow log the renewal would never catch up.
+   * Resets the lease's remaining time in the log to its full time to live, if a checkpoint is in the log or may still
+   * reach it. This must finish before a renewal is acknowledged. No new checkpoint is issued meanwhile, because with a
+   * slow log the renewal would never finish.
    */
   async undoCheckpoints(id: Id, tellLog: (whole: Checkpoint) => Promise<unknown>): Promise<void> {
     for (;;) {
@@ -179,7 +196,10 @@ export class Lessor {
     }
   }
 
-  /** Returns the time to live that it has again, in seconds; 0 when there is no such lease, or it has ended. */
+  /**
+   * Restarts the lease's timer and returns its time to live in seconds. Returns 0 if the lease does not exist or has
+   * expired.
+   */
   renew(id: Id, nowUs: number): number {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.expiresUs <= nowUs) return 0;
@@ -188,19 +208,21 @@ export class Lessor {
     return lease.ttl;
   }
 
-  /** Seconds until it ends, rounded down; below 0 once it has ended and is not revoked yet. */
+  /** Returns the seconds until the lease expires, rounded down. Negative if it has expired or does not exist. */
   remaining(id: Id, nowUs: number): number {
     const lease = this.#leases.get(id);
     return lease === undefined ? -1 : Math.floor((lease.expiresUs - nowUs) / SECOND_US);
   }
 
-  /** To be revoked, in the order of their ends. None on a member that does not lead. */
+  /**
+   * Returns the ids of the expired leases in order of expiry, for revocation. Empty unless this member is the leader.
+   */
   expired(nowUs: number): readonly Id[] {
     if (!this.#isPrimary) return [];
     return this.#byEnd(nowUs).map(({ id }) => id);
   }
 
-  /** All, the one that ends first before the others. */
+  /** Returns the ids of all leases, in order of expiry. */
   list(): readonly Id[] {
     return this.#byEnd().map(({ id }) => id);
   }

@@ -1,4 +1,4 @@
-/** A client's connection to a member, with one question at a time. */
+/** A client's connection to a member. `ask` waits for the response to one request at a time. */
 import type { Address, Connection, Host } from "../../sim/host.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import type { Message } from "./messages.ts";
@@ -22,7 +22,7 @@ export class Link {
 
   static async open(host: LinkHost, to: Address, timeoutUs: number): Promise<Link | null> {
     const link = new Link(host);
-    // A range may be as long as the store.
+    // Frames have no size limit, because the response to a range request may be as large as the whole store.
     const frames = new StreamFrames(Number.POSITIVE_INFINITY);
     try {
       link.#connection = await host.net.connect(
@@ -42,7 +42,10 @@ export class Link {
     }
   }
 
-  /** Null when the connection broke, or no answer came in time; the connection is closed then. */
+  /**
+   * Sends a request and resolves with its response. If the connection fails or the timeout passes, it closes the
+   * connection and resolves with null.
+   */
   ask(request: Message<"WireRequest">, timeoutUs: number): Promise<WireResponse | null> {
     return new Promise((answer) => {
       const timer = this.#host.timers.after(timeoutUs, () => this.close());

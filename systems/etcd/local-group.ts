@@ -1,6 +1,6 @@
 /**
- * A group of one member that keeps no log: the store behind the handler without Raft. Its works wait for each other, as
- * an engine that needs time demands.
+ * A single-member `Group` without a log, which runs the store behind the handler without Raft. It runs store operations
+ * one at a time, as an asynchronous engine requires.
  */
 import { type MembershipChange, planChange } from "../raft/changes.ts";
 import { type Configuration, configurationOf } from "../raft/configuration.ts";
@@ -17,7 +17,7 @@ const STATUS: GroupStatus = { clusterId: "1", memberId: "1", leaderId: "1", term
 export class LocalGroup implements Group {
   readonly #store: Store;
   readonly #engine: Engine;
-  /** Runs after each command, before its answer: for watches. */
+  /** Runs after each command and before its response, to notify watches. */
   readonly #settle: () => Work<void>;
   #last: Promise<unknown> = Promise.resolve();
   #configuration: Configuration = configurationOf([1]);
@@ -50,7 +50,7 @@ export class LocalGroup implements Group {
     return this.#configuration;
   }
 
-  /** By Raft's rules, in a group whose other members never start. */
+  /** Applies a membership change by Raft's rules, assuming that no other member ever starts. */
   async changeMembers(change: MembershipChange): Promise<void> {
     const settled = { current: this.#configuration, isCommitted: true, hasCommittedInTerm: true };
     const next = planChange(change, { ...settled, isUp: (id) => id === 1, hasCaughtUp: () => false });
@@ -68,7 +68,7 @@ export class LocalGroup implements Group {
 
   read<T>(work: Work<T | Promise<T>>): Promise<T> {
     const done = this.#last.then(() => run(this.#engine, work)) as Promise<T>;
-    // A refusal is for its caller: those behind it go on.
+    // Only the caller sees a rejection. The operations queued behind it still run.
     this.#last = done.catch(() => undefined);
     return done;
   }

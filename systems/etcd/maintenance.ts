@@ -1,6 +1,7 @@
 /**
- * What a member reports of its own store, and does to it, without the group. Each is one work, so it sees one state. On a
- * store on disk, a long one ends with a promise, and goes on next to later works.
+ * The maintenance requests that a member serves from its own store, without consensus. Each is a single store
+ * operation, so it sees a consistent state. With an on-disk store, a long one returns a promise and continues
+ * concurrently with later operations.
  */
 import { crc32 } from "../kit/checksum.ts";
 import { Chunks } from "../raft/chunks.ts";
@@ -13,8 +14,9 @@ import type { Store } from "./store.ts";
 type Slow<T> = Work<T | Promise<T>>;
 
 /**
- * Clients choose features by it. Kubernetes relies on progress requests from 3.5.13 on (see watch.ts), the Go client 3.6
- * may demand 3.5, and kubeadm demands 3.5.24. With 3.6 they would expect fields that this store lacks.
+ * The etcd version that this server reports, by which clients select features. Kubernetes relies on progress requests
+ * from 3.5.13 on (see watch.ts), the Go client 3.6 may require 3.5, and kubeadm requires 3.5.24. With 3.6, clients
+ * would expect fields that this store lacks.
  */
 const VERSION = "3.5.24";
 
@@ -36,7 +38,10 @@ export function* statusOf(store: Store, group: Group): Work<Message<"StatusRespo
   };
 }
 
-/** Of the keys, up to a revision. Throws EtcdError for one that cannot be read. */
+/**
+ * Hashes the history of the keys up to a revision, where 0 means the newest. Throws EtcdError for a compacted or future
+ * revision.
+ */
 export function* hashOfKeys(store: Store, revision: number): Slow<Message<"HashKVResponse">> {
   const engine = yield* askEager();
   if (engine !== null) {
@@ -46,7 +51,7 @@ export function* hashOfKeys(store: Store, revision: number): Slow<Message<"HashK
   return { header: headerOf(store), hash: yield* store.mvcc.hash(revision), compact_revision: store.mvcc.compacted };
 }
 
-/** Of everything in the engine, leases and alarms too. */
+/** Hashes everything in the engine, including leases and alarms. */
 export function* hashOfEngine(store: Store): Slow<Message<"HashResponse">> {
   const header = headerOf(store);
   const engine = yield* askEager();
@@ -58,7 +63,7 @@ export function* hashOfEngine(store: Store): Slow<Message<"HashResponse">> {
   });
 }
 
-/** Builds the engine again from its live records. */
+/** Rebuilds the engine's storage from its live records, to free unused space. */
 export function* defragment(store: Store): Slow<Message<"DefragmentResponse">> {
   const engine = yield* askEager();
   if (engine !== null) return engine.defragment().then(() => ({ header: headerOf(store) }));

@@ -1,6 +1,6 @@
 /**
- * What the store knows of members that were added. Who belongs to the group is Raft's matter; these records make sure that
- * an id is given to one disk, ever: a second one would not know what the first has promised.
+ * The store's records of added members. Raft decides who belongs to the cluster. These records ensure that an id is
+ * only ever given to one disk, because a second disk would lack the votes and acknowledged entries of the first.
  */
 import { ask, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
@@ -16,7 +16,10 @@ export function* findMember(id: Id): Work<MemberRecord | null> {
   return bytes === null ? null : decode("MemberRecord", bytes);
 }
 
-/** Throws EtcdError for a member that has started in another boot. An empty name or list keeps its known value. */
+/**
+ * Stores a member's record. An empty name or list of peer URLs keeps the stored value. Throws EtcdError if a different
+ * boot has already claimed the member.
+ */
 export function* writeMember(record: MemberRecord): Work<void> {
   const known = yield* findMember(record.ID);
   requireUnclaimed(known, record.boot);

@@ -1,4 +1,4 @@
-/** An engine in memory: a map, and its keys in order. */
+/** A storage engine in memory: a map, plus its keys in sorted order. */
 import type { Bytes } from "./bytes.ts";
 import { chunksOf, entriesOf } from "./checkpoint.ts";
 import type { Engine, EngineEntry, EngineRange, EngineWrite, InstantEngine } from "../storage/engine.ts";
@@ -6,7 +6,7 @@ import { SortedKeys } from "./sorted-keys.ts";
 
 export class MemoryEngine implements InstantEngine {
   readonly #values: Map<Bytes, Uint8Array> = new Map();
-  // Invariant: the keys of #values.
+  // Invariant: contains exactly the keys of #values, in sorted order.
   readonly #keys: SortedKeys = new SortedKeys();
   #bytes = 0;
 
@@ -20,7 +20,7 @@ export class MemoryEngine implements InstantEngine {
 
   range({ from, to, limit }: EngineRange): readonly EngineEntry[] {
     const keys = this.#keys.between(from, to, limit);
-    return keys.map((key) => ({ key, value: this.#values.get(key)! })); // #keys has no others
+    return keys.map((key) => ({ key, value: this.#values.get(key)! })); // every key in #keys is in #values
   }
 
   write(batch: readonly EngineWrite[]): void {
@@ -36,8 +36,8 @@ export class MemoryEngine implements InstantEngine {
   }
 
   checkpoint(): readonly Uint8Array[] {
-    const entries = this.#keys.all.map((key) => ({ key, value: this.#values.get(key)! })); // #keys has no others
-    // A short key and value take a byte each for their lengths.
+    const entries = this.#keys.all.map((key) => ({ key, value: this.#values.get(key)! }));
+    // Estimate the encoded size: a short key and a short value each need one more byte for their length.
     return chunksOf(entries, this.#bytes + 2 * this.#values.size);
   }
 
@@ -49,7 +49,7 @@ export class MemoryEngine implements InstantEngine {
   }
 }
 
-/** The same engine for callers that wait; `pause` comes before each answer. */
+/** Makes a synchronous engine asynchronous. Each call first awaits `pause`. */
 export function pausing(engine: InstantEngine, pause: () => Promise<void>): Engine {
   const paused = async <T>(answer: () => T): Promise<T> => {
     await pause();

@@ -1,17 +1,17 @@
 /**
- * Requests and answers of etcd v3 as plain records, with the field names, field numbers and enum values of its
+ * The requests and responses of etcd v3 as plain records, with the field names, field numbers and enum values of its
  * published protocol (rpc.proto, kv.proto, v3lock.proto, v3election.proto; API 3.4).
  *
- * One table says what a message holds; its type, its JSON form (json.ts) and its bytes (protobuf.ts) follow it. As in
- * proto3, a field that is absent has its zero value, so a record always has all fields.
+ * One table defines the fields of each message. Its type, its JSON form (json.ts) and its binary form (protobuf.ts) are
+ * derived from that table. As in proto3, an absent field has its zero value, so a record always has all fields.
  */
 import type { Bytes } from "./bytes.ts";
 import { accessOf, type RecordAccess } from "./record-access.ts";
 
-/** A 64-bit integer that names something, in decimal: numbers of JavaScript are too short for it. "0": none. */
+/** A 64-bit identifier as a decimal string, because a JavaScript number cannot hold it. "0" means none. */
 export type Id = string;
 
-/** In the order of their values, from 0. */
+/** The protocol's enums. The position of a name in its list is its numeric value. */
 export const ENUMS = {
   SortOrder: ["NONE", "ASCEND", "DESCEND"],
   SortTarget: ["KEY", "VERSION", "CREATE", "MOD", "VALUE"],
@@ -23,7 +23,10 @@ export const ENUMS = {
   AlarmType: ["NONE", "NOSPACE", "CORRUPT"],
 } as const;
 
-/** Name of a field: its number and its type. `X[]` is a list of X; a message may be absent (null). */
+/**
+ * The protocol's messages. Each field has its number and its type. `X[]` is a list of X, and a nested message is null
+ * if absent.
+ */
 export const MESSAGES = {
   KeyValue: {
     key: [1, "bytes"],
@@ -80,7 +83,7 @@ export const MESSAGES = {
     lease: [8, "id"],
     range_end: [64, "bytes"],
   },
-  /** One of them is there. */
+  /** One operation of a transaction. Exactly one field is set. */
   RequestOp: {
     request_range: [1, "RangeRequest"],
     request_put: [2, "PutRequest"],
@@ -112,7 +115,7 @@ export const MESSAGES = {
     grantedTTL: [4, "int64"],
     keys: [5, "bytes[]"],
   },
-  /** How long a lease has left, in seconds; 0: its whole time. */
+  /** Records the seconds that a lease has left. A `remaining_TTL` of 0 means its full time to live. */
   LeaseCheckpoint: { ID: [1, "id"], remaining_TTL: [2, "int64"], nonce: [212, "id"] },
   LeaseCheckpointRequest: { checkpoints: [1, "LeaseCheckpoint[]"] },
   LeaseCheckpointResponse: { header: [1, "ResponseHeader"] },
@@ -120,7 +123,7 @@ export const MESSAGES = {
   LeaseStatus: { ID: [1, "id"] },
   LeaseLeasesResponse: { header: [1, "ResponseHeader"], leases: [2, "LeaseStatus[]"] },
 
-  /** One of them is there. */
+  /** A request on a watch stream. Exactly one field is set. */
   WatchRequest: {
     create_request: [1, "WatchCreateRequest"],
     cancel_request: [2, "WatchCancelRequest"],
@@ -176,7 +179,7 @@ export const MESSAGES = {
   MoveLeaderRequest: { targetID: [1, "id"] },
   MoveLeaderResponse: { header: [1, "ResponseHeader"] },
 
-  /** One that has not started has no name and no client URLs. */
+  /** A member of the cluster. Until it has started, it has no name and no client URLs. */
   Member: {
     ID: [1, "id"],
     name: [2, "string"],
@@ -194,7 +197,10 @@ export const MESSAGES = {
   MemberPromoteResponse: { header: [1, "ResponseHeader"], members: [2, "Member[]"] },
   MemberUpdateRequest: { ID: [1, "id"], peerURLs: [2, "string[]"] },
   MemberUpdateResponse: { header: [1, "ResponseHeader"], members: [2, "Member[]"] },
-  /** Not etcd's: a host with an empty disk claims the member that was added for it. `boot` counts its boots from 1. */
+  /**
+   * Not part of etcd's API. A host with an empty disk sends this to claim the member that was added for it. `boot`
+   * identifies the claimant: its boot count from 1, or in an open cluster a random number for its disk.
+   */
   MemberStartRequest: { name: [1, "string"], boot: [2, "int64"], peerURLs: [3, "string[]"] },
   MemberStartResponse: { header: [1, "ResponseHeader"], ID: [2, "id"] },
 
@@ -212,7 +218,10 @@ export const MESSAGES = {
   ResignRequest: { leader: [1, "LeaderKey"] },
   ResignResponse: { header: [1, "ResponseHeader"] },
 
-  /** What goes through the log of the group; numbers below 200 are those of etcd's InternalRaftRequest. One is there. */
+  /**
+   * An entry of the Raft log, with exactly one of the command fields set. Field numbers below 200 are those of etcd's
+   * InternalRaftRequest.
+   */
   Command: {
     put: [4, "PutRequest"],
     delete_range: [5, "DeleteRangeRequest"],
@@ -223,22 +232,25 @@ export const MESSAGES = {
     alarm: [10, "AlarmRequest"],
     lease_checkpoint: [11, "LeaseCheckpointRequest"],
     member: [200, "MemberRecord"],
-    /** What the leader's store came to; each member compares its own. */
+    /** The leader's hash of its keys, which each member compares with its own. */
     hash_check: [201, "HashKVResponse"],
-    // These two may accompany any command.
+    // `origin` and `session` may accompany any command.
     origin: [210, "Origin"],
     session: [211, "Session"],
-    /** Of the lease that is granted, or of the one that has expired (lessor.ts). */
+    /** The nonce of the lease that is granted or has expired. It distinguishes leases that reuse an id (lessor.ts). */
     nonce: [212, "id"],
   },
-  /** The member that has forwarded a command, and waits for its answer. */
+  /**
+   * Identifies a forwarded command: the member that waits for its response, and the number that this member gave it.
+   */
   Origin: { member: [1, "int64"], context: [2, "int64"] },
-  /** Names a request in all its attempts (sessions.ts). */
+  /** Identifies a request across all its retries, so that it takes effect only once (sessions.ts). */
   Session: { lease: [1, "id"], sequence: [2, "int64"] },
   SessionRecord: { sequence: [1, "int64"], answer: [2, "bytes"], kind: [3, "string"] },
   /**
-   * Of a member that was added. `boot`: of its host, in which it started; 0: it has not. In an open cluster every member
-   * has a record with its name and URLs, and `boot` is a random number that names its disk.
+   * The stored record of an added member. `boot` is the boot of its host in which it started, or 0 if it has not
+   * started. In an open cluster, every member has a record with its name and URLs, and `boot` is a random number that
+   * identifies its disk.
    */
   MemberRecord: {
     ID: [1, "id"],
@@ -249,17 +261,22 @@ export const MESSAGES = {
     clientURLs: [6, "string[]"],
   },
   HashCheckResponse: { header: [1, "ResponseHeader"], isDifferent: [2, "bool"] },
-  /** What the store keeps of a lease. */
+  /** The stored form of a lease. */
   Lease: { ID: [1, "id"], TTL: [2, "int64"], RemainingTTL: [3, "int64"], nonce: [212, "id"] },
 
-  /** What the disk of a member of an open cluster says of its owner (open/identity.ts). */
+  /** Identifies the cluster and the member that a disk belongs to, in an open cluster (open/identity.ts). */
   Identity: { cluster: [1, "int64"], id: [2, "int64"], boot: [3, "int64"], hasLog: [4, "bool"] },
-  /** The first frame on a connection between such members (open/peer-port.ts). */
+  /** The first frame on a connection between members of an open cluster (open/peer-port.ts). */
   Greeting: { from: [1, "Identity"], to: [2, "int64"], isRaft: [3, "bool"], peerURLs: [4, "string[]"] },
 
-  /** Between our own clients and servers. `id` is the same in a request and all that answers it. */
+  /**
+   * A request in Seedbed's own wire protocol between clients and members. Every response repeats the request's `id`.
+   */
   WireRequest: { id: [1, "int64"], method: [2, "string"], body: [3, "bytes"], session: [4, "Session"] },
-  /** `error`: the text of a refusal. `leader`: the host that may know better, where one is known. */
+  /**
+   * A response in Seedbed's own wire protocol. `error` is the text of a refusal, or empty on success. `leader`
+   * identifies the host that the client should try instead, or is 0.
+   */
   WireResponse: { id: [1, "int64"], error: [2, "string"], body: [3, "bytes"], leader: [4, "int64"] },
 } as const;
 
@@ -278,7 +295,10 @@ type ValueOf<T> = T extends `${infer Item}[]`
         : never;
 type FieldType<F> = F extends readonly [number, infer T] ? T : never;
 
-/** The record of a message. Integers beyond 2^53 are rounded: no revision, count or limit that exists is that large. */
+/**
+ * The type of the message named N. Integers beyond 2^53 are rounded, but no real revision, count or limit is that
+ * large.
+ */
 export type Message<N extends MessageName> = {
   readonly [F in keyof (typeof MESSAGES)[N]]: ValueOf<FieldType<(typeof MESSAGES)[N][F]>>;
 };
@@ -289,16 +309,16 @@ export type Command = Message<"Command">;
 export type RequestOp = Message<"RequestOp">;
 export type ResponseOp = Message<"ResponseOp">;
 
-/** A field as the code that goes through the table sees it. */
+/** Describes one field of a message, for the generic encoders and decoders. */
 export type Field = {
   readonly name: string;
   readonly number: number;
-  /** Among the fields of its message. */
+  /** The field's index among the fields of its message. */
   readonly place: number;
   readonly type: string;
   readonly kind: keyof Scalars | "enum" | "message";
   readonly isList: boolean;
-  /** What it holds when it is absent. */
+  /** The field's value when it is absent. */
   readonly zero: unknown;
 };
 
@@ -330,7 +350,7 @@ function fieldOf([name, [number, declared]]: [string, readonly [number, string]]
 }
 
 export function layoutOf(message: MessageName): Layout {
-  return LAYOUTS.get(message)!; // the map has all names
+  return LAYOUTS.get(message)!; // LAYOUTS has an entry for every message
 }
 
 export function fieldsOf(message: MessageName): readonly Field[] {
@@ -345,13 +365,13 @@ export function isEnum(type: string): type is EnumName {
   return Object.hasOwn(ENUMS, type);
 }
 
-/** A message with these fields; the others have their zero value. */
+/** Creates a message with the given fields. All other fields have their zero value. */
 export function make<N extends MessageName>(message: N, fields?: Partial<Message<N>>): Message<N> {
   const { recordOf, zeros } = layoutOf(message);
   return Object.assign(recordOf(zeros), fields) as Message<N>;
 }
 
-/** As the store makes it: who the member is, the handler adds. */
+/** Returns a response header with only the revision. The handler fills in the cluster, the member and the term. */
 export function headerAt(revision: number): Message<"ResponseHeader"> {
   return { cluster_id: "0", member_id: "0", revision, raft_term: 0 };
 }

@@ -1,9 +1,9 @@
 /**
- * The multi-version map: every change makes a new revision, and reads see the map as of any revision that is not
- * compacted.
+ * The multi-version key-value map. Every change creates a new revision, and a read can see the map as of any revision
+ * that is not compacted.
  *
- * The engine holds each change as an event under its revision, in order, and the compacted revision. The index is made
- * of them at a restore.
+ * The engine stores each change as an event, keyed by its revision, and also stores the compacted revision. The
+ * in-memory index is rebuilt from them on a restore.
  */
 import { crc32 } from "../kit/checksum.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
@@ -17,26 +17,26 @@ import { NO_LEASE } from "./lessor.ts";
 import { type Event, type KeyValue, make } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";
 
-/** Of an empty store, as in etcd. */
+/** The revision of an empty store, as in etcd. */
 const REVISION_FIRST = 1;
 const COMPACTED = "compacted";
-/** Events that one question to the engine asks for. */
+/** Maximum number of events to read in one call to the engine. */
 const PAGE_EVENTS = 1_000;
-/** Of the events that a watcher gets from a disk at a time. */
+/** Limit on the total size of the events that are read from disk for a watcher in one call. */
 const PAGE_BYTES = 4_194_304;
-/** Keys that a compaction goes through without a pause. */
+/** Number of keys that a compaction processes between two pauses. */
 const SLICE_KEYS = 10_000;
 
 export type RangeResult = {
   readonly kvs: readonly KeyValue[];
-  /** Keys in the range, whatever the limit. */
+  /** The total number of keys in the range, regardless of the limit. */
   readonly count: number;
 };
 
 export type RangeOptions = {
-  /** 0: the newest. */
+  /** The revision to read at. 0 means the newest. */
   readonly revision?: number;
-  /** Records to read; 0: all. */
+  /** Maximum number of records to read. 0 means all. */
   readonly limit?: number;
   readonly isCountOnly?: boolean;
 };
@@ -44,7 +44,7 @@ export type RangeOptions = {
 export class Mvcc {
   readonly #index: KeyIndex = new KeyIndex();
   #revision = REVISION_FIRST;
-  // Invariant: #compacted <= #revision. Below 0: never compacted.
+  // The compacted revision, or -1 if there was no compaction. Invariant: #compacted <= #revision.
   #compacted = -1;
 
   readonly #pageEvents: number;
@@ -59,12 +59,12 @@ export class Mvcc {
     return this.#revision;
   }
 
-  /** The oldest revision that can be read, or -1 when all can. */
+  /** The oldest revision that can be read, or -1 if the store was never compacted. */
   get compacted(): number {
     return this.#compacted;
   }
 
-  /** Throws EtcdError for a revision that is compacted or not there yet. */
+  /** Reads the records in a key range. Throws EtcdError for a compacted or future revision. */
   *range(range: KeyRange, options: RangeOptions = {}): Work<RangeResult> {
     const { revision = 0 } = options;
     if (revision > this.#revision) throw new EtcdError("future-revision");
@@ -73,24 +73,32 @@ export class Mvcc {
     return yield* rangeOf(this.#index, range, main, options, recordOf);
   }
 
-  /** What the index alone can say. */
+  /**
+   * Returns the key's current revisions and version from the index, without reading the engine. Null if the key is
+   * absent.
+   */
   stateOf(key: Bytes): KeyState | null {
     return this.#index.at(key, this.#revision);
   }
 
-  /** Nobody else may read or write until it has committed. */
+  /** Starts a write transaction. No other operation may read or write the store until it is committed. */
   begin(): MvccWriter {
     return new MvccWriter(this.#index, this.#revision);
   }
 
-  /** Makes the changes of a writer durable and visible. `also` is written with them. */
+  /**
+   * Writes a transaction's changes to the engine and makes them visible. The writes in `also` go into the same batch.
+   */
   *commit(writer: MvccWriter, also: readonly EngineWrite[] = []): Work<void> {
     const batch = [...writer.batch, ...also];
     if (batch.length > 0) yield* ask("write", batch);
     this.#revision = writer.revision;
   }
 
-  /** Forgets what only reads before `revision` could see. Throws EtcdError when it is compacted or not there yet. */
+  /**
+   * Discards the history that only reads before `revision` could see. Throws EtcdError for a future or already
+   * compacted revision.
+   */
   *compact(revision: number): Work<void> {
     if (revision <= this.#compacted) throw new EtcdError("compacted");
     if (revision > this.#revision) throw new EtcdError("future-revision");
@@ -99,7 +107,10 @@ export class Mvcc {
     this.#compacted = revision;
   }
 
-  /** Removes the events of all slices of keys but the last, and returns the removals for that. */
+  /**
+   * Compacts the index in slices of keys, and deletes the discarded events from the engine. The deletions of the last
+   * slice are returned instead, for the caller to write.
+   */
   *#compactIndex(revision: number): Work<readonly EngineWrite[]> {
     for (let from = ""; ; ) {
       const keys = this.#index.keysFrom(from, this.#sliceKeys);
@@ -114,8 +125,8 @@ export class Mvcc {
   }
 
   /**
-   * All events of the revisions `from` to `to`, both included, in order; up to `eventsMax`, and whole revisions, at least
-   * one.
+   * Returns the events of the revisions `from` to `to` inclusive, in order. The result has only whole revisions, and at
+   * most `eventsMax` events unless the first revision alone has more.
    */
   *events(from: number, to: number, eventsMax: number): Work<readonly Event[]> {
     const range = { from: eventKey({ main: from, sub: 0 }), to: eventKey({ main: to + 1, sub: 0 }) };
@@ -123,8 +134,8 @@ export class Mvcc {
     const events = entries.map(({ value }) => decode("Event", value));
     const last = events.at(-1)?.kv?.mod_revision ?? 0;
     if (events.length < eventsMax) return events;
-    // The rest of the last revision may be beyond the limit.
-    const whole = events.filter(({ kv }) => kv!.mod_revision < last); // events of the engine have one
+    // The limit may have cut off the last revision, so drop it.
+    const whole = events.filter(({ kv }) => kv!.mod_revision < last); // every stored event has a `kv`
     return whole.length > 0 ? whole : yield* this.#eventsOf(last);
   }
 
@@ -134,7 +145,7 @@ export class Mvcc {
     return entries.map(({ value }) => decode("Event", value));
   }
 
-  /** CRC-32 of all events up to a revision (0: the newest) that are not compacted. */
+  /** Returns the CRC-32 of all uncompacted events up to a revision, where 0 means the newest. */
   *hash(revision: number): Work<number> {
     const to = this.#endOfHash(revision);
     let hash = crc32(arrayOfBytes(EVENTS));
@@ -147,7 +158,7 @@ export class Mvcc {
     }
   }
 
-  /** The same hash, read from a view of the present state. */
+  /** Computes the same value as `hash`, but from a point-in-time view, so that other operations can run meanwhile. */
   hashOfView(revision: number, engine: EagerEngine): Promise<number> {
     const to = this.#endOfHash(revision);
     return readView(engine.view(), async (view) => {
@@ -164,7 +175,10 @@ export class Mvcc {
     return eventKey({ main: Math.max(0, (revision === 0 ? this.#revision : revision) + 1), sub: 0 });
   }
 
-  /** Takes the state from the engine. `onPresent` hears of every key that is there with a lease, maybe without its value. */
+  /**
+   * Rebuilds the index and the revisions from the engine. Calls `onPresent` for every existing key that has a lease,
+   * with a record that may lack the value.
+   */
   *restore(onPresent: (kv: KeyValue) => void): Work<void> {
     const mark = yield* ask("get", COMPACTED);
     this.#index.clear();
@@ -191,7 +205,7 @@ export class Mvcc {
   }
 }
 
-/** The changes of one transaction: all get the revision after that of the store. */
+/** Collects the changes of one transaction. They all get the store's next revision. */
 export class MvccWriter {
   readonly batch: EngineWrite[] = [];
   readonly #index: KeyIndex;
@@ -203,19 +217,20 @@ export class MvccWriter {
     this.#before = before;
   }
 
-  /** That of the store once the changes so far are committed. */
+  /** The revision that the store will have once the changes so far are committed. */
   get revision(): number {
     return this.batch.length === 0 ? this.#before : this.#before + 1;
   }
 
-  /** Sees what was changed before in the same transaction. */
+  /** Reads a key range, including the earlier changes of this transaction. */
   range(range: KeyRange, options: RangeOptions = {}): Work<RangeResult> {
     const { revision = 0 } = options;
     const main = revision <= 0 ? this.revision : revision;
     return rangeOf(this.#index, range, main, options, (key, state) => this.#recordOf(key, state));
   }
 
-  // A method: each evaluation of a `function*` makes a prototype of its own, which slows down every `yield*` that meets it.
+  // This is a method, not an inline generator, because each evaluation of a `function*` creates a new prototype, which
+  // slows down every `yield*` that uses it.
   *#recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
     const changed = this.#changed.get(key);
     return changed?.mod_revision === state.main ? changed : yield* recordOf(key, state);
@@ -229,7 +244,7 @@ export class MvccWriter {
     this.#add({ type: "PUT", kv, prev_kv: null }, kv);
   }
 
-  /** How many keys it has deleted, in their order. */
+  /** Deletes the keys in the range, and returns them in order. */
   delete(range: KeyRange): readonly Bytes[] {
     const keys = this.#index.range(range, this.#before + 1).map(([key]) => key);
     for (const key of keys) {
@@ -271,7 +286,10 @@ function* recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
   return kv;
 }
 
-/** A store that is restored after this write is at `revision` or later. Older events stay until the next compaction. */
+/**
+ * Returns the write that records the compacted revision. A store that is restored after it is at `revision` or later.
+ * The write deletes no events: older ones stay until the next compaction.
+ */
 export function compactionMark(revision: number): EngineWrite {
   const mark = new ByteWriter();
   mark.int(revision);

@@ -1,7 +1,9 @@
 /**
- * The port for clients: frames on connections, each a request for the handler or for a stream of watches.
+ * The client port for Seedbed's own wire protocol. Each frame on a connection is a request for the handler or for a
+ * watch stream.
  *
- * Observations: "etcd.asked", "etcd.answered", "etcd.watching" and "etcd.connection" (checkers/etcd/record.ts).
+ * It publishes the observations "etcd.asked", "etcd.answered", "etcd.watching" and "etcd.connection"
+ * (checkers/etcd/record.ts).
  */
 import type { EtcdAskedRecord, EtcdRecords } from "../../checkers/etcd/record.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
@@ -18,13 +20,16 @@ export type PortInit = {
   readonly host: Host;
   readonly handler: Answerer;
   readonly streams: WatchStreams;
-  /** The place of the host that leads; 0: not known. */
+  /** Returns the position (from 1) of the leader's host in the list of hosts, or 0 if it is unknown. */
   readonly leader: () => number;
 };
 
 type WireRequest = Message<"WireRequest">;
 
-/** A request, and how to respond to it. `answer` returns false when the connection takes no more for now. */
+/**
+ * A decoded request with the functions that respond to it. `answer` returns false if the connection's send buffer is
+ * full.
+ */
 type Call<Q extends MessageName, A extends MessageName> = {
   readonly request: Message<Q>;
   readonly answer: (response: Message<A>) => boolean;
@@ -32,11 +37,11 @@ type Call<Q extends MessageName, A extends MessageName> = {
 };
 
 type Caller = {
-  /** For observations. */
+  /** Identifies the connection and its client in observations. */
   readonly name: { readonly connection: number; readonly client: string };
   readonly connection: Connection;
   readonly watches: Map<number, OpenWatches>;
-  /** Streams that wait until the connection takes more. */
+  /** The callbacks that resume response streams once the connection has drained. */
   readonly stalled: (() => void)[];
   isOpen: boolean;
 };
@@ -80,7 +85,7 @@ export class ClientPort {
     };
   }
 
-  /** Throws DecodeError. */
+  /** Dispatches one request. Throws DecodeError if it is malformed or names an unknown method. */
   #take(caller: Caller, wire: WireRequest): void {
     const { id, method, body, session } = wire;
     const { handler } = this.#init;

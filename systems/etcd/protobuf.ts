@@ -13,22 +13,25 @@ export function encodeBytes<N extends MessageName>(message: N, record: Message<N
   return writeMessage(layoutOf(message), record);
 }
 
-/** Fields that the table does not know are skipped, as the format demands. Throws DecodeError for malformed bytes. */
+/**
+ * Decodes a message from a byte string. Unknown fields are skipped, as protobuf requires. Throws DecodeError for
+ * malformed input.
+ */
 export function decodeBytes<N extends MessageName>(message: N, bytes: Bytes): Message<N> {
   return readMessage(new WireReader(bytes), layoutOf(message)) as Message<N>;
 }
 
-/** As encodeBytes, for a log, an engine or a connection. */
+/** Encodes a message as a Uint8Array, for a log, an engine or a connection. */
 export function encode<N extends MessageName>(message: N, record: Message<N>): Uint8Array {
   return arrayOfBytes(encodeBytes(message, record));
 }
 
-/** As decodeBytes. */
+/** Decodes a message from a Uint8Array. Throws DecodeError for malformed input. */
 export function decode<N extends MessageName>(message: N, bytes: Uint8Array): Message<N> {
   return decodeBytes(message, bytesOfArray(bytes));
 }
 
-/** Zero values are left out, and a list of numbers is packed into one field. */
+/** Encodes a message. Fields with zero values are omitted, and a list of numbers is packed into one field. */
 function writeMessage({ fields, valuesOf }: Layout, record: Values): Bytes {
   const values = valuesOf(record);
   let bytes = "";
@@ -81,7 +84,7 @@ function readMessage(reader: WireReader, { byNumber, zeros, recordOf }: Layout):
     if (field === undefined) reader.skip(wire);
     else if (!field.isList) found[field.place] = readValue(reader, field, wire);
     else {
-      // The empty list is shared by all messages.
+      // Create a new list before adding items, because the default empty list is shared by all messages.
       if (found[field.place] === field.zero) found[field.place] = [];
       readItems(reader, field, wire, found[field.place] as unknown[]);
     }

@@ -1,4 +1,4 @@
-/** Answers range requests: which records, in which order, how many. */
+/** Executes range requests: reads the records, then filters, sorts and limits them. */
 import { compareBytes } from "./bytes.ts";
 import type { Work } from "./engine.ts";
 import type { KeyRange } from "./key-index.ts";
@@ -7,13 +7,13 @@ import type { RangeOptions, RangeResult } from "./mvcc.ts";
 
 type RangeRequest = Message<"RangeRequest">;
 
-/** The store, or a transaction that is under way. */
+/** A source of records for a range request: the store, or a transaction in progress. */
 export type Readable = {
   readonly revision: number;
   range(range: KeyRange, options?: RangeOptions): Work<RangeResult>;
 };
 
-/** Throws EtcdError for a revision that cannot be read. */
+/** Executes a range request. Throws EtcdError for a compacted or future revision. */
 export function* answerRange(from: Readable, request: RangeRequest): Work<Message<"RangeResponse">> {
   const { limit, revision } = request;
   const result = yield* from.range(request, { revision, limit: readLimitOf(request), isCountOnly: request.count_only });
@@ -28,7 +28,10 @@ export function* answerRange(from: Readable, request: RangeRequest): Work<Messag
   };
 }
 
-/** What is filtered or sorted has to be read whole. One record above the limit shows that there are more. */
+/**
+ * Returns the number of records to read, where 0 means all. A filtered or sorted range must be read in full. Otherwise,
+ * one record beyond the limit reveals whether there are more.
+ */
 function readLimitOf(request: RangeRequest): number {
   const { limit, sort_order: order } = request;
   const isFiltered =
@@ -47,7 +50,7 @@ function filterOf(request: RangeRequest): (kv: KeyValue) => boolean {
     isBetween(kv.create_revision, request.min_create_revision, request.max_create_revision);
 }
 
-/** Records that are equal in the target stay in the order of their keys, whichever way the others go. */
+/** Sorts records as the request specifies. Ties stay in ascending key order, even in a descending sort. */
 function sorted(
   { sort_order: order, sort_target: target }: RangeRequest,
   kvs: readonly KeyValue[],

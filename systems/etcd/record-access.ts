@@ -1,4 +1,4 @@
-/** Converts between a record and the list of its values, with code of its own for each kind of record. */
+/** Converts between a record and the list of its field values, using generated code for each type of record. */
 
 export type Values = { [field: string]: unknown };
 
@@ -7,7 +7,10 @@ export type RecordAccess = {
   readonly valuesOf: (record: Values) => unknown[];
 };
 
-/** For records with these fields, in this order. A loop over the names would look each property up in a hash table. */
+/**
+ * Generates the converters for records with these fields, in this order. Generated code is faster than a loop over the
+ * names, which would need a hash lookup for each property.
+ */
 export function accessOf(names: readonly string[]): RecordAccess {
   const keys = names.map((name) => JSON.stringify(name));
   const source = `return {
@@ -17,7 +20,7 @@ export function accessOf(names: readonly string[]): RecordAccess {
   try {
     return new Function(source)();
   } catch (error) {
-    // The process forbids code generation from strings.
+    // Fall back to loops if the process forbids code generation from strings.
     if (!(error instanceof EvalError)) throw error;
     return {
       recordOf: (values) => Object.fromEntries(names.map((name, i) => [name, values[i]])),

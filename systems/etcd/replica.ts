@@ -1,10 +1,10 @@
 /**
- * The store as the state machine of a Raft group, and the group as the handler of one member sees it.
+ * Connects the store to Raft. `Replica` is both Raft's state machine and the `Group` that the request handler uses.
  *
- * Raft calls from inside synchronous handlers. So whoever waits for an answer is woken by an event of its own, right
- * after the present one.
+ * Raft calls it from synchronous handlers, which must not queue promise jobs. So waiting requests are resolved in a
+ * separate event, right after the current one.
  *
- * Observations: "etcd.proposed", "etcd.forwarded" and "etcd.promoted" (checkers/etcd/record.ts).
+ * It publishes the observations "etcd.proposed", "etcd.forwarded" and "etcd.promoted" (checkers/etcd/record.ts).
  */
 import type { Host } from "../../sim/host.ts";
 import type { MembershipChange } from "../raft/changes.ts";
@@ -26,13 +26,13 @@ import type { WorkQueue } from "./work-queue.ts";
 export type ReplicaOptions = {
   readonly clusterId: Id;
   readonly queue: WorkQueue;
-  /** A follower hands the changes of its clients to the leader. Otherwise it refuses them, and names the leader. */
+  /** If true, a follower forwards its clients' writes to the leader. Otherwise it refuses them and names the leader. */
   readonly hasForwarding: boolean;
-  /** A command without an answer for this long is given up: it may still be applied. */
+  /** Time after which a pending command fails with "timeout". It may still be applied later. */
   readonly requestTimeoutUs: number;
-  /** Commands that may wait at one member; more are refused. */
+  /** Maximum number of pending commands at one member. Further commands are refused. */
   readonly pendingMax: number;
-  /** What leases get on top of their time when a member begins to lead: as long as clients may look for it. */
+  /** Extra time that a new leader adds to every lease, so that clients can find it before their leases expire. */
   readonly leaseExtraUs: number;
 };
 
@@ -45,9 +45,9 @@ type Waiting = {
 
 type Forwarded = Waiting & { readonly data: Uint8Array };
 
-/** Of forwarded commands in one boot. */
+/** Size of each boot's range of ids for forwarded commands. Separate ranges keep the ids unique across restarts. */
 const CONTEXTS_MAX = 0x1_0000_0000;
-/** Between two looks at whether the group has changed as it was asked to. */
+/** Polling interval while waiting for a membership change or a leadership transfer to take effect. */
 const LOOK_US = 5_000;
 
 export type AppliedListener = (entry: Entry, command: Command, outcome: Answer | EtcdError) => void;
@@ -57,18 +57,18 @@ export class Replica implements Group, StateMachine {
   readonly #store: Store;
   readonly #options: ReplicaOptions;
   readonly #onApplied: AppliedListener;
-  /** By the index at which each command was proposed. */
+  /** The pending commands that this member proposed as the leader, by log index. */
   readonly #waiting: Map<number, Waiting> = new Map();
-  /** By their contexts. */
+  /** The pending commands that this member forwarded to the leader, by their id (`context`). */
   readonly #forwarded: Map<number, Forwarded> = new Map();
   #forwards = 0;
   #node: RaftNode | null = null;
-  /** In which the lessor was promoted; 0: it is not. */
+  /** The term in which this member started the lease timers as the leader, or 0 if they are not running. */
   #leadTerm = 0;
   #woken: (() => void)[] = [];
   #listeners: (() => void)[] = [];
 
-  /** `onApplied` is called after each command, and not for those that a snapshot stands for. */
+  /** `onApplied` is called after each applied command, but not for commands that arrive as part of a snapshot. */
   constructor(host: Host, store: Store, options: ReplicaOptions, onApplied: AppliedListener) {
     this.#host = host;
     this.#store = store;
@@ -76,12 +76,12 @@ export class Replica implements Group, StateMachine {
     this.#onApplied = onApplied;
   }
 
-  /** To be called once, before any request. */
+  /** Attaches the Raft node. Must be called once, before any request. */
   join(node: RaftNode): void {
     this.#node = node;
   }
 
-  // The state machine
+  // The methods below implement Raft's `StateMachine`.
 
   apply(entry: Entry): number | Promise<number> {
     return this.#options.queue.run(this.#apply(entry));
@@ -111,7 +111,7 @@ export class Replica implements Group, StateMachine {
     for (const [index, waiting] of this.#waiting) {
       if (index > entry.index) continue;
       this.#waiting.delete(index);
-      // Another entry has taken its place: it was cut off the log for good.
+      // A different entry was committed at the command's index, so the command will never be applied.
       if (index < entry.index || waiting.term !== entry.term) this.#refuse(waiting, "leader-changed");
       else this.#settle(waiting, outcome);
     }
@@ -136,10 +136,10 @@ export class Replica implements Group, StateMachine {
     return this.replace(restoreImage(this.#store, chunks));
   }
 
-  /** Runs a work that replaces the store by a snapshot. */
+  /** Runs an operation that replaces the store with a snapshot, and fails all pending commands. */
   async replace(work: Work<void>): Promise<void> {
     await this.read(work);
-    // Whether they are part of the snapshot is not known.
+    // Fail pending commands with "timeout", because it is unknown whether the snapshot includes them.
     for (const unanswered of [this.#waiting, this.#forwarded]) {
       for (const waiting of unanswered.values()) this.#refuse(waiting, "timeout");
       unanswered.clear();
@@ -153,7 +153,7 @@ export class Replica implements Group, StateMachine {
     for (const listener of listeners) this.#wake(listener);
   }
 
-  // The group
+  // The methods below implement the handler's `Group`.
 
   status(): GroupStatus {
     const { leader = 0, term = 0, applied = 0, commit = 0, id = 0 } = this.#node ?? {};
@@ -175,10 +175,11 @@ export class Replica implements Group, StateMachine {
       const { term } = node;
       const index = node.propose(encode("Command", command));
       if (index === 0) return reject(new EtcdError("too-many-requests"));
-      // What this node has cut off its log may stand in that of another one, who may lead yet.
+      // An earlier command at this index has an unknown outcome. It was truncated from this log, but another node may
+      // still have it and become the leader.
       const displaced = this.#waiting.get(index);
       if (displaced !== undefined) this.#refuse(displaced, "timeout");
-      // The answer to a command is of its kind.
+      // The cast is safe, because the response to a command has the type that belongs to its kind.
       const answered = resolve as (answer: Answer) => void;
       this.#waiting.set(index, { term, deadlineUs, resolve: answered, reject });
     });
@@ -186,7 +187,7 @@ export class Replica implements Group, StateMachine {
 
   submit<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>> {
     const node = this.#node;
-    // A member that raises an alarm has no client to send elsewhere.
+    // Always forward alarms, because a member that raises one itself has no client to redirect to the leader.
     const mayForward = this.#options.hasForwarding || kind === "alarm";
     if (!mayForward || node === null || node.isLeader || node.leader === 0) return this.propose(kind, command);
     return new Promise((resolve, reject) => {
@@ -242,8 +243,8 @@ export class Replica implements Group, StateMachine {
   }
 
   /**
-   * Only now this member counts the time of leases, if it did not before: what the log says of them in earlier terms is
-   * applied.
+   * Confirms that this member is the leader, and starts the lease timers on the first success in a term. Only then has
+   * it applied all lease entries of earlier terms.
    */
   async confirmLead(): Promise<void> {
     const node = this.#node;
@@ -258,16 +259,19 @@ export class Replica implements Group, StateMachine {
   }
 
   async read<T>(work: Work<T | Promise<T>>): Promise<T> {
-    return this.#options.queue.run(work) as T | Promise<T>; // promises do not nest
+    return this.#options.queue.run(work) as T | Promise<T>; // a promise returned by the operation is flattened
   }
 
   changed(): Promise<void> {
     return new Promise((resolve) => this.#listeners.push(resolve));
   }
 
-  // Time
+  // The methods below are called on each tick.
 
-  /** Only the leader counts the time of leases, and ends them. To be called now and then. Rejects with EtcdError. */
+  /**
+   * Starts or stops the lease timers when this member gains or loses leadership. Call it periodically. Rejects with
+   * EtcdError if the leadership cannot be confirmed.
+   */
   async followLead(): Promise<void> {
     const term = this.#node?.isLeader === true ? this.#node.term : 0;
     if (term === this.#leadTerm) return;
@@ -276,7 +280,7 @@ export class Replica implements Group, StateMachine {
     if (term !== 0) await this.confirmLead();
   }
 
-  /** Gives up what has waited for too long. To be called now and then. */
+  /** Fails the proposed commands whose deadline has passed. Call it periodically. */
   dropOverdue(): void {
     const nowUs = this.#host.clock.monotonicUs();
     for (const [index, waiting] of this.#waiting) {
@@ -286,12 +290,16 @@ export class Replica implements Group, StateMachine {
     }
   }
 
-  /** Sends again what may have been lost on its way to the leader, or gives it up. To be called now and then. */
+  /**
+   * Resends the pending forwarded commands, and fails those that have timed out or can no longer be committed. Call it
+   * periodically.
+   */
   followForwarded(): void {
     const node = this.#node;
     if (node === null) return;
     for (const [context, waiting] of this.#forwarded) {
-      // It could enter the log in its own term only, and all entries of that term are applied.
+      // A forwarded command can only be appended in the term in which it was sent. Once a later term is applied, it is
+      // certainly lost.
       const isLost = node.appliedTerm > waiting.term;
       if (isLost || waiting.deadlineUs <= this.#host.clock.monotonicUs()) {
         this.#forwarded.delete(context);

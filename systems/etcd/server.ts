@@ -1,11 +1,12 @@
 /**
  * A server of the etcd store: one member of a Raft group, and a port for clients.
  *
- * Any member answers reads, which are linearizable unless the client says otherwise; the time of leases and changes of
- * the members are the leader's. With the setting `disk`, the store is in files of its own (stored/). Otherwise only Raft's
+ * Any member serves reads, which are linearizable unless the client requests otherwise. Only the leader handles lease
+ * timers and membership changes. With the setting `disk`, the store has its own files (stored/). Otherwise only Raft's
  * log and snapshots are durable, and each boot fills the engine from them.
  *
- * Observations: "etcd.applied" for each command, and those of port.ts and replica.ts (checkers/etcd/record.ts).
+ * It publishes the observation "etcd.applied" for each command, and those of port.ts and replica.ts
+ * (checkers/etcd/record.ts).
  */
 import type { EtcdAppliedRecord } from "../../checkers/etcd/record.ts";
 import type { Address, Host, Program } from "../../sim/host.ts";
@@ -36,51 +37,54 @@ import { WatchStreams } from "./watch-streams.ts";
 import { instantQueue, type WorkQueue } from "./work-queue.ts";
 
 export type EtcdServerSettings = Omit<ReplicaOptions, "clusterId" | "queue"> & {
-  /** Its `cluster` is the cluster id in every answer, too. */
+  /** Raft's options. `raft.cluster` is also the cluster id in every response. */
   readonly raft: RaftOptions;
   readonly quotaBytes: number;
-  /** Keeps the store in an LSM tree with these settings. Absent: in memory. */
+  /** If set, the store is kept in an LSM tree with these settings. Otherwise it is kept in memory. */
   readonly disk?: DiskSettings;
-  /** How often members compare their keys with the leader's; one that differs raises the alarm CORRUPT. 0: never. */
+  /**
+   * Interval at which members compare the hash of their keys with the leader's. A member whose hash differs raises the
+   * CORRUPT alarm. 0 disables the check.
+   */
   readonly hashCheckEveryUs: number;
-  /** Seconds; of a lease. */
+  /** Minimum time to live of a lease, in seconds. */
   readonly ttlMin: number;
-  /** Between two looks at leases and requests that are overdue. */
+  /** Interval between checks for expired leases and timed-out requests. */
   readonly tickUs: number;
   /**
-   * How often the log is told what leases have left, so that a new leader does not give them their whole time again; 0:
-   * never. Each renewal then costs an entry.
+   * Interval at which the remaining time of each lease is written to the log, so that a new leader does not restart it
+   * from the full time to live. A renewal after a checkpoint then costs a log entry. 0 disables checkpoints.
    */
   readonly checkpointEveryUs: number;
   readonly requestBytesMax: number;
   readonly operationsMax: number;
-  /** Of a watcher that is behind (watch.ts). */
+  /** Approximate number of events that a lagging watcher is sent in one batch (watch.ts). */
   readonly eventsPerTurn: number;
-  /** Of an answer to a watch; a longer one comes in parts, if the client allows it. */
+  /** Maximum size of a watch response. A larger one is split into fragments, if the client allows that. */
   readonly responseBytesMax: number;
-  /** Between two words to watches that want to hear how far they are (`progress_notify`). etcd takes ten minutes. */
+  /** Interval between progress notifications to watches that set `progress_notify`. etcd uses ten minutes. */
   readonly progressEveryUs: number;
 };
 
 export type EtcdServerOptions = {
-  /** All hosts that may have a member. The program finds itself by the name of its host. */
+  /** All hosts that may run a member. The program finds its own entry by its host's name. */
   readonly members: readonly EtcdMember[];
   readonly settings: EtcdServerSettings;
-  /** This many hosts form the group; the others wait until a member is added for them. Default: all. */
+  /** Number of hosts that form the initial group. The others wait until a member is added for them. Default: all. */
   readonly founders?: number;
-  /** An empty engine, for each boot, unless the store is on disk. Default: one in memory that answers at once. */
+  /** Creates an empty engine for each boot. Unused if the store is on disk. Default: a synchronous in-memory engine. */
   readonly engine?: (host: Host) => WorkQueue;
-  /** What the Snapshot stream of another cluster has sent: a new group begins with that store. */
+  /** A backup from another cluster's Snapshot stream. A new group starts with its contents. */
   readonly backup?: readonly Uint8Array[];
 };
 
 const DIRECTORY = "/raft";
-/** Commands between two hashes of the whole store. */
+/** Number of log entries between two "etcd.applied" observations that include a hash of the store. */
 const HASH_EVERY = 10;
 
 /**
- * The program that every host runs. Throws DecodeError for a damaged backup, and RangeError for hosts that are not numbered
- * by their places; so does the program on a host that is not listed.
+ * Returns the program that every host runs. Throws DecodeError for a damaged backup, and RangeError unless the hosts'
+ * ids are 1, 2, … in order. The program throws RangeError on a host that is not listed.
  */
 export function etcdServer(options: EtcdServerOptions): Program {
   const { members: hosts, settings, founders = hosts.length, backup } = options;
@@ -111,7 +115,7 @@ export function etcdServer(options: EtcdServerOptions): Program {
   };
 }
 
-/** What a member of an open cluster replaces (open/member.ts). */
+/** The parts of the server that a member of an open cluster overrides (open/member.ts). */
 type ServerParts = { readonly Replica?: typeof Replica; readonly rosterOf?: (replica: Replica) => Roster };
 
 export class EtcdServer {
@@ -120,14 +124,14 @@ export class EtcdServer {
   readonly handler: Handler;
   readonly streams: WatchStreams;
   readonly machine: StateMachine | DurableMachine;
-  /** Null for a store in memory. */
+  /** The store's databases on disk, or null if the store is in memory. */
   readonly disk: StoreDisk | null;
   #node: RaftNode | null = null;
   readonly #host: Host;
   readonly #settings: EtcdServerSettings;
   readonly #queue: WorkQueue;
   readonly #hosts: readonly EtcdMember[];
-  /** The last check of the hashes has failed here, and no alarm was raised for it yet. */
+  /** True if this member's hash differed from the leader's in the last check, and the alarm has not been raised yet. */
   #isDifferent = false;
 
   constructor(host: Host, { members: hosts, settings, engine }: EtcdServerOptions, parts: ServerParts = {}) {
@@ -158,7 +162,7 @@ export class EtcdServer {
       : observingImages(host, this.replica, this.store);
   }
 
-  /** To be called once, before any request. */
+  /** Attaches the Raft node. Must be called once, before any request. */
   join(node: RaftNode): void {
     this.#node = node;
     this.replica.join(node);
@@ -196,7 +200,7 @@ export class EtcdServer {
 
   #tick(): void {
     const { checkpointEveryUs } = this.#settings;
-    // A compaction is a small command, so it brings no snapshot about by itself.
+    // Request a snapshot to free disk space after a large compaction. The command itself is too small to trigger one.
     if ((this.disk?.engine.freedBytes ?? 0) > (this.#settings.disk?.batchBytes ?? BATCH_BYTES))
       this.#node?.requestSnapshot();
     this.replica.dropOverdue();
@@ -211,7 +215,10 @@ export class EtcdServer {
     if (checkpointEveryUs > 0) this.#try(this.handler.checkpointLeases(checkpointEveryUs));
   }
 
-  /** Not waited for: the group may need long, or refuse it, and the chore comes again. */
+  /**
+   * Runs a periodic task without awaiting it, since consensus may be slow. A refusal is only marked, because the task
+   * will run again.
+   */
   #try(work: Promise<void>): void {
     work.catch((error: unknown) => {
       if (!(error instanceof EtcdError)) throw error;
@@ -222,7 +229,7 @@ export class EtcdServer {
   #observe({ index, term }: Entry, command: Command, outcome: object): void {
     this.#host.observe("etcd.applied", (): EtcdAppliedRecord => {
       const { mvcc } = this.store;
-      // An observation must not take the time of an engine.
+      // Compute the hash only with a synchronous engine, because an observation must not wait for the engine.
       const hash = index % HASH_EVERY === 0 && this.#queue.isInstant ? (this.#queue.run(mvcc.hash(0)) as number) : null;
       const kind = kindOf(command);
       const refused = outcome instanceof EtcdError ? outcome.message : null;

@@ -1,8 +1,9 @@
 /**
- * Exactly once, for clients that want it (thesis, section 6.3); etcd has nothing like it.
+ * Optional client sessions, which make commands take effect exactly once (Ongaro's Raft thesis, section 6.3). etcd has
+ * no equivalent.
  *
- * A session is a lease. The store keeps the answer to its last command for as long as the lease lives, and gives it again
- * when the command comes again. Refusals are not kept: a client that has repeated a command learns nothing from one.
+ * A session is a lease. While it lives, the store keeps the response to the session's last command, and returns it
+ * again for a retry. Refusals are not kept, so a refusal of a retry says nothing about the earlier attempts.
  */
 import type { Bytes } from "./bytes.ts";
 import { ask, type Work } from "./engine.ts";
@@ -13,14 +14,17 @@ import { decode, encode } from "./protobuf.ts";
 
 export type Session = Message<"Session">;
 
-/** A longer answer could not be sent, or stored on disk. */
+/** Maximum size of a response that a session keeps. A larger one could not be sent or stored on disk. */
 const ANSWER_BYTES_MAX = 16_000_000;
 
 export function sessionKey(lease: Id): Bytes {
   return `s${lease}`;
 }
 
-/** The answer that the command has had; null when it is new. Throws EtcdError when nobody can tell any more. */
+/**
+ * Returns the stored response if the command is a retry, or null if it is new. Throws EtcdError if the session has
+ * ended or no longer has the response.
+ */
 export function* recall({ lease, sequence }: Session, kind: string, lessor: Lessor): Work<Bytes | null> {
   if (lessor.find(lease) === null) throw new EtcdError("no-session");
   const bytes = yield* ask("get", sessionKey(lease));
@@ -32,9 +36,9 @@ export function* recall({ lease, sequence }: Session, kind: string, lessor: Less
 }
 
 export function* remember({ lease, sequence }: Session, kind: string, lessor: Lessor, answer: Bytes): Work<void> {
-  // The command may have ended its own session.
+  // Store nothing if the command revoked its own session's lease.
   if (lessor.find(lease) === null) return;
-  // No command is of the empty kind, so a repetition is refused.
+  // Replace an oversized response with a record whose empty `kind` matches no command, so that a retry is refused.
   const kept = answer.length > ANSWER_BYTES_MAX ? { answer: "", kind: "" } : { answer, kind };
   const value = encode("SessionRecord", { sequence, ...kept });
   yield* ask("write", [{ key: sessionKey(lease), value }]);

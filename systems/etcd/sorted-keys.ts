@@ -1,13 +1,16 @@
-/** A set of byte strings in their order. It is kept in blocks, so that a change moves few keys however many there are. */
+/**
+ * A sorted set of byte strings. It is stored in blocks, so that an insertion or deletion moves few keys even in a large
+ * set.
+ */
 import type { Bytes } from "./bytes.ts";
 
 const BLOCK_KEYS_MAX = 512;
 
 export class SortedKeys {
-  // Invariant: no block is empty; keys ascend within and across blocks, each once.
+  // Invariant: no block is empty, and keys are strictly ascending within and across blocks.
   readonly #blocks: Bytes[][] = [];
 
-  /** A copy. */
+  /** A copy of all keys, in order. */
   get all(): readonly Bytes[] {
     return this.from("");
   }
@@ -38,7 +41,7 @@ export class SortedKeys {
     this.#blocks.length = 0;
   }
 
-  /** Those from `from` on and before `to`, at most `limit`. Without `to` the range has no end. */
+  /** Returns up to `limit` keys in the range [from, to), in order. If `to` is null, the range has no upper bound. */
   between(from: Bytes, to: Bytes | null, limit: number = Number.POSITIVE_INFINITY): readonly Bytes[] {
     const found: Bytes[] = [];
     for (let at = this.#blockOf(from); at < this.#blocks.length; at++) {
@@ -54,18 +57,23 @@ export class SortedKeys {
     return this.between(from, null);
   }
 
-  /** The first block whose last key is not before this one. */
+  /**
+   * Returns the index of the first block whose last key is at least `key`, or the number of blocks if there is none.
+   */
   #blockOf(key: Bytes): number {
     return firstNot(this.#blocks.length, (at) => this.#blocks[at]!.at(-1)! < key);
   }
 }
 
-/** Of the first key that is not before this one. */
+/** Returns the index of the first key in the block that is at least `key`, or the block's length if there is none. */
 function placeIn(block: readonly Bytes[], key: Bytes): number {
   return firstNot(block.length, (place) => block[place]! < key);
 }
 
-/** `isBefore` holds for a prefix of 0 to length - 1; returns the length of that prefix. */
+/**
+ * Binary search: returns the first index for which `isBefore` is false, or `length`. `isBefore` must be true for a
+ * prefix of the indexes.
+ */
 function firstNot(length: number, isBefore: (place: number) => boolean): number {
   let low = 0;
   let high = length;

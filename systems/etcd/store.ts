@@ -1,8 +1,8 @@
 /**
- * The store of one member: the multi-version map and its leases. Deterministic: members that execute equal commands in
- * equal order hold equal records and give equal answers.
+ * The store of one member: the multi-version map and its leases. It is deterministic: members that execute the same
+ * commands in the same order hold the same records and return the same responses.
  *
- * An answer's header has the revision; who the member is, the handler adds.
+ * The store sets only the revision in a response's header. The handler adds the member's identity.
  */
 import { Alarms } from "./alarms.ts";
 import type { EngineWrite } from "../storage/engine.ts";
@@ -20,13 +20,13 @@ import { StoreWriter } from "./writer.ts";
 const LEASES = "l";
 
 export type StoreOptions = LessorOptions & {
-  /** Monotonic; when leases end depends on it, no record and no answer to a command does. */
+  /** The monotonic clock. It affects only when leases expire, never a record or the response to a command. */
   readonly nowUs: () => number;
-  /** As in DiskSettings. */
+  /** Number of entries that a restore or compaction handles at a time. See `DiskSettings.pageEntries`. */
   readonly pageEntries?: number | undefined;
 };
 
-/** What each command is answered with. */
+/** The response message for each kind of command. */
 const ANSWERS = {
   put: "PutResponse",
   delete_range: "DeleteRangeResponse",
@@ -63,7 +63,7 @@ export class Store {
     this.lessor = new Lessor(options);
   }
 
-  /** Executes a command of the log. Throws EtcdError when it is refused, and then has changed nothing. */
+  /** Executes a command of the log. If the command is refused, throws EtcdError and changes nothing. */
   *apply(command: Command): Work<Answer> {
     const { session } = command;
     if (session === null) return yield* this.#execute(command);
@@ -98,7 +98,10 @@ export class Store {
     return make("MemberStartResponse", { header: this.#header(), ID: command.member.ID });
   }
 
-  /** Hashes cover what is not compacted: after another compaction they cannot be compared. */
+  /**
+   * Compares the leader's hash with this store's. A hash covers only uncompacted events, so the comparison is skipped
+   * if a compaction happened in between.
+   */
   *#compareHash({ header, hash, compact_revision }: Message<"HashKVResponse">): Work<Message<"HashCheckResponse">> {
     const revision = header?.revision ?? 0;
     const isComparable = compact_revision === this.mvcc.compacted && revision > compact_revision;
@@ -106,7 +109,7 @@ export class Store {
     return { header: this.#header(), isDifferent };
   }
 
-  /** One that only reads may be called with as a read, too. */
+  /** Executes a transaction. A read-only one may also be run directly, without going through the log. */
   *txn(request: Message<"TxnRequest">): Work<Message<"TxnResponse">> {
     const decided = yield* decide(this.mvcc, request);
     checkDecided(decided, this.mvcc, this.lessor);
@@ -117,7 +120,8 @@ export class Store {
   }
 
   *#put(request: Message<"PutRequest">): Work<Message<"PutResponse">> {
-    // In a transaction it is the other way round (txn.ts): so etcd does.
+    // As in etcd, a single put checks the lease before the key, while a put in a transaction checks the key first
+    // (txn.ts).
     if (request.lease !== NO_LEASE && this.lessor.find(request.lease) === null) throw new EtcdError("lease-not-found");
     const needsKey = request.ignore_value || request.ignore_lease;
     if (needsKey && this.mvcc.stateOf(request.key) === null) throw new EtcdError("key-not-found");
@@ -131,7 +135,7 @@ export class Store {
     return make("LeaseGrantResponse", { header: this.#header(), ID: id, TTL: granted });
   }
 
-  /** A lease that has ended in the meantime is left out. */
+  /** Stores the remaining times of leases. Skips leases that have ended since the checkpoint was proposed. */
   *#checkpoint({ checkpoints }: Message<"LeaseCheckpointRequest">): Work<Message<"LeaseCheckpointResponse">> {
     const batch: EngineWrite[] = [];
     for (const { ID: id, remaining_TTL: RemainingTTL, nonce } of checkpoints) {
@@ -147,7 +151,7 @@ export class Store {
     return { header: this.#header() };
   }
 
-  /** The lease and its keys go together, in one revision. */
+  /** Deletes a lease and all its keys atomically, in one revision. */
   *#revoke({ ID: id }: Message<"LeaseRevokeRequest">, nonce: Id): Work<Message<"LeaseRevokeResponse">> {
     if (this.lessor.find(id, nonce) === null) throw new EtcdError("lease-not-found");
     const changes = this.mvcc.begin();
@@ -170,7 +174,7 @@ export class Store {
     return headerAt(this.mvcc.revision);
   }
 
-  /** Takes everything from the engine, as after a boot or a snapshot. */
+  /** Rebuilds the in-memory state from the engine, after a boot or the installation of a snapshot. */
   *restore(): Work<void> {
     yield* this.alarms.restore();
     this.lessor.clear();

@@ -1,4 +1,7 @@
-/** Methods that answer one request with many responses. Watches, which take many requests too, are in watch.ts. */
+/**
+ * The methods that return a stream of responses to one request. Watches, which also take a stream of requests, are in
+ * watch.ts.
+ */
 import { blocksOf } from "../raft/chunks.ts";
 import { openBackup } from "./backup.ts";
 import { bytesOfArray } from "./bytes.ts";
@@ -18,21 +21,24 @@ export type StreamRequest<M extends StreamMethod> = Message<(typeof STREAMS)[M][
 export type StreamResponse<M extends StreamMethod> = Message<(typeof STREAMS)[M][1]>;
 
 export type Sink<T> = {
-  /** Resolves when the next one may be sent. */
+  /** Sends a response, and resolves when the next one may be sent. */
   send(response: T): Promise<void>;
   isOpen(): boolean;
 };
 
 type Source = { readonly store: Store; readonly group: Group };
 
-/** As in etcd. */
+/** Size of the snapshot data in each response, as in etcd. */
 const BLOB_BYTES = 32_768;
 
 export function isStreamMethod(name: string): name is StreamMethod {
   return Object.hasOwn(STREAMS, name);
 }
 
-/** Each begins with a state that is as new as any answer before, or rejects with EtcdError. */
+/**
+ * The implementations of the streaming methods. Each starts with a linearizable read, and rejects with EtcdError if
+ * that fails.
+ */
 export const STREAMERS: {
   readonly [M in StreamMethod]: (
     source: Source,
@@ -60,7 +66,7 @@ export const STREAMERS: {
     }
   },
 
-  // Every leader and every proclamation, in order, but for those that a compaction has overtaken.
+  // Sends every new leader and every proclamation in order, except those that were compacted before they could be read.
   "election/observe": async ({ store, group }, { name }, sink) => {
     await group.confirm();
     let revision = await group.read(look(() => store.mvcc.revision - 1));

@@ -1,8 +1,8 @@
 /**
- * Transactions: compare, then one of two lists of operations, all in one revision.
+ * Executes transactions: the comparisons select one of two lists of operations, whose writes share one revision.
  *
- * Every comparison, those of nested transactions too, sees the store as it was before. All that can be refused is
- * refused before the first write.
+ * Every comparison, including those of nested transactions, sees the store as it was before the transaction. All checks
+ * that can refuse the transaction run before its first write.
  */
 import type { Work } from "./engine.ts";
 import { compareBytes } from "./bytes.ts";
@@ -16,7 +16,7 @@ import type { StoreWriter } from "./writer.ts";
 type Compare = Message<"Compare">;
 type TxnRequest = Message<"TxnRequest">;
 
-/** A transaction whose comparisons are decided: what it will do. `branch` has an entry for each operation. */
+/** A transaction whose comparisons have been evaluated. `branch` lists the operations that it will execute. */
 export type DecidedTxn = {
   readonly succeeded: boolean;
   readonly branch: readonly { readonly operation: RequestOp; readonly nested: DecidedTxn | null }[];
@@ -33,10 +33,10 @@ export function* decide(mvcc: Mvcc, txn: TxnRequest): Work<DecidedTxn> {
   return { succeeded, branch };
 }
 
-/** All keys of the range have to compare so. */
+/** True if the comparison holds for every key in its range. */
 function* holds(mvcc: Mvcc, compare: Compare): Work<boolean> {
   const { kvs } = yield* mvcc.range(compare);
-  // An absent key has no value, which is not the same as an empty one.
+  // An absent key fails every comparison of its value, even with an empty one.
   if (kvs.length === 0) return compare.target !== "VALUE" && isRight(compare, make("KeyValue"));
   return kvs.every((kv) => isRight(compare, kv));
 }
@@ -56,7 +56,7 @@ const ORDERS: { readonly [target in Compare["target"]]: (kv: KeyValue, compare: 
   LEASE: (kv, compare) => Number(BigInt(kv.lease) - BigInt(compare.lease)),
 };
 
-/** Throws EtcdError for an operation that could not be done: first the puts are judged, then the ranges. */
+/** Throws EtcdError if one of the selected operations cannot be executed. Puts are checked before ranges. */
 export function checkDecided(txn: DecidedTxn, mvcc: Mvcc, lessor: Lessor): void {
   const operations = [...operationsOf(txn)];
   for (const { request_put: put } of operations) if (put !== null) checkPutInStore(put, mvcc, lessor);
@@ -79,7 +79,7 @@ function* operationsOf(txn: DecidedTxn): Generator<RequestOp> {
   }
 }
 
-/** True when nothing it could do, whatever its comparisons say, would write. */
+/** True if no branch of the transaction, at any depth, has a put or a delete. */
 export function isReadOnly({ success, failure }: TxnRequest): boolean {
   return [...success, ...failure].every(
     ({ request_put: put, request_delete_range: range, request_txn: txn }) =>
@@ -87,7 +87,7 @@ export function isReadOnly({ success, failure }: TxnRequest): boolean {
   );
 }
 
-/** `writer` is null for a transaction that only reads. */
+/** Executes the selected operations of a transaction. `writer` is null if the transaction is read-only. */
 export function* execute(txn: DecidedTxn, from: Readable, writer: StoreWriter | null): Work<Message<"TxnResponse">> {
   const responses: ResponseOp[] = [];
   for (const { operation, nested } of txn.branch) {

@@ -7,7 +7,7 @@ import type { WorkQueue } from "./work-queue.ts";
 
 export type OpenWatches = {
   request(request: Message<"WatchRequest">): void;
-  /** The connection takes more again. */
+  /** Resumes sending. Call it when the connection has drained. */
   resume(): void;
   close(): void;
 };
@@ -29,7 +29,7 @@ export class WatchStreams {
     return this.#streams.size;
   }
 
-  /** `send` returns false when nothing more should be sent until `resume`. */
+  /** Opens a watch stream. If `send` returns false, the stream sends no more events until `resume` is called. */
   open(send: (response: Message<"WatchResponse">) => boolean): OpenWatches {
     const stream = new WatchStream(this.#mvcc, this.#options, send);
     this.#streams.add(stream);
@@ -40,7 +40,7 @@ export class WatchStreams {
     };
   }
 
-  /** Sends watchers what they have not seen. To be called after each change, and now and then. */
+  /** Schedules the sending of pending events to all watchers. Call it after each change, and periodically. */
   settle(): void {
     if (this.#isSettleQueued || this.#streams.size === 0) return;
     this.#isSettleQueued = true;

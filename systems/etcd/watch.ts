@@ -1,9 +1,9 @@
 /**
- * Watches: every change of a range of keys from a revision on, in order, each once, the changes of one revision
- * together.
+ * Watches deliver every change to a key range from a given revision on, in order and exactly once. The changes of one
+ * revision are delivered together.
  *
- * A watcher is the revision that it needs next, and nothing else that could be lost: what it has not been sent is read
- * from the store. So one that comes late, or whose member has jumped ahead by a snapshot, goes on as any other does.
+ * A watcher's only progress state is the next revision that it needs. Unsent events are read from the store, not
+ * buffered. So a watcher that starts in the past, or whose member has installed a snapshot, needs no special handling.
  */
 import type { Work } from "./engine.ts";
 import { isInRange, type KeyRange } from "./key-index.ts";
@@ -18,16 +18,16 @@ type Watcher = {
   readonly id: number;
   readonly range: KeyRange;
   readonly request: CreateRequest;
-  /** The first revision that it has not seen. */
+  /** The first revision that has not been sent to this watcher. */
   next: number;
 };
 
 export type WatchOptions = {
-  /** Events of one revision that are longer are sent in parts, if the client allows it. */
+  /** Maximum size of a response. A larger one is split into fragments, if the client allows that. */
   readonly responseBytesMax: number;
   /**
-   * One that is behind is sent about this many at each call of `settle`, so that others are served in between. Progress is
-   * told once nobody is behind.
+   * Approximate number of events that a lagging watcher is sent in each call of `settle`, so that other work runs in
+   * between. A progress request gets its response only once no watcher of the stream lags.
    */
   readonly eventsPerTurn: number;
 };
@@ -39,11 +39,11 @@ export class WatchStream {
   readonly #send: (response: WatchResponse) => boolean;
   readonly #watchers: Map<number, Watcher> = new Map();
   #nextId = 0;
-  /** The connection takes no more for now. Nothing piles up: what is not sent stays in the store. */
+  /** True while the connection's send buffer is full. Events are not buffered meanwhile: they stay in the store. */
   #isFull = false;
   #owesProgress = false;
 
-  /** `send` returns false when nothing more should be sent until `resume`. */
+  /** If `send` returns false, the stream sends no more events until `resume` is called. */
   constructor(mvcc: Mvcc, options: WatchOptions, send: (response: WatchResponse) => boolean) {
     this.#mvcc = mvcc;
     this.#options = options;
@@ -81,11 +81,11 @@ export class WatchStream {
     return id !== 0 && this.#watchers.has(id) ? "mvcc: duplicate watch ID provided on the WatchStream" : null;
   }
 
-  /** Sends every watcher what it has not seen, or a part of it. To be called after each change, and now and then. */
+  /** Sends each lagging watcher its next batch of events. Call it after each change, and periodically. */
   *settle(): Work<void> {
     const watchers = [...this.#watchers.values()];
     for (const watcher of watchers) if (!this.#isFull && this.#isBehind(watcher)) yield* this.#advance(watcher);
-    // Whoever hears of a revision may go on after it: so it is told last.
+    // Report progress only after all events are sent, because a client may resume after the reported revision.
     const isBehind = watchers.some((watcher) => this.#isBehind(watcher));
     if (this.#isFull || isBehind || !this.#owesProgress) return;
     if (watchers.some((watcher) => this.#isAhead(watcher))) return;
@@ -93,7 +93,7 @@ export class WatchStream {
     this.#answer({ watch_id: -1 });
   }
 
-  /** The connection takes more again. */
+  /** Resumes sending. Call it when the connection has drained. */
   *resume(): Work<void> {
     this.#isFull = false;
     yield* this.settle();
@@ -103,12 +103,15 @@ export class WatchStream {
     return next <= this.#mvcc.revision && this.#watchers.has(id);
   }
 
-  /** Its client has seen more than this member has, and would go back to a reported revision (etcd-io/etcd#20221). */
+  /**
+   * True if the watcher starts beyond this member's next revision. It gets no progress report, because its client would
+   * go back to the reported revision (etcd-io/etcd#20221).
+   */
   #isAhead({ next }: Watcher): boolean {
     return next > this.#mvcc.revision + 1;
   }
 
-  /** Tells those who asked for it up to where they have seen everything. */
+  /** Sends a progress notification to each caught-up watcher that set `progress_notify`. */
   *notifyProgress(): Work<void> {
     yield* this.settle();
     if (this.#isFull) return;
@@ -122,13 +125,13 @@ export class WatchStream {
     const { compacted, revision } = this.#mvcc;
     if (watcher.next < compacted) {
       this.#watchers.delete(id);
-      // As in etcd, the revision of this header says nothing.
+      // As in etcd, the revision in the header of this cancellation is not meaningful.
       const header = make("ResponseHeader");
       this.#answer({ header, watch_id: id, canceled: true, compact_revision: compacted });
       return;
     }
     const events = yield* this.#mvcc.events(watcher.next, revision, this.#options.eventsPerTurn);
-    // Events come in whole revisions, and all have a record.
+    // The batch consists of whole revisions, so continue after its last one. Every event has a `kv`.
     watcher.next = events.length === 0 ? revision + 1 : events.at(-1)!.kv!.mod_revision + 1;
     const wanted = events.filter(({ type, kv }) => {
       const isFiltered = request.filters.includes(type === "PUT" ? "NOPUT" : "NODELETE");
@@ -141,9 +144,9 @@ export class WatchStream {
   *#withPrevious(events: readonly Event[]): Work<readonly Event[]> {
     const complete: Event[] = [];
     for (const event of events) {
-      const { key, mod_revision: revision, version } = event.kv!; // all events have one
+      const { key, mod_revision: revision, version } = event.kv!; // every event has a `kv`
       const isCreated = event.type === "PUT" && version === 1;
-      // What was before may be compacted: then there is no telling.
+      // There is no previous value if the event created the key, or if the previous revision is compacted.
       if (isCreated || revision - 1 < this.#mvcc.compacted) complete.push(event);
       else {
         const { kvs } = yield* this.#mvcc.range({ key, range_end: "" }, { revision: revision - 1 });

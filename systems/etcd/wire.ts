@@ -1,4 +1,4 @@
-/** The wire types of Protocol Buffers, in byte strings. */
+/** Reads and writes the primitives of the Protocol Buffers wire format, using byte strings. */
 import { DecodeError } from "../kit/decode-error.ts";
 import type { Bytes } from "./bytes.ts";
 
@@ -9,29 +9,35 @@ const FIXED32 = 5;
 
 const INT64_MAX = 0x7fff_ffff_ffff_ffffn;
 const VARINT_BYTES_MAX = 10;
-/** 7 bits each: 49 bits in all. */
+/** Number of varint bytes that always fit exactly in a JavaScript number: 7 bits each, 49 in all. */
 const EXACT_BYTES = 7;
-/** Of nested messages: enough for 128 nested transactions, and too few to overflow the stack. */
+/** Maximum nesting depth of messages. It allows 128 nested transactions, but cannot overflow the stack. */
 const DEPTH_MAX = 300;
 
-/** Of an integer from 0 to 2^53 - 1. */
+/** Encodes an integer from 0 to 2^53 - 1 as a varint. */
 export function varint(value: number): Bytes {
   if (value < 128) return String.fromCharCode(value);
   return String.fromCharCode((value % 128) | 128) + varint(Math.floor(value / 128));
 }
 
-/** Of any integer of 64 bits, or its decimal digits. A negative one takes ten bytes: its two's complement. */
+/**
+ * Encodes a 64-bit integer, given as a number or a decimal string, as a varint. A negative one takes ten bytes, in
+ * two's complement.
+ */
 export function varint64(value: number | string): Bytes {
   const rounded = Number(value);
   if (rounded >= 0 && rounded <= Number.MAX_SAFE_INTEGER) return varint(rounded);
   let bytes = "";
-  // As a number the largest integer is rounded up, to what would be the smallest.
+  // Clamp large numbers: the largest int64 rounds up to 2^63 as a number, which would wrap around to the smallest.
   let rest = typeof value === "number" && value > INT64_MAX ? INT64_MAX : BigInt.asUintN(64, BigInt(value));
   for (; rest > 127n; rest >>= 7n) bytes += String.fromCharCode(Number(rest & 127n) | 128);
   return bytes + varint(Number(rest));
 }
 
-/** Reads one message. All methods throw DecodeError; `what` names the field there. */
+/**
+ * Reads the fields of one message. Its methods throw DecodeError for malformed input, and use `what` to name the field
+ * in that error.
+ */
 export class WireReader {
   readonly #bytes: Bytes;
   readonly #end: number;
@@ -53,7 +59,10 @@ export class WireReader {
     throw new DecodeError(this.#at, message);
   }
 
-  /** Signed, of 64 bits. A number where it is short, as nearly all are. */
+  /**
+   * Reads a varint as a signed 64-bit integer. Returns a number for up to 49 bits, which is the usual case, and
+   * otherwise a bigint.
+   */
   integer(what: string): number | bigint {
     if (this.#at < this.#end && this.#bytes.charCodeAt(this.#at) < 128) return this.#bytes.charCodeAt(this.#at++);
     let value = 0;
@@ -78,7 +87,7 @@ export class WireReader {
     return this.#bytes.slice(start, this.#at);
   }
 
-  /** A reader of the nested message or packed list that comes next. */
+  /** Returns a reader for the next nested message or packed list, and skips over it. */
   inner(what: string): WireReader {
     if (this.#depth === DEPTH_MAX) this.fail(`${what} lies within more than ${DEPTH_MAX} messages.`);
     const start = this.#take(Number(this.integer(what)), what);
@@ -97,7 +106,7 @@ export class WireReader {
     return this.#bytes.charCodeAt(this.#take(1, what));
   }
 
-  /** The offset of `count` bytes that are there and now read. */
+  /** Consumes `count` bytes and returns the offset of the first. Throws DecodeError if the input is too short. */
   #take(count: number, what: string): number {
     const start = this.#at;
     if (count < 0 || count > this.#end - start) this.fail(`the input ends inside ${what}.`);

@@ -1,10 +1,10 @@
-/** Runs the works of one store, one after another, on an engine that answers at once or on one that takes time. */
+/** Runs the operations (`Work`) of one store one at a time, on a synchronous or an asynchronous engine. */
 import type { Host } from "../../sim/host.ts";
 import type { Engine, InstantEngine } from "../storage/engine.ts";
 import { run, runNow, type Work } from "./engine.ts";
 
 export type WorkQueue = {
-  /** True: `run` never returns a promise. */
+  /** True if `run` always completes synchronously. */
   readonly isInstant: boolean;
   run<T>(work: Work<T>): T | Promise<T>;
 };
@@ -13,9 +13,12 @@ export function instantQueue(engine: InstantEngine): WorkQueue {
   return { isInstant: true, run: (work) => runNow(engine, work) };
 }
 
-/** Works begin in an event of their own, so synchronous handlers may hand them in. */
+/**
+ * Returns a queue for an asynchronous engine. Operations start in a separate event, so synchronous handlers may submit
+ * them.
+ */
 export function waitingQueue({ timers }: Pick<Host, "timers">, engine: Engine): WorkQueue {
-  /** The first is under way. */
+  /** The queued operations. The first is the one in progress. */
   const turns: (() => Promise<void>)[] = [];
   const drain = async (): Promise<void> => {
     for (let turn = turns[0]; turn !== undefined; turn = turns[0]) {

@@ -1,4 +1,6 @@
-/** Puts and deletes of one command, alone or in a transaction, with their answers and the leases of their keys. */
+/**
+ * Executes the puts and deletes of one command or transaction. It builds their responses and updates the keys' leases.
+ */
 import type { Work } from "./engine.ts";
 import type { Lessor } from "./lessor.ts";
 import { headerAt, type Message } from "./messages.ts";
@@ -13,7 +15,7 @@ export class StoreWriter {
     this.#lessor = lessor;
   }
 
-  /** It has to be checked before. */
+  /** Executes a put. The caller must have validated the request against the store. */
   *put(request: Message<"PutRequest">): Work<Message<"PutResponse">> {
     const { key, prev_kv: wantsPrevious, ignore_value: keepsValue, ignore_lease: keepsLease } = request;
     const needsPrevious = wantsPrevious || keepsValue || keepsLease;

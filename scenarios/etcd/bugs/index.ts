@@ -25,7 +25,7 @@ export const BUGS: readonly Bug[] = [
       "After a restart, the revision is taken from the newest record. If the newest change was a deletion that has been compacted, later changes reuse revisions.",
     invariant: "a revision is never assigned twice",
     scenario: "kv-compaction",
-    // A snapshot has to fall between the compaction and the next change.
+    // The bug needs a snapshot between the compaction and the next change, so snapshots are frequent and clients few.
     settings: { snapshotThresholdEntries: "5", clients: "5" },
     checks: ["raft", ...REPLICAS],
     difficulty: "medium",

@@ -1,4 +1,4 @@
-/** Catalogued bugs of the event gateway. Most were read in the source of serverless/event-gateway. */
+/** Catalogued bugs of the event gateway. Most were found by reading the source code of serverless/event-gateway. */
 import type { Bug } from "../../bug.ts";
 
 const ORIGINAL = "source code: serverless/event-gateway";

@@ -1,9 +1,11 @@
 /**
- * etcd's Go client 3.4 sends a whole URL as `:authority` in maintenance calls, such as `etcdctl endpoint status`. Node's
- * HTTP/2 refuses the slashes, and has no option to accept them. So the start of each connection is read here, and the
- * slashes in its first headers are replaced by dots. Later requests refer to that entry of the HPACK table.
+ * Works around etcd's Go client 3.4, which sends a whole URL as `:authority` in maintenance calls such as `etcdctl
+ * endpoint status`. Node's HTTP/2 rejects the slashes, and has no option to accept them. So this module reads the start
+ * of each connection, and replaces the slashes in its first headers with dots. Later requests refer to that entry of
+ * the HPACK table.
  *
- * Clients send no request before the server's SETTINGS. These are sent here, and their acknowledgement is taken out.
+ * Clients send no request before the server's SETTINGS frame. This module therefore sends an empty one, and removes the
+ * client's acknowledgement from the stream.
  */
 import type { Socket } from "node:net";
 
@@ -13,12 +15,12 @@ const SETTINGS = 4;
 const WINDOW_UPDATE = 8;
 const ACK = 1;
 const NO_SETTINGS = Uint8Array.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
-/** A client that sends no request for this long is passed on as it is. */
+/** If a client sends no request for this long, its connection is passed on without rewriting any header. */
 const FIRST_REQUEST_MS_MAX = 2_000;
-/** What a client may send before it has read the settings: one window of data, and headers. */
+/** Maximum number of bytes buffered at the start of a connection. It allows for one window of data, plus headers. */
 const START_BYTES_MAX = 1_048_576;
 
-/** HPACK: a literal with the name `:authority`, which enters the table. */
+/** The HPACK byte that begins a literal `:authority` header which is added to the dynamic table. */
 const AUTHORITY = 0x41;
 const IS_HUFFMAN = 0x80;
 /** The Huffman codes of "http:" and "https:", of "//" and of ".." (RFC 7541, appendix B). */
@@ -27,7 +29,10 @@ const SLASHES = "011000011000";
 const DOTS = "010111010111";
 const PREFIX_BYTES = 6;
 
-/** Calls `proceed` when the socket is ready for an HTTP/2 server. It is not called if the client never acknowledges. */
+/**
+ * Fixes the `:authority` header of the first request, and calls `proceed` when the socket is ready for an HTTP/2
+ * server. Never calls it if the client does not acknowledge the SETTINGS frame.
+ */
 export function mendAuthority(socket: Socket, proceed: () => void): void {
   let start = Buffer.alloc(0);
   let at = PREFACE_BYTES;

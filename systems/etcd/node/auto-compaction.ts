@@ -1,15 +1,15 @@
-/** The leader compacts old history, as an operator would. */
+/** Automatic compaction: the leader periodically discards history that is older than the retention. */
 import type { Host } from "../../../sim/host.ts";
 import { EtcdError } from "../errors.ts";
 import type { RunningMember } from "../open/member.ts";
 
 export type Retention = { readonly revisions: number } | { readonly durationUs: number };
 
-/** A period is followed in this many steps. */
+/** Number of times per retention period that the revision is sampled and a compaction is attempted. */
 const STEPS = 10;
 const REVISIONS_EVERY_US = 10_000_000;
 
-/** Never ends. */
+/** Compacts the store periodically while this member is the leader. Never resolves. */
 export async function compactRegularly(
   host: Host,
   { server, node }: RunningMember,
@@ -26,7 +26,7 @@ export async function compactRegularly(
       await server.handler.handle("kv/compaction", { revision, physical: false });
       host.log("compacted", () => ({ revision }));
     } catch (error) {
-      // The next step tries again.
+      // Ignore a refusal, because the next iteration tries again.
       if (!(error instanceof EtcdError)) throw error;
     }
   }

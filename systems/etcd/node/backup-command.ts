@@ -1,4 +1,4 @@
-/** Carries out `seedbed backup`. */
+/** Implements the command `seedbed backup`. */
 import fs from "node:fs";
 import path from "node:path";
 import { UsageError } from "../../../runtime/command/errors.ts";

@@ -1,6 +1,6 @@
 /**
- * A backup as `etcdctl snapshot save` demands it: whole blocks, then their SHA-256. The blocks hold the store's backup
- * (../backup.ts), zeros, and the number of those zeros in two bytes.
+ * The file format of a backup, as `etcdctl snapshot save` requires it: whole 512-byte blocks, then their SHA-256. The
+ * blocks hold the store's backup (../backup.ts), zero padding, and the length of the padding in two bytes.
  */
 import { createHash, randomUUID } from "node:crypto";
 import fs from "node:fs";
@@ -20,7 +20,7 @@ export class BackupSealer {
   readonly #hash = createHash("sha256");
   #bytes = 0;
 
-  /** Returns the blob, and after the last one what completes the file. */
+  /** Adds a blob to the hash and returns it. The last blob is returned with the padding and the SHA-256 appended. */
   pass(blob: Bytes, isLast: boolean): Bytes {
     this.#bytes += blob.length;
     this.#hash.update(blob, "latin1");
@@ -32,7 +32,10 @@ export class BackupSealer {
   }
 }
 
-/** After a crash the file is complete or absent; a file with the suffix `.part` may remain. Rejects with StartError. */
+/**
+ * Writes a backup file atomically. After a crash it is complete or absent, though a temporary `.part` file may remain.
+ * Rejects with StartError if the file cannot be written.
+ */
 export async function writeBackup(
   file: string,
   backup: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
@@ -57,7 +60,10 @@ export async function writeBackup(
   }
 }
 
-/** Verifies a saved file. The result yields the image in it, at each call. Throws StartError. */
+/**
+ * Verifies a backup file, and returns a function that reads the store's image from it on each call. Throws StartError
+ * if the file is unreadable or invalid.
+ */
 export function openBackupFile(file: string): () => AsyncIterable<Uint8Array> {
   const refuse = (problem: string): StartError => new StartError("options", `--restore-from: ${file} ${problem}`);
   let imageBytes: number | string;
@@ -73,7 +79,7 @@ export function openBackupFile(file: string): () => AsyncIterable<Uint8Array> {
   };
 }
 
-/** The length of the image, or what is wrong with the file. */
+/** Verifies the file's checksums. Returns the length of the store's image in it, or a description of the problem. */
 function measureImage(file: string): number | string {
   const bytesAt = (start: number, count: number): Buffer => Buffer.concat([...partsOf(file, start, start + count)]);
   const end = fs.statSync(file).size - HASH_BYTES;

@@ -12,7 +12,10 @@ import type { EtcdServerSettings } from "../server.ts";
 import type { Retention } from "./auto-compaction.ts";
 import type { EtcdFlags } from "./flags.ts";
 
-/** PEM texts. With `ca`, clients need a certificate from that authority. */
+/**
+ * The TLS certificate and key of the client ports, as PEM text. If `ca` is set, clients need a certificate from that
+ * authority.
+ */
 export type ClientTls = { readonly cert: string; readonly key: string; readonly ca: string | null };
 
 export type EtcdConfig = {
@@ -23,7 +26,7 @@ export type EtcdConfig = {
   readonly metricsUrls: readonly MemberUrl[];
   readonly tls: ClientTls | null;
   readonly hostNames: HostNames;
-  /** Those that are printed. */
+  /** The log levels that are printed. */
   readonly logLevels: readonly LogLevel[];
   readonly backupFile: string | null;
   readonly retention: Retention | null;
@@ -34,7 +37,7 @@ type Flag = keyof EtcdFlags;
 
 const MIB = 1_048_576;
 const UNITS_MS: { readonly [unit: string]: number } = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-/** An error ends the member, so it is printed at every level. */
+/** The levels that each value of `--log-level` prints. Errors are always printed, because an error stops the member. */
 const LOG_LEVELS: { readonly [level: string]: readonly LogLevel[] } = {
   ...{ debug: ["info", "warn", "error"], info: ["info", "warn", "error"], warn: ["warn", "error"] },
   ...{ error: ["error"], panic: ["error"], fatal: ["error"] },
@@ -45,7 +48,10 @@ const DURATION_MS = bounded("a duration from 100ms to 596h, such as 20s or 1h30m
   max: 2 ** 31 - 1,
 });
 
-/** Throws UsageError, or StartError with the code "options". */
+/**
+ * Builds a member's configuration from its flags. For an invalid flag, throws UsageError, or StartError with the code
+ * "options".
+ */
 export function configOf(flags: EtcdFlags, tls: ClientTls | null = null): EtcdConfig {
   const { name = "default", "initial-cluster-state": state = "new", "restore-from": backupFile = null } = flags;
   if (!/^[^\s,=]{1,255}$/.test(name)) refuse("name", `${quoted(name)} must be one word without "," or "=".`);
@@ -105,7 +111,7 @@ function peersOf(flags: EtcdFlags, name: string): { initialCluster: readonly Nam
   if (advertised !== undefined && advertised.toSorted().join() !== own.toSorted().join())
     refuse("initial-advertise-peer-urls", `it is ${advertised.join()}, but --initial-cluster has ${own.join()}.`);
   requireReachable("initial-advertise-peer-urls", own);
-  const listen = parsed(listened?.[0] ?? own[0]!); // a list of URLs is not empty
+  const listen = parsed(listened?.[0] ?? own[0]!); // a list of URLs is never empty
   if (listened === undefined && !/^(localhost|::1|127(\.\d+){3})$/.test(listen.host))
     throw new StartError(
       "options",
@@ -114,7 +120,7 @@ function peersOf(flags: EtcdFlags, name: string): { initialCluster: readonly Nam
   return { initialCluster, listen };
 }
 
-/** A name may come several times, each with one of its URLs. */
+/** Parses `--initial-cluster`. A name may appear several times, once for each of its URLs. */
 function clusterOf(text: string): readonly NamedPeer[] {
   const urlsByName = new Map<string, string[]>();
   const seen = new Set<string>();
@@ -154,16 +160,19 @@ function requireReachable(flag: Flag, urls: readonly string[]): void {
 }
 
 function parsed(url: string): MemberUrl {
-  return parseUrl(url)!; // it was checked
+  return parseUrl(url)!; // the URL was validated earlier
 }
 
-/** Raft sends snapshots of up to 4 GiB, and an image has a few bytes more for each entry. */
+/**
+ * Maximum value of the storage quota. Raft sends snapshots of up to 4 GiB, and a snapshot needs a few extra bytes per
+ * entry.
+ */
 const QUOTA_BYTES_MAX = 3_072 * MIB;
 
 function settingsOf(flags: EtcdFlags): EtcdServerSettings {
   const count = (flag: Flag, otherwise: number, min: number, max: number): number =>
     integerOf(`--${flag}`, flags[flag], min, max) ?? otherwise;
-  // As in etcd.
+  // As in etcd, the value 0 selects the default.
   const orDefault: typeof count = (flag, otherwise, min, max) =>
     flags[flag] === "0" ? otherwise : count(flag, otherwise, min, max);
   const heartbeatUs = 1_000 * count("heartbeat-interval", DISK_TUNING.heartbeatUs / 1_000, 1, 10_000);
@@ -203,7 +212,7 @@ function retentionOf(flags: EtcdFlags): Retention | null {
   return { durationUs: 1_000 * readValue(flag, /^\d+$/.test(kept) ? `${kept}h` : kept, DURATION_MS) };
 }
 
-/** Reads Go's notation, such as 90s or 1h30m, in milliseconds. */
+/** Parses a duration in Go's notation, such as 90s or 1h30m. Returns milliseconds, or null if the text is invalid. */
 function parseGoDuration(text: string): number | null {
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/gy)];
   if (parts.map(([part]) => part).join("") !== text) return null;

@@ -4,7 +4,10 @@ import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";
 import { ETCD_FLAGS } from "./flags.ts";
 
-/** The keys are the flags' names in camel case. A switch that is not given is false, and any other flag undefined. */
+/**
+ * The parsed command-line flags, by their names in camel case. An absent switch is false, and any other absent flag is
+ * undefined.
+ */
 type Arguments = { readonly [name: string]: unknown };
 
 const SUPPORTED = [
@@ -17,7 +20,7 @@ const SUPPORTED = [
   "mark-compacted",
 ];
 
-/** The flags of etcd 3.4 and later that this server may lack. A final * stands for any rest. */
+/** The flags of etcd 3.4 and later that this server may not support. A final * matches any suffix. */
 const OF_ETCD = `auth-token* auto-tls backend-* bcrypt-cost bootstrap-defrag-* cipher-suites client-cert-* client-crl-file
   client-key-file compact-hash-check-time compaction-* config-file corrupt-check-time cors debug discovery*
   distributed-tracing-* downgrade-check-time enable-distributed-tracing enable-grpc-gateway enable-log-rotation
@@ -28,11 +31,17 @@ const OF_ETCD = `auth-token* auto-tls backend-* bcrypt-cost bootstrap-defrag-* c
   self-signed-cert-validity snapshot-catchup-entries socket-reuse-* strict-reconfig-check tls-m* unsafe-no-fsync
   v2-deprecation wal-dir warning-*`;
 const UNSUPPORTED = new RegExp(`^(${OF_ETCD.replaceAll("*", ".*").split(/\s+/).join("|")})$`);
-/** Matches the variables that images set, and that Kubernetes sets for a service whose name begins with "etcd". */
+/**
+ * Matches `ETCD_*` variables that are not flags: those that container images set, and those that Kubernetes sets for a
+ * service whose name begins with "etcd".
+ */
 const NO_FLAG =
   /^ETCD_(VERSION|VER|UNSUPPORTED_ARCH|(?!SOCKET_REUSE)(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\d+_.*)?))$/;
 
-/** Runs `serve` with the variables as flags. Throws UsageError. */
+/**
+ * Adds the `ETCD_*` variables to the given flags, and runs `serve`. Rejects with UsageError for an unsupported or
+ * conflicting variable.
+ */
 export async function serveWithEnvironment<Given extends Arguments>(
   given: Given,
   serve: (args: Given) => Promise<number>,
@@ -45,14 +54,17 @@ export async function serveWithEnvironment<Given extends Arguments>(
     process.stderr.write(logLine({ time, level: "warn", host, message, details: { ignored } }));
   }
   return serve(args).catch((error: unknown) => {
-    // Messages name flags, which this user has not typed.
+    // The message names a flag that the user may have set through a variable, so list the variables that were read.
     if (error instanceof Error && read.length > 0 && /(^| )--[a-z]/.test(error.message))
       error.message += ` These variables are read as flags: ${read.join(", ")}.`;
     throw error;
   });
 }
 
-/** `ignored` names the variables that are no flag of etcd. Throws UsageError. */
+/**
+ * Merges the `ETCD_*` variables into the given flags. `read` names the variables used, and `ignored` those that match
+ * no flag of etcd. Throws UsageError for an unsupported or conflicting variable.
+ */
 export function readEnvironment<Given extends Arguments>(
   given: Given,
   env: NodeJS.ProcessEnv,
@@ -80,7 +92,9 @@ export function readEnvironment<Given extends Arguments>(
   return { args: { ...given, ...values }, read: read.sort(), ignored: ignored.sort() };
 }
 
-/** Accepts the spellings of Go's `ParseBool`. */
+/**
+ * Parses a Boolean environment variable. Accepts the spellings of Go's `ParseBool`, and throws UsageError otherwise.
+ */
 function booleanOf(variable: string, text: string): boolean {
   if (/^(1|t|true)$/i.test(text)) return true;
   if (/^(0|f|false)$/i.test(text)) return false;

@@ -1,4 +1,4 @@
-/** The program of `etcd()` in seedbed/guests: what `seedbed serve etcd` runs, without the command line around it. */
+/** The entry point of `etcd()` in seedbed/guests. It runs the server of `seedbed serve etcd` without Seedbed's CLI. */
 import { channel } from "node:diagnostics_channel";
 import { parseArgs } from "node:util";
 import * as grpc from "@grpc/grpc-js";
@@ -8,16 +8,18 @@ import { configOf } from "./config.ts";
 import { ETCD_FLAGS } from "./flags.ts";
 import { serveEtcd } from "./serve.ts";
 
-/** As `seedbed serve`. */
+/** The exit code for a failure to start, the same as that of `seedbed serve`. */
 const EXIT_CANNOT_START = 69;
 
-/** An exit would only restart the host. An uncaught error fails the run. */
+/** Rethrows the error of a crash or violation, so that it fails the run. Exiting would only restart the host. */
 function onEnd({ kind, error }: Ending, exitCode: number): void {
   if (kind === "crashed" || kind === "violated") throw error;
   process.exit(exitCode);
 }
 
-/** Tells monitors what the member applies, if the scenario asks for it with the guest's option `channels`. */
+/**
+ * Publishes each applied command to the monitors, if the scenario lists this channel in the guest's option `channels`.
+ */
 const applied = channel("etcd.applied");
 const onObserve = (kind: string, record: unknown): void => void (kind === applied.name && applied.publish(record));
 const overrides = applied.hasSubscribers ? { onEnd, onObserve } : { onEnd };

@@ -1,25 +1,26 @@
 /**
- * gRPC's health service (grpc.health.v1). As in etcd, it knows only the server as a whole, whose name is empty, and it
- * does not follow the quorum: clients that balance by it still need a member that is cut off for serializable reads.
+ * gRPC's health service (grpc.health.v1). As in etcd, it reports only on the whole server, under the empty service
+ * name. It ignores the quorum, because clients that balance by health can still use a partitioned member for
+ * serializable reads.
  */
 import type * as Grpc from "@grpc/grpc-js";
 import type { Message } from "../messages.ts";
 import { HEALTH_CHECK_PATH, HEALTH_WATCH_PATH } from "./paths.ts";
 import { register } from "./services.ts";
 
-/** A HealthCheckRequest has the same layout; `key` is the name of the service. */
+/** Stands in for HealthCheckRequest, which has the same wire layout. `key` is the name of the service. */
 type Request = Message<"UnlockRequest">;
 type Watch = Grpc.ServerWritableStream<Request, Buffer>;
 
 const NOT_FOUND = { code: 5, details: "unknown service" };
-/** HealthCheckResponse: the tag of its one field, and the status. */
+/** An encoded HealthCheckResponse: the tag of its only field, then the status. */
 const SERVING = Buffer.of(0x08, 1);
 const NOT_SERVING = Buffer.of(0x08, 2);
 const SERVICE_UNKNOWN = Buffer.of(0x08, 3);
 
 export class HealthService {
   #phase: "starting" | "serving" | "stopping" = "starting";
-  /** Each gets at most three responses, so none needs flow control. */
+  /** The open calls of `Watch`. Each gets at most three responses, so none needs flow control. */
   readonly #watches: Set<Watch> = new Set();
 
   registerAt(server: Grpc.Server): void {
@@ -29,7 +30,9 @@ export class HealthService {
     register(server, HEALTH_WATCH_PATH, "UnlockRequest", "serverStream", (call: Watch) => this.#watch(call));
   }
 
-  /** Has no effect after `stop`: a member may become ready while it drains. */
+  /**
+   * Reports the server as serving. Has no effect after `stop`, because a member may become ready while it is draining.
+   */
   start(): void {
     if (this.#phase !== "starting") return;
     this.#phase = "serving";
@@ -42,7 +45,10 @@ export class HealthService {
     if (wasServing) this.#notify();
   }
 
-  /** The protocol keeps the watch of an unknown service open. */
+  /**
+   * Serves a call of `Watch`. As the protocol requires, a watch of an unknown service gets SERVICE_UNKNOWN and stays
+   * open.
+   */
   #watch(call: Watch): void {
     if (call.request.key !== "") {
       call.write(SERVICE_UNKNOWN);

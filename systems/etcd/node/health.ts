@@ -4,10 +4,13 @@ import type { RunningMember } from "../open/member.ts";
 type Check = (member: RunningMember) => Problem | Promise<Problem>;
 type Problem = string | null;
 
-/** As in etcd. */
+/** Timeout of a health check, as in etcd. */
 const HEALTH_MS_MAX = 1_000;
 
-/** Needs no quorum, so that a liveness probe does not restart the members that remain. */
+/**
+ * Checks that the local store responds. It needs no quorum, so that a liveness probe does not restart surviving
+ * members.
+ */
 const serializable_read: Check = ({ gateway }) => inTime(gateway.handle("maintenance/status", {}));
 const linearizable_read: Check = ({ node, server }) =>
   node.leader === 0 ? "no leader" : inTime(server.replica.confirm());
@@ -18,13 +21,19 @@ const PROBES: { readonly [probe: string]: { readonly [name: string]: Check } } =
   readyz: { data_corruption, serializable_read, linearizable_read },
 };
 
-/** `/health`: no alarm is raised but those in `exclude`, and a quorum confirms a read unless `serializable=true`. */
+/**
+ * Implements `/health`. True if no alarm is active except those in `exclude`, and a quorum confirms a read. With
+ * `serializable=true`, a local read is enough.
+ */
 export async function isHealthy(member: RunningMember, query: URLSearchParams): Promise<boolean> {
   if (member.server.store.alarms.raised.some(({ alarm }) => !query.getAll("exclude").includes(alarm))) return false;
   return (await (query.get("serializable") === "true" ? serializable_read : linearizable_read)(member)) === null;
 }
 
-/** `/livez`, `/readyz`, and one of their checks, such as `/readyz/data_corruption`. Null for another path. */
+/**
+ * Serves `/livez`, `/readyz`, or one of their checks, such as `/readyz/data_corruption`. Returns null for any other
+ * path.
+ */
 export async function probe(
   member: RunningMember,
   path: string,

@@ -1,4 +1,7 @@
-/** The ports for clients. Each connection goes, after TLS if its URL has it, to the gRPC or the HTTP server. */
+/**
+ * The listeners for clients. Each connection is handed to the gRPC or the HTTP server, after the TLS handshake if its
+ * URL is https.
+ */
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { portError } from "../../../runtime/real/bind.ts";
@@ -9,18 +12,18 @@ import type { EtcdConfig } from "./config.ts";
 
 export type Protocols = { readonly grpc: (socket: Socket) => void; readonly http: (socket: Socket) => void };
 
-/** How HTTP/2 begins, and no request of HTTP/1.1. */
+/** The first bytes of an HTTP/2 connection. No HTTP/1.1 request begins with them. */
 const PREFACE = "PRI ";
-/** On each URL. */
+/** Maximum number of connections on each listening URL. */
 const CONNECTIONS_MAX = 10_000;
 
 export class Listeners {
   readonly #config: EtcdConfig;
   readonly #servers: Server[] = [];
-  /** By "address:port". */
+  /** The open client sockets, by the peer's "address:port". */
   readonly #sockets: Map<string, Socket> = new Map();
   #open: (protocols: Protocols) => void = () => undefined;
-  /** Connections that come early wait for it. */
+  /** Resolves with the protocol servers once `open` is called. Connections that arrive earlier wait for it. */
   readonly #protocols: Promise<Protocols> = new Promise((resolve) => {
     this.#open = resolve;
   });
@@ -29,7 +32,7 @@ export class Listeners {
     this.#config = config;
   }
 
-  /** Rejects with StartError. */
+  /** Listens on all client and metrics URLs. Rejects with StartError if a port cannot be bound. */
   async bind(): Promise<void> {
     for (const url of this.#config.clientUrls) await this.#bind(url, true);
     for (const url of this.#config.metricsUrls) await this.#bind(url, false);
@@ -39,12 +42,12 @@ export class Listeners {
     this.#open(protocols);
   }
 
-  /** Connections stay. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): void {
     for (const server of this.#servers.splice(0)) server.close();
   }
 
-  /** False if it is gone already. */
+  /** Closes the connection from `peer` ("address:port"). Returns false if it was already closed. */
   disconnect(peer: string): boolean {
     this.#sockets.get(peer)?.destroy();
     return this.#sockets.delete(peer);
@@ -54,7 +57,7 @@ export class Listeners {
     const server = isSecure ? this.#tlsServer(hasGrpc) : this.#plainServer(hasGrpc);
     const address = host === "localhost" ? LOOPBACK : host;
     server.maxConnections = CONNECTIONS_MAX;
-    // The listener stays: an error of one `accept`, such as EMFILE, must not end the process.
+    // The error listener stays registered, so that a failed `accept`, such as EMFILE, does not end the process.
     await new Promise<void>((resolve, reject) => {
       server.on("error", (error) => reject(portError("TCP", address, port, error))).listen(port, address, resolve);
     });
@@ -77,16 +80,19 @@ export class Listeners {
   }
 
   #tlsServer(hasGrpc: boolean): Server {
-    const { cert, key, ca } = this.#config.tls!; // configOf demands it for https
+    const { cert, key, ca } = this.#config.tls!; // configOf requires TLS options for an https URL
     const clients = ca === null ? {} : { ca, requestCert: true, rejectUnauthorized: true };
-    // A client that offers both wants a page: gRPC clients offer only h2.
+    // Prefer HTTP/1.1: a client that offers both protocols wants an HTTP page, because gRPC clients offer only h2.
     const ALPNProtocols = hasGrpc ? ["http/1.1", "h2"] : ["http/1.1"];
     const options = { cert, key, ...clients, ALPNProtocols, handshakeTimeout: this.#config.stallMsMax, noDelay: true };
     const server = createTlsServer(options, (socket: TLSSocket) => this.#track(socket)(socket.alpnProtocol === "h2"));
     return server.on("tlsClientError", (_error, socket) => socket.destroy());
   }
 
-  /** Returns the function that hands the socket over. Only gRPC may keep it for longer than a stall. */
+  /**
+   * Registers a new socket, and returns a function that hands it to the gRPC or the HTTP server. The socket is
+   * destroyed after `stallMsMax` unless gRPC has taken it.
+   */
   #track(socket: Socket): (isGrpc: boolean) => void {
     const peer = `${socket.remoteAddress}:${socket.remotePort}`;
     const timer = setTimeout(() => socket.destroy(), this.#config.stallMsMax);

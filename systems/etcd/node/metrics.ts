@@ -5,24 +5,24 @@ import type { RunningMember } from "../open/member.ts";
 type Calls = { readonly labels: string; readonly latenciesUs: Histogram; readonly byCode: number[] };
 
 const BOUNDS_SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-/** By number, as Go's gRPC prints them. */
+/** The names of the gRPC status codes, indexed by code, as Go's gRPC prints them. */
 const CODES = `OK Canceled Unknown InvalidArgument DeadlineExceeded NotFound AlreadyExists PermissionDenied
   ResourceExhausted FailedPrecondition Aborted OutOfRange Unimplemented Internal Unavailable DataLoss`.split(/\s+/);
 
 export class Metrics {
-  /** Unary calls that have begun and not finished. */
+  /** The number of unary calls in progress. */
   running: number = 0;
   leaderChanges: number = 0;
   clientsCutOff: number = 0;
   readonly #calls: Calls[] = [];
 
-  /** Returns the time to pass to the function of `callsOf`. */
+  /** Records the start of a unary call. Returns the start time, to pass to the function that `callsOf` returns. */
   begin(): number {
     this.running += 1;
     return performance.now();
   }
 
-  /** Returns the function that records the end of a call of this path. */
+  /** Returns a function that records the latency and status of a finished call to the gRPC method at `path`. */
   callsOf(path: string): (startedMs: number, code: number) => void {
     const [, service, method] = path.split("/");
     const labels = `grpc_method="${method}",grpc_service="${service}",grpc_type="unary"`;
@@ -78,7 +78,10 @@ function headOf(name: string, type: string, help: string): string[] {
   return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`];
 }
 
-/** A latency within 1% of a bound may be counted below it. */
+/**
+ * Returns the Prometheus histogram lines for one method. A latency up to 1% above a bucket's bound may be counted in
+ * that bucket.
+ */
 function latencyLines({ labels, latenciesUs }: Calls): string[] {
   const name = "grpc_server_handling_seconds";
   const buckets = latenciesUs.buckets();

@@ -9,7 +9,10 @@ import type { Metrics } from "./metrics.ts";
 
 type Page = { readonly status: number; readonly type: string; readonly body: string };
 
-/** It is given connections, and does not listen. Each serves one request. */
+/**
+ * Creates the HTTP server for the health and metrics pages. It does not listen: the caller hands it connections, and
+ * each serves one request.
+ */
 export function pageServer(
   member: RunningMember,
   metrics: Metrics,
@@ -18,7 +21,7 @@ export function pageServer(
 ): Server {
   const pageAt = async (path: string, query: URLSearchParams): Promise<Page> => {
     if (path === "/health") {
-      // A probe that excludes NOSPACE does not want a restart for lack of space.
+      // A probe that excludes NOSPACE also ignores a full disk, since it does not want a restart for lack of space.
       const isWell = (query.getAll("exclude").includes("NOSPACE") || hasRoom()) && (await isHealthy(member, query));
       return json(isWell ? 200 : 503, { health: String(isWell) });
     }
@@ -26,7 +29,7 @@ export function pageServer(
     if (probed !== null) return { ...probed, type: "text/plain" };
     if (path === "/voters") {
       const { voters, outgoing } = member.node.configuration;
-      // During a joint change, no single list decides.
+      // Report no voters during a joint configuration, in which no single list defines the quorum.
       return json(200, { voters: outgoing.length === 0 ? voters.map(String) : null, position: member.node.lastEntry });
     }
     if (path !== "/metrics" && path !== "/version")

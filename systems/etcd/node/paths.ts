@@ -1,4 +1,4 @@
-/** The gRPC paths of etcd's v3 API (rpc.proto, v3lock.proto, v3election.proto), and the methods that answer them. */
+/** The gRPC paths of etcd's v3 API (rpc.proto, v3lock.proto, v3election.proto), and the handler's method for each. */
 import type { Method } from "../handler.ts";
 import type { StreamMethod } from "../streams.ts";
 

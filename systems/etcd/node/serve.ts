@@ -1,4 +1,4 @@
-/** Runs a member of an open cluster as this process, with etcd's gRPC API in front. See docs/systems/serve-etcd.md. */
+/** Runs an etcd member in this process, and serves etcd's gRPC API. See docs/systems/serve-etcd.md. */
 import type * as Grpc from "@grpc/grpc-js";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";
@@ -24,22 +24,31 @@ import { DATA_FORMAT, startErrorOf } from "./stopped-member.ts";
 type Front = { readonly grpc: typeof Grpc; readonly config: EtcdConfig; readonly listeners: Listeners };
 
 type Overrides = Partial<ProgramOptions> & {
-  /** Watches the free space, and marks the directory as used. A simulation needs neither. */
+  /** If true, monitors the free disk space and marks the data directory as in use. A simulation needs neither. */
   readonly hasUpkeep?: boolean;
 };
 
 const CATCH_UP_RETRY_US = 200_000;
-/** As in etcd: a request that is a little too large gets the store's own refusal. */
+/**
+ * Bytes by which a gRPC message may exceed the request limit. As in etcd, a slightly oversized request then gets the
+ * store's error instead of gRPC's.
+ */
 const OVERHEAD_BYTES = 524_288;
-/** On one connection. */
+/** Maximum number of concurrent gRPC streams on one connection. */
 const STREAMS_MAX = 1_024;
-/** As in etcd. */
+/** Number of election timeouts without a leader after which streams that require one are closed, as in etcd. */
 const LEADERLESS_ELECTIONS_MAX = 3;
-/** For calls in flight at a graceful stop. Locks and campaigns may wait forever. */
+/**
+ * Maximum time that a graceful stop waits for calls in progress. A limit is needed because locks and campaigns may wait
+ * forever.
+ */
 const DRAIN_US_MAX = 2_000_000;
 const DRAIN_STEP_US = 20_000;
 
-/** Resolves once the member is starting. Rejects with StartError, and has changed nothing on disk then. */
+/**
+ * Starts a member, and resolves once its program is running. If it rejects with StartError, nothing on disk has
+ * changed.
+ */
 export async function serveEtcd(
   grpc: typeof Grpc,
   config: EtcdConfig,
@@ -59,7 +68,8 @@ export async function serveEtcd(
       address: peerAddress,
       ports: { tcp: [member.peerPort] },
       resolve: (name) => name,
-      // The cluster refuses a disk that has lost its data, and no id serves two disks.
+      // An empty disk may always start: the cluster rejects a member that has lost its data, and never gives an id to
+      // two disks.
       isClusterFirst: true,
       verify: (disk) => verify(disk, config),
       onLog: (record) => void (config.logLevels.includes(record.level) && process.stderr.write(logLine(record))),
@@ -83,7 +93,7 @@ async function verify(disk: Disk, { directory, backupFile }: EtcdConfig): Promis
   }
 }
 
-/** Until its first linearizable read, a member needs a quorum even for a serializable one. */
+/** Retries a linearizable read until it succeeds. Until then, the member needs a quorum even for serializable reads. */
 async function catchUp(host: Host, { server }: RunningMember): Promise<void> {
   for (;;) {
     try {
@@ -184,7 +194,7 @@ function serveClients(
       await member.handOver();
       for (let waitedUs = 0; metrics.running > 0 && waitedUs < DRAIN_US_MAX; waitedUs += DRAIN_STEP_US)
         await host.timers.sleep(DRAIN_STEP_US);
-      // The last responses are still being written.
+      // Give the last responses time to be written.
       await host.timers.sleep(DRAIN_STEP_US);
       host.exit("asked to stop");
     });

@@ -15,17 +15,19 @@ type Responses = Grpc.ServerWritableStream<unknown, Buffer> | Grpc.ServerDuplexS
 
 const NO_LEADER: Status = { code: 14, details: "etcdserver: no leader" };
 const NO_ACCOUNTS: Status = { code: 12, details: "seedbed: this server has no user accounts; use client certificates" };
-/** etcd's clients go on without a token when they get this. */
+/** The status for `Authenticate`. etcd's clients continue without a token when they receive it. */
 const NO_AUTH: Status = { code: 9, details: "etcdserver: authentication is not enabled" };
 const INTERNAL = 13;
-/** Of one stream; it is not read while it has more. */
+/** Maximum number of pending lease renewals on one stream. At the limit, the server stops reading that stream. */
 const RENEWALS_MAX = 1_024;
 
 export class Services {
   readonly #member: RunningMember;
   readonly #metrics: Metrics;
   readonly #onBug: (error: unknown) => void;
-  /** Streams whose clients would rather go to another member than wait at one without a leader. */
+  /**
+   * The streams whose clients require a leader (the `hasleader` metadata), and prefer an error to waiting without one.
+   */
   readonly #needLeader: Set<Responses> = new Set();
 
   constructor(member: RunningMember, metrics: Metrics, onBug: (error: unknown) => void) {
@@ -47,18 +49,18 @@ export class Services {
     add(KEEP_ALIVE_PATH, "LeaseKeepAliveRequest", "bidi", (call: Grpc.ServerDuplexStream<unknown, Buffer>) =>
       this.#keepAlive(call),
     );
-    // A StatusRequest has no fields, so every well-formed message passes for one.
+    // Decode these requests as StatusRequest, which has no fields and so accepts any well-formed message.
     for (const path of AUTH_PATHS)
       add(path, "StatusRequest", "unary", (_call: unknown, respond: Grpc.sendUnaryData<Buffer>) =>
         respond(path.endsWith("/Authenticate") ? NO_AUTH : NO_ACCOUNTS),
       );
     add(AUTH_STATUS_PATH, "StatusRequest", "unary", (_call: unknown, respond: Grpc.sendUnaryData<Buffer>) => {
-      // A response with only a header means `enabled: false`.
+      // A response with only a header has the same encoding as an AuthStatusResponse with `enabled: false`.
       respond(null, bufferOf("CompactionResponse", { header: this.#member.gateway.headerOf(null) }));
     });
   }
 
-  /** To be called when the member has had no leader for a while. */
+  /** Fails the streams whose clients require a leader. Called when the member has had no leader for a while. */
   endLeaderlessStreams(): void {
     for (const call of this.#needLeader) call.emit("error", NO_LEADER);
     this.#needLeader.clear();
@@ -102,7 +104,7 @@ export class Services {
       );
   }
 
-  /** As in etcd, the watches go on after the client has finished sending. */
+  /** Serves a watch stream. As in etcd, the watches continue after the client has finished sending. */
   #watch(call: Responses): void {
     if (!this.#admit(call)) return;
     const requests = call as Grpc.ServerDuplexStream<Message<"WatchRequest">, Buffer>;
@@ -121,7 +123,7 @@ export class Services {
     requests.on("close", () => watches.close());
   }
 
-  /** Renewals run side by side, and are answered in order. */
+  /** Serves a stream of lease renewals. They run concurrently, but their responses are sent in order. */
   #keepAlive(call: Grpc.ServerDuplexStream<unknown, Buffer>): void {
     if (!this.#admit(call)) return;
     let answered = Promise.resolve();
@@ -157,7 +159,7 @@ export class Services {
   }
 }
 
-/** `handler` gets decoded requests, and responds with buffers. */
+/** Registers a gRPC method. `handler` receives decoded requests, and responds with encoded buffers. */
 export function register(
   server: Grpc.Server,
   path: string,
@@ -181,7 +183,7 @@ function isOpen(call: Responses): boolean {
   return !call.cancelled && call.writable;
 }
 
-/** Resolves when the next response may be written, or the call has ended. */
+/** Writes a response to a stream. Resolves when the next one may be written, or when the call has ended. */
 function write(call: Responses, bytes: Buffer): Promise<void> {
   if (!isOpen(call) || call.write(bytes)) return Promise.resolve();
   return new Promise((resolve) => {

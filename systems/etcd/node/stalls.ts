@@ -3,18 +3,22 @@ import type * as Grpc from "@grpc/grpc-js";
 
 export type StallOptions = {
   readonly stallMsMax: number;
-  /** `peer` is "address:port". */
+  /** Closes the connection of the client at `peer`, which is "address:port". */
   readonly disconnect: (peer: string, reason: string) => void;
 };
 
-/** Smaller responses are bounded well enough by the number of streams. */
+/**
+ * Minimum size of a response that counts towards a connection's unsent bytes. The limit on streams bounds smaller ones.
+ */
 const LARGE_BYTES = 65_536;
-/** Of large responses on one connection. A single one may be larger. */
+/** Limit on the unsent bytes of large responses on one connection. A single response may exceed it. */
 const UNSENT_BYTES_MAX = 134_217_728;
 
-/** Responses must be buffers already. */
+/** Returns a gRPC interceptor that disconnects stalled clients. Responses must already be encoded as buffers. */
 export function stallInterceptor(grpc: typeof Grpc, { stallMsMax, disconnect }: StallOptions): Grpc.ServerInterceptor {
-  /** Calls that wait for their client, with the sweep after which they began to. Oldest first. */
+  /**
+   * The calls that are waiting for their client, oldest first, each with the value of `sweeps` when it began to wait.
+   */
   const waiting = new Map<Grpc.ServerInterceptingCallInterface, number>();
   const unsent = new Map<string, number>();
   const sweepsMax = 4;
@@ -28,7 +32,10 @@ export function stallInterceptor(grpc: typeof Grpc, { stallMsMax, disconnect }: 
     }
   }, stallMsMax / sweepsMax).unref();
 
-  /** Returns the function that takes the bytes off again. */
+  /**
+   * Adds to a peer's unsent bytes, and disconnects it if it was already over the limit. Returns a function that
+   * subtracts them.
+   */
   const charge = (peer: string, bytes: number): (() => void) => {
     const before = unsent.get(peer) ?? 0;
     if (before > UNSENT_BYTES_MAX) disconnect(peer, "It asks for more than it reads.");
@@ -58,7 +65,7 @@ export function stallInterceptor(grpc: typeof Grpc, { stallMsMax, disconnect }: 
           if (this.#refund === null) waiting.delete(this.#call);
           listener.onReceiveHalfClose();
         },
-        // Also called after the status of a call that has succeeded.
+        // gRPC also calls this after a successful call has sent its status.
         onCancel: () => {
           this.#isOver = true;
           this.#release();

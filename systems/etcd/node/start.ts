@@ -17,10 +17,12 @@ export async function start(
   const config = configOf(textValues(ETCD_FLAGS, args), readTls(args));
   const clusterKey = readClusterKey(args);
   const { initialCluster, isJoining, bumpRevision } = config.member;
-  // As in etcdutl. With a bump alone, a watcher would resume and never learn of the writes that were lost.
+  // Require both flags together, as etcdutl does. With only a bump, a watcher would resume and never learn of the lost
+  // writes.
   if ((bumpRevision !== undefined) !== (args["markCompacted"] === true))
     throw new UsageError("--bump-revision and --mark-compacted need each other. Give both, or neither.");
-  // Among other members, an empty disk is refused by the cluster.
+  // Only a single-member cluster needs this check for lost data. In a larger one, the other members reject an empty
+  // disk.
   if (initialCluster.length === 1 && isJoining !== true && config.backupFile === null)
     requireData(config.directory, args);
   const [installed] = requirePackages("serve etcd", ["@grpc/grpc-js"]);
@@ -33,7 +35,7 @@ export async function start(
       "warn",
       "Revisions continue from the backup's, so clients that have seen later ones keep stale caches. Restart those clients, or restore with --bump-revision 1000000000 --mark-compacted.",
     );
-  // The end of the boot exits the process.
+  // The process exits when the member's program ends.
   await running.ended;
   return 0;
 }

@@ -8,19 +8,24 @@ import { MemberError } from "../open/identity.ts";
 import { streamBackup } from "../open/offline-backup.ts";
 import { writeBackup } from "./backup-file.ts";
 
-/** In version 1, the store is in Raft's snapshot. */
+/** The format of the data directory. Version 1 kept the store in Raft's snapshot instead of its own files. */
 export const DATA_FORMAT = { name: "etcd", version: 2 } as const;
 
-/** `read` is `readLogPosition` or `streamBackup`. Rejects with StartError. */
+/**
+ * Runs `read`, such as `readLogPosition` or `streamBackup`, on a stopped member's directory. Rejects with StartError.
+ */
 export function readStoppedMember<T>(directory: string, read: (host: DiskHost) => Promise<T>): Promise<T> {
-  // Only a write waits for a timer.
+  // No timers are needed, because only writes use them.
   const idle = { mark: () => undefined, timers: {} as DiskHost["timers"] };
   return inspectDirectory(directory, DATA_FORMAT, (disk) => read({ ...idle, disk })).catch((error: unknown) => {
     throw startErrorOf(directory, error);
   });
 }
 
-/** Writes its backup to a file, if one is given. Null if it has no log. Rejects with StartError, and leaves no file then. */
+/**
+ * Reads a stopped member, and writes its backup to `file` if one is given. Resolves with null if the member has no log.
+ * If it rejects with StartError, it leaves no file.
+ */
 export async function saveStoppedMember(directory: string, file: string | undefined): ReturnType<typeof streamBackup> {
   let isWritten = false;
   const save: Parameters<typeof streamBackup>[1] = async (parts) => {
@@ -31,13 +36,13 @@ export async function saveStoppedMember(directory: string, file: string | undefi
   try {
     return await readStoppedMember(directory, (host) => streamBackup(host, save));
   } catch (error) {
-    // The member was started meanwhile.
+    // The read can still fail after the file was written, if the member was started meanwhile. Remove the file then.
     if (isWritten) fs.rmSync(file!, { force: true });
     throw error;
   }
 }
 
-/** Errors that are not about the directory stay as they are. */
+/** Converts a DiskError or MemberError to a StartError about the data directory. Returns other errors unchanged. */
 export function startErrorOf(directory: string, error: unknown): unknown {
   if (error instanceof DiskError) return new StartError("disk", `${directory} cannot be read: ${error.message}`);
   return error instanceof MemberError ? new StartError("damaged", `${directory}: ${error.message}`) : error;

@@ -9,7 +9,10 @@ import { linkAsStranger } from "./peer-port.ts";
 const ASK_EVERY_US = 500_000;
 const ANSWER_US_MAX = 5_000_000;
 
-/** Asks the members at these URLs until one knows. Rejects with MemberError if the cluster has no place for this disk. */
+/**
+ * Polls the members at `urls` until one grants this disk its member id. Rejects with MemberError if no member was added
+ * for this host, or if another disk has already claimed it.
+ */
 export async function claimMember(
   host: Host,
   urls: readonly string[],

@@ -1,18 +1,24 @@
-/** A connection that sends all writes of one turn as one, and takes a burst of large messages before it pushes back. */
+/**
+ * A connection wrapper that combines the writes of one event-loop turn into one, and buffers a burst of large messages
+ * before it signals backpressure.
+ */
 import type { Connection, Host } from "../../../sim/host.ts";
 import { concatenate } from "../../kit/bytes.ts";
 
-/** Raft drops messages while a connection pushes back, so this exceeds a full window of the largest entries. */
+/**
+ * The buffered bytes at which backpressure begins. Raft drops messages under backpressure, so this exceeds a full
+ * window of the largest entries.
+ */
 const BACKLOG_BYTES_MAX = 33_554_432;
 
 export type BatchingConnection = Connection & {
-  /** To be called when the connection below has drained. */
+  /** Must be called when the underlying connection has drained. */
   drained(): void;
 };
 
 export function batching({ timers }: Pick<Host, "timers">, connection: Connection): BatchingConnection {
   let batch: Uint8Array[] = [];
-  /** Written since the connection below last had room. */
+  /** The bytes written since the underlying connection last had room. */
   let backlogBytes = 0;
   const flush = (): void => {
     if (batch.length === 0) return;

@@ -1,4 +1,7 @@
-/** What the founders of an open cluster derive, each on its own, from the same list: ids and the first state. */
+/**
+ * Computes the ids and the initial state of a new open cluster. Each founding member derives them independently from
+ * the same list of peers.
+ */
 import { crc32 } from "../../kit/checksum.ts";
 import { StreamFrames, streamFrame } from "../../kit/frame.ts";
 import { Chunks } from "../../raft/chunks.ts";
@@ -21,17 +24,23 @@ export type Founding = {
   readonly cluster: number;
   readonly founders: readonly (NamedPeer & { readonly id: NodeId })[];
   readonly firstState: readonly Uint8Array[];
-  /** Replaces `firstState` for a store on disk. */
+  /** The initial state as a stream. If present, it replaces `firstState`, for a store on disk. */
   readonly firstImage?: AsyncIterable<Uint8Array>;
 };
 
-/** Revisions must stay below 2^53. */
+/** Maximum amount by which a restore may raise the revision. Revisions must stay below 2^53. */
 export const BUMP_MAX = 100_000_000_000_000;
 
-/** Adds `by` to the revision of an image. `newest` is the last revision among the events that the image omits. */
+/**
+ * Raises the revision of a restored image by `by`. If the image was stripped of its events, `newest` is their last
+ * revision.
+ */
 type Bump = { readonly by: number; readonly newest?: number };
 
-/** Founders that differ in any argument, apart from the order of the list, get different cluster ids. */
+/**
+ * Returns the cluster id, the member ids and the initial state. Members that pass different arguments get different
+ * cluster ids, but the order of `peers` does not matter.
+ */
 export function foundingOf(
   peers: readonly NamedPeer[],
   token: string,
@@ -45,7 +54,7 @@ export function foundingOf(
   return { cluster: clusterOf(token, new Chunks(firstState).checksum()), founders, firstState };
 }
 
-/** The same for an image that is too large for memory. Its events pass through unchanged. */
+/** Like `foundingOf`, for a backup image that is too large for memory. Its events are streamed through unchanged. */
 export async function foundingOfLarge(
   peers: readonly NamedPeer[],
   token: string,
@@ -81,7 +90,10 @@ function clusterOf(token: string, stateChecksum: number): number {
   return Math.max(1, crc32(arrayOfBytes(bytesOfText(token)), stateChecksum));
 }
 
-/** The image of a backup holds the members and alarms of another cluster. */
+/**
+ * Builds the initial state from a backup image, which may be empty. It clears the former cluster's alarms, and replaces
+ * its member records with the founders'.
+ */
 function* firstStateOf(
   founders: Founding["founders"],
   image: readonly Uint8Array[],

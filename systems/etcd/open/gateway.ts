@@ -1,4 +1,7 @@
-/** Answers every request at any member: what only the leader can answer is sent there, and its response passed on. */
+/**
+ * Lets any member serve any request. Requests that only the leader can serve are forwarded to it, and its response is
+ * relayed.
+ */
 import type { Host } from "../../../sim/host.ts";
 import type { NodeId } from "../../raft/message.ts";
 import { type ErrorName, EtcdError, refusalOf } from "../errors.ts";
@@ -8,7 +11,7 @@ import { decodeBytes, encodeBytes } from "../protobuf.ts";
 import type { EtcdServer, EtcdServerSettings } from "../server.ts";
 import { OF_ELECTIONS, repeat } from "./patient-replica.ts";
 
-/** Asking twice does no harm. */
+/** The forwarded methods that are safe to retry. */
 const REPEATABLE: readonly Method[] = ["lease/keepalive", "lease/timetolive"];
 const CHANGES: readonly Method[] = [
   "cluster/member/add",
@@ -16,7 +19,10 @@ const CHANGES: readonly Method[] = [
   "cluster/member/update",
   "cluster/member/promote",
 ];
-/** The last one: another change of the members is under way. */
+/**
+ * The transient refusals after which a forwarded request is retried. "too-many-requests" means that another membership
+ * change is in progress.
+ */
 const PASSING: readonly ErrorName[] = [...OF_ELECTIONS, "too-many-requests"];
 
 type Line = { readonly link: Link; readonly waiting: Map<number, (response: WireResponse | null) => void> };
@@ -45,7 +51,7 @@ export function gatewayOf(
     return { link, waiting };
   };
 
-  /** Null: the request was sent, and no response came. */
+  /** Sends a request to the leader. Resolves with null if it was sent but no response arrived. */
   const ask = async (leader: NodeId, method: Method, body: string): Promise<WireResponse | null> => {
     if (!lines.has(leader)) lines.set(leader, open(leader));
     const line = await lines.get(leader);

@@ -1,6 +1,8 @@
 /**
- * The file that says whose disk this is: CRC-32 (4) | format (1) | an Identity message. Later formats keep the first five
- * bytes. In format 2 the store is on disk, or is moved there by the next boot. `id` is 0 until a cluster has given this disk one, and `hasLog` is false until Raft's files are complete.
+ * The identity file, which records the cluster and member that a disk belongs to. Its layout is CRC-32 (4 bytes),
+ * format (1 byte) and an Identity message. Future formats must keep the first five bytes. In format 2 the store is on
+ * disk, or the next boot moves it there. `id` is 0 until a cluster has assigned one, and `hasLog` is false until Raft's
+ * files are complete.
  */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
@@ -14,14 +16,14 @@ import { STORE_DIRECTORY } from "../stored/directory.ts";
 
 export type Identity = Message<"Identity"> & { readonly isOnDisk?: boolean };
 
-/** A member cannot start with the data or options that it has. The message is for its operator. */
+/** Thrown when a member cannot run with its data or options. The message is written for its operator. */
 export class MemberError extends Error {
   override readonly name: string = "MemberError";
 }
 
 export const RAFT_DIRECTORY = "/raft" as const;
 const PLACE = { folder: "/etcd", name: "identity" };
-/** Of all files of a member. */
+/** The format numbers in the identity file. They apply to all files of the member. */
 const FORMATS = { inMemory: 1, onDisk: 2 };
 
 export function damaged(reason: string): MemberError {
@@ -29,7 +31,10 @@ export function damaged(reason: string): MemberError {
   return new MemberError(`The data directory is damaged: ${reason} ${advice}`);
 }
 
-/** Null for an empty disk. Rejects with MemberError or DiskError. */
+/**
+ * Reads the identity file, or returns null for an empty disk. Rejects with MemberError if the file is missing, damaged
+ * or too new, and with DiskError if the disk fails.
+ */
 export async function readIdentity(host: DiskHost): Promise<Identity | null> {
   const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
   if (bytes === null) {
@@ -58,7 +63,10 @@ export async function writeIdentity(host: DiskHost, identity: Identity): Promise
   await replaceFile(host, PLACE, sealChecksum(writer.finish()));
 }
 
-/** Leaves a disk on which a new member can start. If it is interrupted, the disk is a damaged one. */
+/**
+ * Deletes all of a member's files, so that a new member can start on the disk. If interrupted, it leaves a disk that
+ * counts as damaged.
+ */
 export async function eraseMember(host: DiskHost): Promise<void> {
   await discardStorage(host, RAFT_DIRECTORY);
   if ((await listFolder(host.disk, RAFT_DIRECTORY)) !== null) await host.disk.rmdir(RAFT_DIRECTORY);

@@ -1,6 +1,6 @@
 /**
- * A member of an open cluster, which is configured as etcd's is: members are known by URLs that the store holds, any host
- * can be added, and every member answers every request. `seedbed serve etcd` runs this.
+ * A member of an open cluster, which is configured as in etcd: members are located by URLs in the store, any host can
+ * be added, and every member serves every request. `seedbed serve etcd` runs this.
  */
 import type { Host, Program } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
@@ -27,43 +27,54 @@ import { productionSettings } from "./settings.ts";
 
 export type MemberOptions = {
   readonly name: string;
-  /** Where it listens for other members. */
+  /** The port on which this member listens for other members. */
   readonly peerPort: number;
-  /** What the list of members tells clients. */
+  /** The URLs that the member list advertises to clients for this member. */
   readonly clientURLs: readonly string[];
-  /** The founders, or the members of the cluster to join; this member is among them. Read only for an empty disk. */
+  /**
+   * The founding members, or the members of the cluster to join. Must include this member. Used only if the disk is
+   * empty.
+   */
   readonly initialCluster: readonly NamedPeer[];
-  /** An empty disk joins a running cluster, to which this member was added. Default: it founds one. */
+  /**
+   * If true, a member with an empty disk joins a running cluster to which it was added. By default, it founds a new
+   * cluster.
+   */
   readonly isJoining?: boolean;
-  /** Tells apart clusters that are founded with the same list. */
+  /** Distinguishes clusters that are founded with the same list of members. */
   readonly token?: string;
-  /** What the Snapshot stream of another cluster has sent: the founders begin with its keys and leases. */
+  /** A backup from another cluster's Snapshot stream. The new cluster starts with its keys and leases. */
   readonly backup?: readonly Uint8Array[];
   /**
-   * With `backup`: adds this to its revision and marks the result as compacted, so that watchers of the former cluster
-   * must read again. All founders need the same value. Default: 0.
+   * With `backup`, raises the restored revision by this amount and marks the result as compacted, so that watchers of
+   * the former cluster must read again. All founding members need the same value. Default: 0.
    */
   readonly bumpRevision?: number;
   /**
-   * Default: `productionSettings()`. The id of the cluster replaces `raft.cluster`. With `disk`, a store in memory moves to
-   * the disk; it stays there, with or without that setting.
+   * The server's settings. Default: `productionSettings()`. The cluster's id overrides `raft.cluster`. If `disk` is
+   * set, an in-memory store is moved to the disk, and stays there even if later boots omit that setting.
    */
   readonly settings?: EtcdServerSettings;
 };
 
-/** `readImage` replaces `backup` for a store on disk: it yields the backup without its checksum, at each call. */
+/**
+ * The options of `startMember`. For a store on disk, `readImage` replaces `backup`: each call streams the backup
+ * without its checksum.
+ */
 export type StartOptions = MemberOptions & { readonly readImage?: () => AsyncIterable<Uint8Array> };
 
 export type RunningMember = {
   readonly server: EtcdServer;
   readonly node: RaftNode;
-  /** Answers clients. */
+  /** Serves client requests, and forwards to the leader those that need it. */
   readonly gateway: Answerer;
   /** Resolves once the cluster lists this member's name and client URLs. */
   readonly published: Promise<void>;
-  /** Resolves if the cluster has no place for this disk. The member has stopped taking part then. */
+  /** Resolves if this member was removed, or if another disk has claimed its id. By then, its Raft node has stopped. */
   readonly dismissed: Promise<MemberError>;
-  /** A leader tries to pass its office on, so that its stop costs no election timeout. */
+  /**
+   * If this member is the leader, tries to transfer leadership, so that stopping it does not cost an election timeout.
+   */
   handOver(): Promise<void>;
 };
 
@@ -71,12 +82,15 @@ const DISMISSED: { readonly [reason in Dismissal]: string } = {
   removed: "This member was removed from the cluster. To add it again, start it with an empty data directory.",
   replaced: "This member has run with another data directory, whose data it needs. Remove it and add a new member.",
 };
-/** A member that was removed may still be passing on the response to that request. */
+/** How long a removed member keeps running, because it may still be relaying the response to its own removal. */
 const FAREWELL_US = 1_000_000;
 const LOOK_US = 10_000;
 const PUBLISH_EVERY_US = 500_000;
 
-/** The program of a member that serves `EtcdClient` on `clientPort`. It exits if it has no place in the cluster. */
+/**
+ * Returns the program of a member that serves `EtcdClient` on `clientPort`. The program exits if the member cannot
+ * start, is removed, or is replaced by another disk.
+ */
 export function etcdMember(options: MemberOptions & { readonly clientPort: number }): Program {
   return async (host) => {
     try {
@@ -91,7 +105,9 @@ export function etcdMember(options: MemberOptions & { readonly clientPort: numbe
   };
 }
 
-/** Rejects with MemberError. Ends the boot if the disk fails. */
+/**
+ * Starts a member. Rejects with MemberError if its data or options are unusable. Exits the program if the disk fails.
+ */
 export async function startMember(host: Host, options: StartOptions): Promise<RunningMember> {
   const { identity, founding } = await orExit(host, () => identify(host, options));
   const given = options.settings ?? productionSettings();
@@ -109,9 +125,10 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     dismiss = resolve;
   });
   const objectionTo = ({ id, boot }: Identity): Dismissal | null => {
-    // The store is ahead of the configuration then.
+    // Do not decide while a snapshot is being installed, because the store's member records are then ahead of Raft's
+    // configuration.
     if (server.disk !== null && node?.isInstalling === true) return null;
-    // A disk claims its id after the member was added, so one that has a claim and is not listed was removed.
+    // An id is claimed only after its member was added. So a claimed id that is not in the configuration was removed.
     const claimed = recordOf(id)?.boot ?? 0;
     if (claimed === 0) return null;
     if (claimed !== boot) return "replaced";
@@ -133,10 +150,11 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     stateMachine: server.machine,
     directory: RAFT_DIRECTORY,
   });
-  // The disk has failed, and the boot has ended.
+  // The disk has failed and the program has exited, so never resolve.
   if (node === null) return new Promise(() => undefined);
   server.join(node);
-  // The port opens afterwards, so no promise is made while an empty log would pass for a new one.
+  // Set `hasLog` before the peer port opens. The member must not vote or acknowledge entries while a lost log could be
+  // mistaken for a new one.
   if (!identity.hasLog) await orExit(host, () => writeIdentity(host, { ...identity, hasLog: true }));
   const calls = server.portOf(server.handler);
   peers.listen(options.peerPort, (connection) => calls.accept(connection));
@@ -165,7 +183,10 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
   return { server, node, gateway, dismissed, published, handOver };
 }
 
-/** Who this disk is, and what it begins with if it has no log yet and founds the cluster. */
+/**
+ * Reads or creates the disk's identity. `founding` has the initial state if this member founds the cluster, and is
+ * otherwise null.
+ */
 async function identify(
   host: Host,
   {
@@ -187,7 +208,8 @@ async function identify(
   const isOnDisk = settings?.disk !== undefined || known?.isOnDisk === true;
   if (known?.hasLog === true) {
     const identity = { ...known, isOnDisk };
-    // Before any other file changes, so that an older version refuses the disk. An earlier write may not be durable.
+    // Write the on-disk format before any other file changes, so that an older version refuses this disk. Do so on
+    // every boot, because an earlier write may not be durable.
     if (isOnDisk) await writeIdentity(host, identity);
     return { identity, founding: null };
   }
@@ -198,7 +220,7 @@ async function identify(
   if (isJoining) {
     const others = initialCluster.flatMap((peer) => (peer === self ? [] : peer.peerURLs));
     if (others.length === 0) throw new MemberError("To join a cluster, the initial cluster must list its members.");
-    // Stored first, so that a claim whose response is lost can be repeated.
+    // Store the disk's random id before claiming the member, so that the claim can be repeated if its response is lost.
     if (known === null) await writeIdentity(host, fresh);
     const identity = { ...fresh, ...(await claimMember(host, others, { name, boot, peerURLs: self.peerURLs })) };
     await prepare(host, identity);
@@ -208,13 +230,13 @@ async function identify(
     readImage === undefined
       ? foundingOf(initialCluster, token, backup === undefined ? [] : imageOfBackup(backup), { by })
       : await foundingOfLarge(initialCluster, token, readImage, { by });
-  const { id } = founding.founders.find((founder) => founder.name === name)!; // it is in the list
+  const { id } = founding.founders.find((founder) => founder.name === name)!; // this member is in the list
   const identity = { ...fresh, cluster: founding.cluster, id };
   await prepare(host, identity);
   return { identity, founding };
 }
 
-/** A boot that ended early may have begun a log with other options. */
+/** Stores the identity, and deletes any Raft log that an interrupted boot may have begun with other options. */
 async function prepare(host: Host, identity: Identity): Promise<void> {
   await writeIdentity(host, identity);
   await discardStorage(host, RAFT_DIRECTORY);

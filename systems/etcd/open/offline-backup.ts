@@ -1,4 +1,4 @@
-/** Reads the disk of a stopped member, without a quorum and without changing it: where its log ends, and its store. */
+/** Reads the log position and the store from a stopped member's disk. It needs no quorum, and changes nothing. */
 import { type Disk, DiskError } from "../../../sim/host.ts";
 import type { DiskHost } from "../../kit/files.ts";
 import type { LsmHost } from "../../lsm/files.ts";
@@ -24,13 +24,15 @@ export type LogPosition = {
   /** The term and index of the last entry of the log. */
   readonly term: number;
   readonly index: number;
-  /** Entries up to here are known to be committed. Later ones may have been acknowledged too. */
+  /**
+   * The highest index that the member knew to be committed. Later entries may have been acknowledged to clients too.
+   */
   readonly commit: number;
 };
 
 export type OfflineBackup = LogPosition & {
   readonly revision: number;
-  /** For the option `backup` of the members that found a new cluster. */
+  /** The backup's bytes, to pass as the option `backup` to the founding members of a new cluster. */
   readonly backup: readonly Uint8Array[];
 };
 
@@ -42,14 +44,18 @@ export function compareLogPositions(
   return a.term - b.term || a.index - b.index;
 }
 
-/** Null for a disk without a log. Rejects with MemberError for a damaged one, and with DiskError. */
+/**
+ * Returns where a stopped member's log ends, or null if the disk has no log. Rejects with MemberError if the data is
+ * damaged, and with DiskError if the disk fails.
+ */
 export async function readLogPosition(host: DiskHost): Promise<LogPosition | null> {
   return await withLog(host, await readIdentity(host), async ({ position }) => position);
 }
 
 /**
- * The store after every entry of the log, including those above `commit`: the leader may have acknowledged them before
- * this member learned that they were committed. Resolves and rejects as `readLogPosition` does.
+ * Returns a backup of a stopped member's store with every log entry applied, including those above `commit`: the leader
+ * may have acknowledged them before this member learned that they were committed. Returns null if the disk has no log.
+ * Rejects with MemberError or DiskError, as `readLogPosition` does.
  */
 export async function backUpMember(host: DiskHost): Promise<OfflineBackup | null> {
   const backup: Uint8Array[] = [];
@@ -59,25 +65,25 @@ export async function backUpMember(host: DiskHost): Promise<OfflineBackup | null
   return found === null ? null : { ...found, backup };
 }
 
-/** The same, without holding a store on disk in memory. */
+/** Like `backUpMember`, but streams the backup to `take`, so that an on-disk store need not fit in memory. */
 export async function streamBackup(
   host: DiskHost,
   take: (parts: ReturnType<OpenBackup["read"]>) => Promise<void>,
 ): Promise<Omit<OfflineBackup, "backup"> | null> {
   return await withLog(host, await readIdentity(host), async ({ position, snapshot, entries, disk, database }) => {
-    // The members of the new cluster raise short leases to their own minimum.
+    // Use the lowest minimum time to live. The members of the new cluster raise short leases to their own minimum.
     const store = new Store({ ttlMin: 1, nowUs: () => 0 });
     const isOnDisk = snapshot?.isMarker === true;
     const queue = isOnDisk ? eagerQueue(disk.engine) : instantQueue(new MemoryEngine());
     if (isOnDisk)
-      await queue.run(loadStore(disk.engine, database!, store)); // it has the marker
+      await queue.run(loadStore(disk.engine, database!, store)); // a snapshot that is a marker implies a database
     else if (snapshot !== null) await queue.run(restoreImage(store, decodeImage(snapshot.data).state));
     for (const { data, isConfiguration } of entries) {
       if (data.length === 0 || isConfiguration === true) continue;
       try {
         await queue.run(store.apply(decode("Command", data)));
       } catch (error) {
-        // Every member refuses this command.
+        // Ignore a refusal: every member refuses this command in the same way.
         if (!(error instanceof EtcdError)) throw error;
       }
     }
@@ -87,7 +93,10 @@ export async function streamBackup(
   });
 }
 
-/** Reads what a boot would read before it loads the store, and writes nothing. Rejects with MemberError or DiskError. */
+/**
+ * Verifies the files that a boot reads before it loads the store, without writing. Returns the disk's identity, or null
+ * if it is empty. Rejects with MemberError or DiskError.
+ */
 export async function verifyDisk(disk: Disk): Promise<Identity | null> {
   const host = readerOf(disk);
   const identity = await readIdentity(host);
@@ -109,7 +118,7 @@ async function withLog<T>(host: DiskHost, identity: Identity | null, use: (log: 
     if (identity.isOnDisk === true) database = await disk.open(true);
     const log = await verifyStorage(host, RAFT_DIRECTORY, identity.id, markerAt(database?.head.position ?? null));
     const { term = 0, index = 0 } = log.entries.at(-1) ?? log.snapshot ?? {};
-    // A member that has joined and received nothing yet.
+    // The log is empty: the member has joined but has not received anything yet.
     if (index === 0) return null;
     const { cluster, id: member } = identity;
     const position = { cluster, member, term, index, commit: log.hardState.commit };
@@ -122,7 +131,7 @@ async function withLog<T>(host: DiskHost, identity: Identity | null, use: (log: 
   }
 }
 
-/** Nothing else runs meanwhile, so it never waits. */
+/** Returns a minimal host for offline reads. Its sleeps resolve at once, because there is no other work to yield to. */
 function readerOf(disk: Disk): LsmHost {
   const nothing = (): void => undefined;
   const timers = { sleep: async () => undefined, after: () => ({ cancel: nothing }) };

@@ -1,6 +1,7 @@
 /**
- * A replica for etcd's own clients, which expect a member to wait out an election: it repeats what was refused without
- * effect, until the request timeout. Reads that arrive in the same turn share one confirmation.
+ * A replica for etcd's own clients, which expect a member to wait out an election. It retries requests that were
+ * refused without effect, until the request timeout. Reads that arrive in the same event-loop turn share one read
+ * confirmation.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { RaftNode } from "../../raft/node.ts";
@@ -12,7 +13,7 @@ import type { Answers, CommandKind, Store } from "../store.ts";
 const PAUSE_US = 50_000;
 export const OF_ELECTIONS: readonly ErrorName[] = ["not-the-leader", "leader-changed"];
 
-/** Repeats an attempt while it is refused for one of these reasons. Rejects with "timeout" after `timeoutUs`. */
+/** Retries `attempt` while it is refused for one of `reasons`. Rejects with a "timeout" EtcdError after `timeoutUs`. */
 export async function repeat<T>(
   host: Pick<Host, "clock" | "timers">,
   timeoutUs: number,
@@ -35,7 +36,10 @@ export class PatientReplica extends Replica {
   readonly #host: Host;
   readonly #timeoutUs: number;
   #node: RaftNode | null = null;
-  /** Has not asked the group yet, so it counts for every read that has arrived so far. */
+  /**
+   * The read confirmation that is scheduled but not yet started, or null. Every read that arrives before it starts can
+   * share it.
+   */
   #nextConfirmation: Promise<void> | null = null;
 
   constructor(host: Host, store: Store, options: ReplicaOptions, onApplied: AppliedListener) {

@@ -1,9 +1,10 @@
 /**
- * The one port on which the members of an open cluster talk: Raft's messages, and calls that only the leader answers.
+ * The single port on which the members of an open cluster communicate. It carries Raft's messages and the calls that
+ * are forwarded to the leader.
  *
- * A connection begins with a greeting. It gives the sender's URLs, so a member can answer a leader whose record it does
- * not have yet. A sender that was removed, or whose id belongs to another disk, gets one byte that says so.
- * Authentication is left to the production host's cluster key.
+ * A connection begins with a greeting that has the sender's URLs, so a member can reply to a leader whose record it
+ * does not have yet. A sender that was removed, or whose id belongs to another disk, receives one byte with that
+ * reason. Authentication is left to the production host's cluster key.
  */
 import { type Connection, type ConnectionHandlers, type Host, type Net, NetError } from "../../../sim/host.ts";
 import { concatenate, getU32 } from "../../kit/bytes.ts";
@@ -19,7 +20,7 @@ import { batching } from "./batching.ts";
 import type { Identity } from "./identity.ts";
 import { parseUrl } from "./urls.ts";
 
-/** The position in this list is the byte that is sent. */
+/** The reasons for rejecting a member. The byte that is sent to it is the reason's index in this list. */
 const DISMISSALS = ["removed", "replaced"] as const;
 export type Dismissal = (typeof DISMISSALS)[number];
 
@@ -28,9 +29,9 @@ type Greeting = Message<"Greeting">;
 
 export type PeerPortInit = {
   readonly identity: Identity;
-  /** As the store has them; empty for a member that it does not know. */
+  /** Returns a member's peer URLs from the store, or an empty list if the store has no record of it. */
   readonly urlsOf: (id: NodeId) => readonly string[];
-  /** Why this member does not listen to that one; null if it does. */
+  /** Returns the reason why this member rejects the sender, or null if it accepts it. */
   readonly objectionTo: (sender: Identity) => Dismissal | null;
   readonly onDismissed: (reason: Dismissal) => void;
 };
@@ -39,14 +40,14 @@ const LENGTH_BYTES = 4;
 const GREETING_BYTES_MAX = 4_096;
 const GREETING_US_MAX = 10_000_000;
 const CONNECT_US_MAX = 2_000_000;
-/** A stranger's connection is reset after this long, or it would come again at once. */
+/** Delay before a connection with a rejected greeting is reset. Without it, the peer would reconnect at once. */
 const STRANGER_US = 1_000_000;
 const KEEP_ALIVE = { idleUs: 2_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 export class PeerPort {
   readonly #host: Host;
   readonly #init: PeerPortInit;
-  /** What members have said of themselves. */
+  /** The peer URLs that each member announced in its latest greeting. */
   readonly #heard: Map<NodeId, readonly string[]> = new Map();
   readonly #attempts: Map<NodeId, number> = new Map();
   readonly #senders: Map<Connection, Identity> = new Map();
@@ -57,7 +58,10 @@ export class PeerPort {
     this.#init = init;
   }
 
-  /** Raft sees members' ids as ports. Nothing arrives before `listen`. */
+  /**
+   * Returns Raft's transport, in whose addresses the port number is the member id. No message arrives before `listen`
+   * is called.
+   */
   transport(onMessage: (message: RaftMessage) => void): Transport {
     const { timers, random, net: real } = this.#host;
     const net: Net = {
@@ -84,7 +88,7 @@ export class PeerPort {
     return connectionTransport({ host, cluster, port: id, addressOf: (port) => ({ host: "", port }), onMessage });
   }
 
-  /** A connection for calls to a member; null if it cannot be reached. */
+  /** Opens a connection for calls to a member. Resolves with null if the member cannot be reached. */
   link(id: NodeId): Promise<Link | null> {
     return linkOver(this.#host, (handlers) => this.#connect(id, false, handlers));
   }
@@ -99,7 +103,7 @@ export class PeerPort {
     return [...this.#senders.values()].some((sender) => sender.id === id);
   }
 
-  /** Dismisses connected members that have lost their place. To be called now and then. */
+  /** Notifies and disconnects connected members that have been removed or replaced. Call it periodically. */
   review(): void {
     for (const [connection, sender] of this.#senders) {
       const objection = this.#init.objectionTo(sender);
@@ -113,7 +117,8 @@ export class PeerPort {
   #welcome(connection: Connection, greeting: Greeting, acceptCalls: Accept): ConnectionHandlers | null {
     const { from, to, isRaft, peerURLs } = greeting;
     const { cluster, id } = this.#init.identity;
-    // A host that asks to join knows neither the cluster nor whom it asks.
+    // A host that wants to join has no identity yet, and knows neither the cluster's id nor this member's. It may only
+    // make calls.
     if (from === null) return isRaft ? null : acceptCalls(connection);
     if (from.cluster !== cluster || to !== id) return null;
     if (!isRaft) return acceptCalls(connection);
@@ -132,7 +137,10 @@ export class PeerPort {
     };
   }
 
-  /** Each attempt takes the next URL, since either the record or the greeting may be out of date. */
+  /**
+   * Connects to a member. Successive attempts rotate through its known URLs, because either its record or its last
+   * greeting may be out of date.
+   */
   #connect(to: NodeId, isRaft: boolean, handlers: Accept): Promise<Connection> {
     const { identity: from, urlsOf } = this.#init;
     const urls = [...new Set([...urlsOf(to), ...(this.#heard.get(to) ?? [])])];
@@ -147,7 +155,10 @@ export class PeerPort {
   }
 }
 
-/** A connection for calls to whichever member is at that URL; null if there is none. */
+/**
+ * Opens a connection for calls to whichever member is at the URL, without an identity. Resolves with null if it cannot
+ * connect.
+ */
 export function linkAsStranger(host: Host, url: string): Promise<Link | null> {
   return linkOver(host, (handlers) => greet(host, url, { from: null, to: 0, isRaft: false, peerURLs: [] }, handlers));
 }
@@ -174,13 +185,16 @@ async function greet(host: Host, url: string, greeting: Greeting, handlersOf: Ac
     };
   };
   await host.net.connect({ host: address.host, port: address.port }, accept, { timeoutUs: CONNECT_US_MAX });
-  const connection = batched!; // accept was called
+  const connection = batched!; // a successful connect has called `accept`
   connection.setKeepAlive(KEEP_ALIVE);
   connection.write(streamFrame(encode("Greeting", greeting)));
   return connection;
 }
 
-/** `welcome` returns the handlers for all that follows the greeting, or null for a stranger. */
+/**
+ * Reads the greeting of an incoming connection. `welcome` returns the handlers for the rest of the connection, or null
+ * to reject it.
+ */
 function awaitGreeting(
   host: Host,
   connection: Connection,

@@ -8,7 +8,7 @@ import { findMember } from "../members.ts";
 import { make, type Message } from "../messages.ts";
 import { arePeerUrls } from "./urls.ts";
 
-/** Raft stores ids in 16 bits. */
+/** The highest member id. Raft stores ids in 16 bits. */
 const ID_MAX = 0xffff;
 
 export type RecordOf = (id: NodeId) => Message<"MemberRecord"> | null;
@@ -27,16 +27,17 @@ export function recordedMembers(group: Group, recordOf: RecordOf): Roster {
       throw new EtcdError("member-exists");
     },
     move: async (id, peerURLs) => {
-      const { ID, isLearner, boot } = recordOf(id)!; // every member has one
+      const { ID, isLearner, boot } = recordOf(id)!; // every member has a record
       const member = make("MemberRecord", { ID, isLearner, boot, peerURLs });
       await group.propose("member", make("Command", { member })).catch((error: unknown) => {
-        // The member has started in the meantime: the request may be repeated.
+        // "member-exists" means that the member started in the meantime. Report a transient error, so that the request
+        // is retried.
         const isOvertaken = error instanceof EtcdError && error.reason === "member-exists";
         throw isOvertaken ? new EtcdError("too-many-requests") : error;
       });
     },
     *describe(id) {
-      const { name, peerURLs, clientURLs } = (yield* findMember(String(id)))!; // every member has one
+      const { name, peerURLs, clientURLs } = (yield* findMember(String(id)))!; // every member has a record
       return { name, peerURLs, clientURLs };
     },
   };

@@ -7,11 +7,14 @@ const SECOND_US = 1_000_000;
 
 export type Tuning = {
   readonly heartbeatUs: number;
-  /** Followers wait between one and two times as long for a leader. */
+  /** Minimum election timeout. A follower waits between one and two times this long for a leader. */
   readonly electionTimeoutUs: number;
-  /** Entries between two snapshots. */
+  /** Number of log entries between two snapshots. */
   readonly snapshotCount: number;
-  /** In memory, a snapshot stops the thread for a time that grows with the store, and must stay below the election timeout. */
+  /**
+   * Maximum size of the store. A snapshot of an in-memory store blocks the thread for a time that grows with this size,
+   * and that time must stay below the election timeout.
+   */
   readonly quotaBytes: number;
   readonly requestBytesMax: number;
   readonly operationsMax: number;
@@ -19,7 +22,7 @@ export type Tuning = {
   readonly isOnDisk?: boolean;
 };
 
-/** etcd's defaults, apart from the quota. */
+/** The default tuning for an in-memory store. The values are etcd's, except for the smaller quota. */
 export const DEFAULT_TUNING: Tuning = {
   heartbeatUs: 100_000,
   electionTimeoutUs: SECOND_US,
@@ -36,7 +39,10 @@ export const DISK_TUNING: Tuning = {
   isOnDisk: true,
 };
 
-/** A snapshot writes only the changes since the last one, which wait in memory. */
+/**
+ * Adapts settings to an on-disk store. Its snapshots can be frequent, because each writes only the changes since the
+ * last one, and those are held in memory until then.
+ */
 function onDisk(settings: EtcdServerSettings): EtcdServerSettings {
   const { raft } = settings;
   const kept = {
@@ -48,7 +54,9 @@ function onDisk(settings: EtcdServerSettings): EtcdServerSettings {
   return { ...settings, disk, raft: { ...raft, ...kept, snapshotThresholdBytes: 4 * MIB } };
 }
 
-/** Timeouts follow the election timeout as they do in etcd. */
+/**
+ * Returns the settings of a member in production. The other timeouts are derived from the election timeout, as in etcd.
+ */
 export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSettings {
   const defaults = tuning.isOnDisk === true ? DISK_TUNING : DEFAULT_TUNING;
   const { heartbeatUs, electionTimeoutUs, snapshotCount, isOnDisk, ...limits } = { ...defaults, ...tuning };

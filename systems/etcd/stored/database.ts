@@ -1,9 +1,9 @@
 /**
- * One LSM database with the entries of an etcd store. The default family has them as they are, "outlines" has the outline
- * of each event, and "own" has the head and the journal.
+ * One LSM database that holds the entries of an etcd store. The default column family has the entries themselves.
+ * "outlines" has each event without its value, and "own" has the head record and the journal.
  *
- * A commit that exceeds one batch is first written to the journal. The head that counts its parts is the commit point, and
- * a boot that finds such a head writes them again.
+ * A commit that exceeds one batch is first written to the journal, in parts. Writing a head that counts those parts is
+ * the commit point. A boot that finds such a head applies the parts again.
  */
 import { diskWaitingForSpace } from "../../kit/waiting-disk.ts";
 import { BLOB, BYTES, decode, encode, listOf, nullable, type Shape, struct, UINT } from "../../kit/shape.ts";
@@ -17,22 +17,28 @@ import { isEventKey } from "../event-keys.ts";
 import { entryOfOutline, outlineOf } from "./outline.ts";
 
 export type DiskSettings = Partial<Tuning> & {
-  /** Of one batch, counting 400 bytes more for each entry. At most 12 MiB, the default. */
+  /**
+   * Maximum size of one write batch, counting each entry as its value plus 400 bytes. The default and maximum is 12
+   * MiB.
+   */
   readonly batchBytes?: number;
-  /** Entries that a scan, a boot or a compaction handles between two pauses. Default: 256 to 10,000, by the task. */
+  /**
+   * Number of entries that a scan, a boot or a compaction handles between two pauses. Default: 256 to 10,000, depending
+   * on the task.
+   */
   readonly pageEntries?: number;
-  /** Bytes of a snapshot that are handled at a time. Default: 64 KiB when sending, and 1 MiB when receiving. */
+  /** Number of bytes of a snapshot to process at a time. Default: 64 KiB when sending, and 1 MiB when receiving. */
   readonly pieceBytes?: number;
 };
 
 export type Head = {
-  /** Raft's; null in a new database. */
+  /** Raft's encoded log position of this state. Null in a new database. */
   readonly position: Uint8Array | null;
-  /** Of all keys and values. */
+  /** The total size of all keys and values, in bytes. */
   readonly size: number;
-  /** No stored event has a higher key. */
+  /** An upper bound on the keys of the stored events. */
   readonly lastEvent: Bytes;
-  /** Parts of the journal that belong to this state. */
+  /** The number of journal parts that must be applied to complete this state. 0 if none. */
   readonly journal: number;
 };
 
@@ -40,7 +46,10 @@ export type Span = { readonly from: Bytes; readonly to: Bytes; readonly isOutlin
 
 export const BATCH_BYTES: number = 12_582_912;
 export const EMPTY_HEAD: Head = { position: null, size: 0, lastEvent: "", journal: 0 };
-/** Keeps a batch of many small entries from stopping the thread. */
+/**
+ * Bytes that each entry adds to the size of a batch, so that a batch of many small entries does not block the thread
+ * for long.
+ */
 const ENTRY_WEIGHT = 400;
 const PAGE_ENTRIES = 256;
 export const OUTLINES = "outlines";
@@ -54,7 +63,7 @@ export const HEAD: Shape<Head> = struct<Head>({
 });
 const PART = listOf(struct<Pick<EngineWrite, "key" | "value">>({ key: BYTES, value: nullable(BLOB) }));
 
-/** All methods reject with StorageError. */
+/** An open LSM database of the store. Its methods reject with StorageError if the storage fails. */
 export class Database {
   readonly lsm: Lsm;
   head: Head = EMPTY_HEAD;
@@ -69,7 +78,7 @@ export class Database {
     this.#pageEntries = pageEntries;
   }
 
-  /** Completes an interrupted commit, unless it is read-only. */
+  /** Opens the database. Unless it is opened read-only, this also completes an interrupted commit. */
   static async open(host: LsmHost, directory: string, settings: DiskSettings, isReadOnly: boolean): Promise<Database> {
     const { batchBytes = BATCH_BYTES, pageEntries = PAGE_ENTRIES, pieceBytes = 1, ...tuning } = settings;
     if (![pageEntries, pieceBytes].every((size) => Number.isSafeInteger(size) && size >= 1))
@@ -81,7 +90,7 @@ export class Database {
       timers: host.timers,
       channel: (kind) => host.channel(kind),
       mark: (name) => host.mark(name),
-      // The engine's own scenarios must reach its rare states.
+      // Drop the LSM tree's `sometimes` conditions. Its own scenarios are responsible for reaching those states.
       sometimes: () => undefined,
       always: (...given) => host.always?.(...given),
     };
@@ -99,7 +108,10 @@ export class Database {
     return database;
   }
 
-  /** Atomic, and durable when it resolves. Each key is written once. */
+  /**
+   * Writes the entries and the head atomically, and resolves once they are durable. Each key may appear only once in
+   * `writes`.
+   */
   async commit(writes: readonly EngineWrite[], head: Head): Promise<void> {
     const parts = this.#partsOf(writes);
     if (parts.length <= 1) return await this.#setHead(head, changesOf(writes));
@@ -112,7 +124,9 @@ export class Database {
     await this.#redo();
   }
 
-  /** Neither atomic nor durable: for a database that is not in use yet. */
+  /**
+   * Writes entries in batches, neither atomically nor durably. Used to fill a new database and to apply the journal.
+   */
   async fill(writes: readonly EngineWrite[]): Promise<void> {
     for (const part of this.#partsOf(writes)) {
       await this.lsm.write(changesOf(part));
@@ -121,10 +135,14 @@ export class Database {
   }
 
   async *journal(): AsyncGenerator<readonly EngineWrite[]> {
-    for (let i = 0; i < this.head.journal; i++) yield decode(PART, (await this.lsm.family(OWN).get(`journal-${i}`))!); // written before the head
+    // Every part of the journal exists, because the parts are written before the head that counts them.
+    for (let i = 0; i < this.head.journal; i++) yield decode(PART, (await this.lsm.family(OWN).get(`journal-${i}`))!);
   }
 
-  /** Sees the state at its first step, or that of the snapshot. It yields to the event loop between pages. */
+  /**
+   * Yields the entries of a key range in pages, as of `snapshot` or else as of the first read. Lets other events run
+   * between pages.
+   */
   async *pages({ from, to, isOutline }: Span, snapshot?: Snapshot): AsyncGenerator<readonly EngineEntry[]> {
     const family = isOutline === true ? this.lsm.family(OUTLINES) : this.lsm;
     const cursor = family.iterator({ gte: arrayOfBytes(from), lt: arrayOfBytes(to) }, { snapshot });

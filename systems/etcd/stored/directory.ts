@@ -1,6 +1,7 @@
 /**
- * The folder of a store on disk: databases in numbered folders, and the file `current`, which names the one in use:
- * CRC-32 (4) | number (4). An image is received into a new database, so replacing that file installs it.
+ * The directory of an on-disk store. It has databases in numbered folders, and the file `current`, which names the one
+ * in use as a CRC-32 (4 bytes) and a number (4 bytes). A snapshot is received into a new database, and installed by
+ * replacing that file.
  */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
@@ -15,7 +16,10 @@ export function folderOf(number: number): string {
   return `${STORE_DIRECTORY}/${number}`;
 }
 
-/** Null if there is none. Rejects with DecodeError or StorageError for a damaged one. */
+/**
+ * Returns the number of the current database, or null if there is none. Rejects with DecodeError or StorageError if the
+ * file or its database is damaged.
+ */
 export async function readCurrent(host: DiskHost): Promise<number | null> {
   const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
   if (bytes === null) return null;
@@ -31,7 +35,7 @@ export function writeCurrent(host: DiskHost, number: number): Promise<void> {
   return replaceFile(host, PLACE, sealChecksum(writer.finish()));
 }
 
-/** The next boot finds no store. */
+/** Durably deletes the file `current`, so that the next boot finds no store. */
 export async function removeCurrent(host: DiskHost): Promise<void> {
   await removeFile(host.disk, `${PLACE.folder}/${PLACE.name}`);
   await host.disk.syncDir(PLACE.folder);
@@ -41,7 +45,7 @@ export async function listDatabases(host: DiskHost): Promise<readonly number[]> 
   return ((await listFolder(host.disk, STORE_DIRECTORY)) ?? []).filter((name) => /^\d+$/.test(name)).map(Number);
 }
 
-/** Yields to the event loop between files. */
+/** Deletes a database's folder. Lets other events run between files. */
 export async function removeDatabase(host: DiskHost, number: number): Promise<void> {
   for (const name of (await listFolder(host.disk, folderOf(number))) ?? []) {
     await removeFile(host.disk, `${folderOf(number)}/${name}`);

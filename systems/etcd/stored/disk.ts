@@ -1,4 +1,7 @@
-/** The databases of a store on disk: opens the current one, fills new ones from images, and removes those that are replaced. */
+/**
+ * Manages the databases of an on-disk store: opens the current one, fills new ones from snapshots, and deletes replaced
+ * ones.
+ */
 import { DiskError } from "../../../sim/host.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { StreamFrames } from "../../kit/frame.ts";
@@ -10,12 +13,15 @@ import { Database, type DiskSettings, EMPTY_HEAD } from "./database.ts";
 import { folderOf, listDatabases, readCurrent, removeDatabase, writeCurrent } from "./directory.ts";
 import { StoredEngine } from "./engine.ts";
 
-/** Of an image, at a time. */
+/** Default number of bytes of an incoming snapshot to process at a time. */
 const SLICE_BYTES = 1_048_576;
 
 export type Incoming = {
   write(bytes: Uint8Array): Promise<void>;
-  /** Makes it the current database, durably. The caller loads it, and then calls the result's `done`. */
+  /**
+   * Durably makes the received database the current one. The caller must load it, and then call `done` to release the
+   * previous database.
+   */
   commit(position: Uint8Array | null): Promise<{ readonly database: Database; done(): void }>;
   discard(): Promise<void>;
 };
@@ -28,30 +34,38 @@ export class StoreDisk {
   readonly engine: StoredEngine;
   readonly #host: LsmHost;
   readonly settings: DiskSettings;
-  /** The open databases. Being current, or being filled, counts as one use. */
+  /**
+   * The open databases with their reference counts. Being the current database, or being filled, counts as one
+   * reference.
+   */
   readonly #open: Map<Database, { readonly number: number; uses: number }> = new Map();
   #current: Database | null = null;
   #lastNumber = 0;
-  /** Those that an earlier boot has left. They stay until another one is known to be current. */
+  /**
+   * The numbers of databases that earlier boots left behind. They are deleted only once another database is known to be
+   * current.
+   */
   #leftovers: readonly number[] = [];
 
   constructor(host: LsmHost, settings: DiskSettings, fail: (error: unknown) => Promise<never>) {
     this.#host = host;
     this.settings = settings;
     const retain = (database: Database): (() => void) => {
-      this.#open.get(database)!.uses += 1; // the engine has only the current one
+      this.#open.get(database)!.uses += 1; // the engine retains only the current database, which is open
       return () => this.#release(database);
     };
     this.engine = new StoredEngine({ timers: host.timers, fail, retain });
   }
 
-  /** The current database; null if there is none. Rejects with DiskError, StorageError or DecodeError. */
+  /**
+   * Opens the current database, or returns null if there is none. Rejects with DiskError, StorageError or DecodeError.
+   */
   async open(isReadOnly: boolean = false): Promise<Database | null> {
     this.#leftovers = await listDatabases(this.#host);
     this.#lastNumber = Math.max(0, ...this.#leftovers);
     const number = await readCurrent(this.#host);
     if (number === null) return null;
-    // The name may come from a boot that ended before it was durable.
+    // Write the file `current` again, because the boot that last wrote it may have ended before it was durable.
     if (!isReadOnly) await writeCurrent(this.#host, number);
     this.#current = await this.#openDatabase(number, isReadOnly);
     if (isReadOnly) return this.#current;
@@ -97,7 +111,7 @@ export class StoreDisk {
   }
 
   #release(database: Database): void {
-    const held = this.#open.get(database)!; // it has a use
+    const held = this.#open.get(database)!; // a referenced database is open
     if (--held.uses > 0) return;
     this.#open.delete(database);
     this.#tidy(async () => {
@@ -112,7 +126,7 @@ export class StoreDisk {
     this.#leftovers = [];
   }
 
-  /** In the background. What fails is left for the next boot. */
+  /** Runs a cleanup in the background. If it fails, the files are left for the next boot to delete. */
   #tidy(work: () => Promise<void>): void {
     this.#host.timers.after(0, () =>
       work().catch((error: unknown) => {

@@ -1,9 +1,9 @@
 /**
- * The engine of a store on disk: a database, and in memory the changes since its last commit. It answers at once unless it
- * has to read the disk.
+ * The engine of an on-disk store: a database, plus the changes since its last commit in memory. Calls return
+ * synchronously unless they have to read the disk.
  *
- * It relies on how the store uses keys. Events are added in the order of their keys and never changed, and a removal says
- * their length. All other entries (leases, members, alarms) are few, and are kept in memory too.
+ * It relies on how the store uses keys. Events are added in key order and never modified, and a deletion states the
+ * event's size. All other entries (leases, members, alarms) are few, and are also kept in memory.
  */
 import type { Timers } from "../../../sim/host.ts";
 import type { EngineEntry, EngineRange, EngineWrite } from "../../storage/engine.ts";
@@ -19,31 +19,31 @@ const ALL = { from: "", to: "\xff", limit: Number.POSITIVE_INFINITY };
 
 class Changes {
   readonly events: MemoryEngine = new MemoryEngine();
-  /** Events that were added before these changes. */
+  /** The keys of deleted events that were written before this set of changes. */
   readonly removed: Set<Bytes> = new Set();
   readonly others: Map<Bytes, Uint8Array | null> = new Map();
-  /** Of the removed events. */
+  /** The total size of the events in `removed`. */
   freedBytes = 0;
 }
 
-/** The events of a span at one moment: those in the database that are not removed, then `added`. */
+/** The events of a key range at one moment: those stored in the database, except `removed`, followed by `added`. */
 type Events = { readonly stored: Span; readonly removed: readonly ReadonlySet<Bytes>[]; readonly added: EngineEntry[] };
 
 export type EngineInit = {
   readonly timers: Timers;
-  /** Deals with an error of the database. */
+  /** Called when the database fails. It never returns normally. */
   readonly fail: (error: unknown) => Promise<never>;
-  /** Keeps a database open until the result is called. */
+  /** Keeps a database open until the returned function is called. */
   readonly retain: (database: Database) => () => void;
 };
 
 export class StoredEngine implements EagerEngine {
   readonly #init: EngineInit;
-  /** Null until `load`. */
+  /** The current database. Null until `load` is called. */
   #database: Database | null = null;
   #others = new MemoryEngine();
   #changes = new Changes();
-  /** On their way into the database, which may have any part of them. */
+  /** The changes that are being committed, or null. The database may already contain any subset of them. */
   #saving: Changes | null = null;
   #size = 0;
 
@@ -51,17 +51,17 @@ export class StoredEngine implements EagerEngine {
     this.#init = init;
   }
 
-  /** What the next `save` frees on the disk. */
+  /** The number of bytes of deleted events that the next `save` removes from the database. */
   get freedBytes(): number {
     return this.#changes.freedBytes;
   }
 
-  /** The entries that are not events. */
+  /** The entries other than events, such as leases, members and alarms. */
   get others(): MemoryEngine {
     return this.#others;
   }
 
-  /** Replaces everything by the state of a database. Nothing else may be called meanwhile, except `others`. */
+  /** Replaces the engine's state with that of a database. Until it resolves, only `others` may be used. */
   async load(database: Database): Promise<void> {
     const others = new MemoryEngine();
     for (const span of [
@@ -72,14 +72,14 @@ export class StoredEngine implements EagerEngine {
     this.#database = database;
     this.#others = others;
     this.#changes = new Changes();
-    // Only a read-only database still has a journal.
+    // Apply any remaining journal in memory. Only a database that was opened read-only still has one.
     for await (const part of database.journal()) this.write(part);
     this.#saving = database.head.journal > 0 ? this.#changes : null;
     this.#changes = new Changes();
     this.#size = database.head.size;
   }
 
-  /** Commits the changes so far. */
+  /** Durably commits the changes so far to the database, together with Raft's log position. */
   async save(position: Uint8Array): Promise<void> {
     const database = this.#database!; // Raft saves only after a load
     const { events, removed, others } = this.#changes;
@@ -115,7 +115,7 @@ export class StoredEngine implements EagerEngine {
     }
   }
 
-  /** The index never asks for a removed event. */
+  /** Reads one entry. It does not check for deleted events, because the index never requests one. */
   get(key: Bytes): Uint8Array | null | Promise<Uint8Array | null> {
     if (!isEventKey(key)) return this.#others.get(key);
     const recent = this.#changes.events.get(key) ?? this.#saving?.events.get(key) ?? null;
@@ -125,7 +125,7 @@ export class StoredEngine implements EagerEngine {
     return cached === null ? this.#later(async () => (await lsm.get(arrayOfBytes(key))) ?? null) : (cached ?? null);
   }
 
-  /** A range has only events, or none. */
+  /** Reads a range of entries. The range must contain either only events or no events. */
   range(range: EngineRange): readonly EngineEntry[] | Promise<readonly EngineEntry[]> {
     if (!isEventKey(range.from)) return this.#others.range(range);
     if (range.from > (this.#database?.head.lastEvent ?? "")) return this.#eventsOf(range).added.slice(0, range.limit);
@@ -147,9 +147,9 @@ export class StoredEngine implements EagerEngine {
     return this.#init.timers.sleep(0);
   }
 
-  /** Rewrites the database, which frees the space of removed events. */
+  /** Compacts the LSM tree, which frees the space of deleted events. */
   async defragment(): Promise<void> {
-    const database = this.#database!; // requests come after a load
+    const database = this.#database!; // requests arrive only after `load`
     const release = this.#init.retain(database);
     await this.#later(() => database.lsm.compact());
     release();
@@ -167,14 +167,14 @@ export class StoredEngine implements EagerEngine {
     });
   }
 
-  /** Of the last commit. None may be in progress. */
+  /** Returns a view of the state at the last commit. Must not be called while a commit is in progress. */
   storedView(): EngineView {
     return this.#viewOf((database, snapshot) => database.pages(ALL, snapshot));
   }
 
   #viewOf(read: (database: Database, snapshot: Snapshot) => AsyncIterable<readonly EngineEntry[]>): EngineView {
     const { retain, fail } = this.#init;
-    const database = this.#database!; // requests come after a load
+    const database = this.#database!; // requests arrive only after `load`
     const snapshot = database.lsm.snapshot();
     const release = retain(database);
     return {
@@ -192,7 +192,10 @@ export class StoredEngine implements EagerEngine {
     };
   }
 
-  /** `added` has at least `limit` entries if there are as many. */
+  /**
+   * Splits the events of a range into those to read from the database and those in memory. `added` has at least `limit`
+   * events, if that many exist.
+   */
   #eventsOf(range: EngineRange): Events {
     const { events, removed } = this.#changes;
     const saving = this.#saving;
@@ -203,7 +206,7 @@ export class StoredEngine implements EagerEngine {
     return { stored, removed: saving === null ? [removed] : [removed, saving.removed], added };
   }
 
-  /** In an event of its own, because the question may come from a synchronous handler. */
+  /** Runs a disk read in a separate event, because the engine may be called from a synchronous handler. */
   #later<T>(read: () => Promise<T>): Promise<T> {
     return this.pause().then(read).catch(this.#init.fail);
   }

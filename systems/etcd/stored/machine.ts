@@ -1,8 +1,8 @@
 /**
- * The store on disk as Raft's durable state machine. Observations: "etcd.image", as in images.ts.
+ * Adapts the on-disk store to Raft's durable state machine. It publishes "etcd.image" observations, as images.ts does.
  *
- * Changes wait in memory until the next snapshot, which writes them atomically with their log index. Hashes, backups
- * and snapshots for other members are read from a snapshot of the tree, next to other requests.
+ * Changes stay in memory until the next snapshot, which writes them atomically with their log index. Hashes, backups
+ * and snapshots for other members are read from a snapshot of the LSM tree, concurrently with other requests.
  */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
@@ -19,7 +19,10 @@ import { removeCurrent } from "./directory.ts";
 import { isDamage, type StoreDisk } from "./disk.ts";
 import type { StoredEngine } from "./engine.ts";
 
-/** Ends the boot at an error of the store's files. With `isRepaired`, the next boot fetches a damaged store from a peer. */
+/**
+ * Returns a handler that exits the program when the store's files fail. If `isRepaired` is set and the store is
+ * damaged, it first discards the store, so that the next boot fetches it from a peer.
+ */
 export function exitOnFailure(host: Host, isRepaired: boolean): (error: unknown) => Promise<never> {
   return async (error) => {
     if (!(error instanceof StorageError || error instanceof DiskError)) throw error;
@@ -38,7 +41,7 @@ export function* loadStore(engine: StoredEngine, database: Database, store: Stor
 export function storedMachine(host: Host, disk: StoreDisk, replica: Replica, store: Store): DurableMachine {
   const { engine } = disk;
   const fail = exitOnFailure(host, false);
-  // The index identifies the state as the checksum of an image does.
+  // Report the log index in place of a snapshot's checksum, since it identifies the state just as well.
   const observe = (position: Uint8Array | null, isRestored: boolean): void => {
     if (position === null) return;
     host.observe("etcd.image", () => {

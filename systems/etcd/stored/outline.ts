@@ -1,16 +1,24 @@
-/** The outline of an event: its length, then the event without its value. A boot builds the index from outlines alone. */
+/**
+ * An event's outline is its length, followed by the encoded event without its value. A boot rebuilds the index from
+ * outlines alone.
+ */
 import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
 import type { Bytes } from "../bytes.ts";
 
-/** Tags of the wire format: Event.kv, KeyValue.key and KeyValue.value. All fields between the last two are varints. */
+/**
+ * The protobuf tags of Event.kv, KeyValue.key and KeyValue.value. All fields between the key and the value are varints.
+ */
 const KV = 0x12;
 const KEY = 0x0a;
 const VALUE = 0x2a;
-/** Room for two lengths. */
+/** Space for the two varint lengths that an outline contains. */
 const LENGTHS_BYTES = 10;
 
-/** Of an encoded Event without `prev_kv`. Decoding it would copy the value. */
+/**
+ * Returns the outline of an encoded Event that has no `prev_kv`. It edits the bytes directly, because decoding would
+ * copy the value.
+ */
 export function outlineOf(event: Uint8Array): Uint8Array {
   const reader = new ByteReader(event);
   while (reader.byte() !== KV) reader.uint("the type");

@@ -1,4 +1,4 @@
-/** An instance's copy of the configuration, as of one revision of etcd. */
+/** A gateway instance's copy of the configuration, as of one revision of etcd. */
 import type { Log } from "./options.ts";
 import { HEAD, type Stored } from "./records.ts";
 import { routesOf, type SpaceRoutes } from "./routing.ts";
@@ -6,14 +6,17 @@ import type { Change } from "./store.ts";
 import { Waiting } from "./waiting.ts";
 
 export class Cache {
-  /** It has every change up to this revision, and no later one. */
+  /** The cache has every change up to this revision, and no later one. */
   revision = 0;
-  /** Woken after every change. */
+  /** Lets callers wait for a condition on the cache. It is woken after every change. */
   readonly waiting: Waiting = new Waiting();
   readonly #records = new Map<string, Stored>();
   readonly #maxStaleMs: number;
   readonly #log: Log;
-  /** Derived from the records when it is first needed after a change. */
+  /**
+   * The routing tables, by space. They are rebuilt from the records on first use after a change, and are null until
+   * then.
+   */
   #routes: Map<string, SpaceRoutes> | null = null;
   #freshUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -22,7 +25,7 @@ export class Cache {
     this.#log = log;
   }
 
-  /** Whether it has every change that is older than `maxStaleMs`. */
+  /** True if the cache is known to have every change that is older than `maxStaleMs`. */
   get isFresh(): boolean {
     return performance.now() < this.#freshUntilMs;
   }
@@ -40,19 +43,19 @@ export class Cache {
     return this.#routes.get(name);
   }
 
-  /** Records that it has every change that was committed before this reading of `performance.now()`. */
+  /** Records that the cache has every change committed before `asOfMs`, a reading of `performance.now()`. */
   confirm(asOfMs: number): void {
     this.#freshUntilMs = asOfMs + this.#maxStaleMs;
   }
 
-  /** Takes a complete list. Whatever is not in it has been deleted. */
+  /** Replaces the cache's contents with a complete list of the records at `revision`. */
   replace(records: readonly Stored[], revision: number): void {
     this.#records.clear();
     for (const stored of records) this.#put(stored);
     this.#advance(revision);
   }
 
-  /** Takes the changes of whole revisions, in order, and skips the revisions that it has. */
+  /** Applies changes, which must be whole revisions in order. Skips revisions that the cache already has. */
   apply(changes: readonly Change[]): void {
     let reached = this.revision;
     for (const { key, revision, stored } of changes) {
@@ -61,7 +64,7 @@ export class Cache {
       else if (key !== HEAD) this.#put(stored);
       reached = revision;
     }
-    // Only here, because the changes of a transaction share their revision.
+    // Advance the revision only after the loop, because the changes of one transaction share a revision.
     this.#advance(reached);
   }
 

@@ -1,4 +1,7 @@
-/** Calls HTTP functions. A call is never repeated or redirected: the function may have received the event. */
+/**
+ * Calls HTTP functions. A call is never retried or redirected, because the function may already have received the
+ * event.
+ */
 import * as http from "node:http";
 import * as https from "node:https";
 import type { Settings } from "./options.ts";
@@ -8,10 +11,13 @@ export type Target = Required<Pick<http.RequestOptions, "host" | "port" | "path"
 
 export type Answer = { readonly status: number; readonly headers: http.IncomingHttpHeaders; readonly body: Buffer };
 
-/** `status` is the one for a client that waits for the call. */
+/** A failed call. `status` is the HTTP status to return to a client that is waiting for it. */
 export type Failure = { readonly status: number; readonly error: string };
 
-/** Shorter than the time after which common servers close an idle connection. A call that meets such a close fails. */
+/**
+ * How long an idle connection is kept. It is below the idle timeout of common servers, because a call fails if the
+ * server closes its connection at that moment.
+ */
 const IDLE_MS = 1_000;
 
 export class Calls {
@@ -54,7 +60,7 @@ export class Calls {
     });
   }
 
-  /** Fails the running calls. */
+  /** Fails all calls in progress, and closes the connections. */
   close(): void {
     for (const fail of this.#running) fail("the gateway has stopped");
     this.#plain.destroy();

@@ -14,7 +14,7 @@ export function configRoutes(configuration: Configuration, cache: Cache, status:
     if (state !== "serving") throw new HttpError(503, `The gateway is ${state}.`);
     return { status: "ok" };
   };
-  // Longer paths come first, because a name in a route also matches slashes.
+  // Longer paths come first, because a placeholder in a route also matches slashes.
   return [
     ...KINDS_IN_SPACE.flatMap((kind) => recordRoutes(configuration, kind, `/v1/spaces/<space>/${kind}/<id>`)),
     ...KINDS_IN_SPACE.flatMap((kind) => listRoutes(configuration, kind, `/v1/spaces/<space>/${kind}`)),

@@ -1,4 +1,4 @@
-/** Reads and changes the configuration in etcd. Every method rejects with HttpError. */
+/** Reads and changes the configuration in etcd. Every method reports a failure by rejecting with HttpError. */
 import { messageOf } from "../../../runtime/real/errors.ts";
 import { HttpError } from "../../kit/node/routes.ts";
 import type { Cache } from "./cache.ts";
@@ -7,16 +7,21 @@ import { checkCreate, checkDelete, checkUpdate, placeOfSpace } from "./rules.ts"
 import type { Entry } from "./schemas.ts";
 import type { Snapshot, Store } from "./store.ts";
 
-/** No attempt begins later than this after its request. The listener answers 504 after 5 s. */
+/**
+ * No attempt starts later than this after its request arrived, because the HTTP listener responds with 504 after 5 s.
+ */
 const ATTEMPTS_MS = 3_000;
-/** How long a change waits for this instance's cache, so that the client's next event sees it. */
+/** Maximum time that a change waits to appear in this instance's cache, so that the client's next event sees it. */
 const CACHE_WAIT_MS = 1_000;
 
 export class Configuration {
   readonly #store: Store;
   readonly #cache: Cache;
   readonly #members: number;
-  /** The changes of one instance take turns, since all but one of them would have to start again. */
+  /**
+   * The end of the queue of changes. An instance runs its changes one at a time, because concurrent ones would conflict
+   * and retry.
+   */
   #lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(store: Store, cache: Cache, members: number) {
@@ -25,7 +30,7 @@ export class Configuration {
     this.#members = members;
   }
 
-  /** Tries each member once. */
+  /** Reads keys from etcd. After a failure it tries each other etcd member once, until the time `untilMs`. */
   async read(keys: readonly string[], untilMs: number = performance.now() + ATTEMPTS_MS): Promise<Snapshot> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -37,7 +42,7 @@ export class Configuration {
     }
   }
 
-  /** Resolves with the revision of the change, as do `update` and `delete`. */
+  /** Creates a record. Resolves with the revision of the change, as do `update` and `delete`. */
   create(place: Place, entry: Entry): Promise<number> {
     return this.#change(place, entry, (snapshot) => checkCreate(snapshot, place, entry));
   }
@@ -62,7 +67,10 @@ export class Configuration {
     return revision;
   }
 
-  /** The write succeeds only if nothing has changed since the snapshot that was checked. */
+  /**
+   * Reads the space, validates the change, and commits it only if the configuration is still unchanged. Retries on a
+   * conflict until `untilMs`.
+   */
   async #transact(
     place: Place,
     value: Buffer | null,

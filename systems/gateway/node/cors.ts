@@ -1,16 +1,22 @@
-/** Requests from web pages. Without a rule they are refused, so that no page can send events to its visitor's machine. */
+/**
+ * CORS checks for requests from web pages. They are refused unless a rule allows them, so that a page cannot send
+ * events to a gateway on its visitor's machine.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { HttpError } from "../../kit/node/routes.ts";
 import { pageOrigin } from "../../kit/node/web-pages.ts";
 import type { SpaceRoutes } from "./routing.ts";
 
-/** Throws HttpError for a request from a page that no rule allows. */
+/** Throws HttpError if the request comes from a web page whose origin no CORS rule allows. */
 export function requireAllowedOrigin(request: IncomingMessage, space: SpaceRoutes, segments: readonly string[]): void {
   if (pageOrigin(request) !== undefined && ruleFor(request, space, segments) === undefined)
     throw new HttpError(403, "origin: no CORS rule allows it for this method and path.");
 }
 
-/** Sets the CORS headers that a rule allows. Returns true for an allowed preflight request, which is no event. */
+/**
+ * Sets the CORS headers if a rule allows the request. Returns true for an allowed preflight request, which must not be
+ * treated as an event.
+ */
 export function setCorsHeaders(
   request: IncomingMessage,
   response: ServerResponse,

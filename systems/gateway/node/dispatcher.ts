@@ -1,4 +1,4 @@
-/** Delivers accepted events, each at most once to each subscription, and counts what becomes of every delivery. */
+/** Delivers accepted events, at most once to each subscription, and counts the outcome of every delivery. */
 import type { OutgoingHttpHeaders } from "node:http";
 import { HttpError } from "../../kit/node/routes.ts";
 import type { Cache } from "./cache.ts";
@@ -10,14 +10,14 @@ import { SYSTEM_EVENTS, SYSTEM_PREFIX } from "./schemas.ts";
 import type { DeliveryCounts } from "./types.ts";
 import { Waiting } from "./waiting.ts";
 
-/** An event, and where it was sent. */
+/** An event, with the space, HTTP method and path to which it was sent. */
 export type Sent = { readonly event: Event; readonly space: string; readonly method: string; readonly path: string };
 
-/** `next` links the waiting ones. */
+/** The delivery of one event to one subscriber. `next` links the queued deliveries in a list. */
 type Delivery = { readonly sent: Sent; readonly subscriber: Subscriber; next: Delivery | null };
 
 const BACKLOG_BYTES_MAX = 256 << 20;
-/** Of a function's response, in the system event that reports it. */
+/** Maximum number of bytes of a function's response to include in the system event that reports it. */
 const RESULT_BYTES_MAX = 4_096;
 const DROPPED: Failure = { status: 503, error: "the subscription is not known to be current" };
 
@@ -31,7 +31,10 @@ export class Dispatcher {
   readonly #waiting = new Waiting();
   #first: Delivery | null = null;
   #last: Delivery | null = null;
-  /** The asynchronous deliveries that wait or run, and their size. */
+  /**
+   * The number of asynchronous deliveries that are queued or running. `#backlogBytes` is the total size of their
+   * events.
+   */
   #backlog = 0;
   #backlogBytes = 0;
   #workers = 0;
@@ -45,13 +48,13 @@ export class Dispatcher {
   }
 
   /**
-   * Takes an event for all of its subscribers, or throws HttpError and takes it for none. Returns the call of the
-   * synchronous subscriber, if there is one.
+   * Accepts an event for all of its subscribers, or throws HttpError and accepts it for none. Returns the outcome of
+   * the call to the synchronous subscriber, or null if there is none.
    */
   accept(sent: Sent, subscribers: readonly Subscriber[]): Promise<Answer | Failure> | null {
     const later = subscribers.filter(({ subscription }) => subscription.type === "async");
     const awaited = subscribers.filter(({ subscription }) => subscription.type === "sync");
-    // Only an edit of etcd that bypasses the configuration API can cause this.
+    // Several synchronous subscribers can only result from an edit in etcd that bypassed the configuration API.
     if (awaited.length > 1) throw new HttpError(500, "The event has several synchronous subscribers.");
     if (!this.#hasRoom(sent, later.length)) throw new HttpError(429, "The backlog is full. Try again later.");
     for (const subscriber of later) this.#enqueue(this.#open(sent, subscriber));
@@ -61,7 +64,7 @@ export class Dispatcher {
     return call;
   }
 
-  /** Waits for all deliveries. After `withinMs`, it fails the running ones and drops the rest. */
+  /** Waits for all pending deliveries. After `withinMs`, it fails those in progress and drops the rest. */
   async drain(withinMs: number): Promise<void> {
     const isIdle = (): boolean => this.deliveries.pending + this.systemDeliveries.pending === 0;
     await this.#waiting.until(isIdle, withinMs);
@@ -110,7 +113,7 @@ export class Dispatcher {
     for (let delivery = this.#first; delivery !== null; delivery = this.#first) {
       this.#first = delivery.next;
       if (this.#first === null) this.#last = null;
-      // Otherwise a slow call would keep all later deliveries in memory.
+      // Unlink the delivery. Otherwise a slow call would keep all later deliveries in memory.
       delivery.next = null;
       await this.#deliver(delivery);
       this.#backlog--;
@@ -122,7 +125,7 @@ export class Dispatcher {
   async #deliver(delivery: Delivery): Promise<Answer | Failure> {
     const { sent, subscriber } = delivery;
     const { id: subscriptionId, functionId, type } = subscriber.subscription;
-    // The configuration may have changed while the delivery was waiting.
+    // Look up the subscription again, because the configuration may have changed while the delivery was queued.
     const space = this.#cache.isFresh && !this.#isStopped ? this.#cache.space(sent.space) : undefined;
     const target = space?.subscriptionIds.has(subscriptionId) ? space.functions.get(functionId) : undefined;
     if (target === undefined) {
@@ -137,13 +140,13 @@ export class Dispatcher {
     const outcome = await call;
     const isDelivered = type === "sync" ? !("error" in outcome) : isSuccess(outcome);
     const report = (): object => ({ functionId, subscriptionId, ...reportOf(outcome, isDelivered) });
-    // Before it is settled, so that a drain also waits for the system event.
+    // Queue the system event before the delivery counts as finished, so that a drain also waits for it.
     this.#announce(isDelivered ? SYSTEM_EVENTS.invoked : SYSTEM_EVENTS.failed, sent, report);
     this.#settle(delivery, isDelivered ? "delivered" : "failed");
     return outcome;
   }
 
-  /** Queues a system event about `cause` in its space. System events cause no further ones. */
+  /** Queues a system event about `cause` in the same space. Does nothing if `cause` is itself a system event. */
   #announce(type: string, cause: Sent, details: () => object): void {
     const subscribers = this.#cache.space(cause.space)?.subscribers(type, "POST", []) ?? [];
     if (subscribers.length === 0 || isSystem(cause)) return;
@@ -155,12 +158,12 @@ export class Dispatcher {
       if (this.#hasRoom(sent, 1)) this.#enqueue(delivery);
       else this.#settle(delivery, "dropped");
     }
-    // Not at once, since a worker may be the caller.
+    // Start workers in a microtask rather than at once, because the caller may be a worker.
     queueMicrotask(() => this.#startWorkers());
   }
 }
 
-/** What subscribers and authorizers both get. */
+/** Returns the request headers that are common to the calls of subscribers and authorizers. */
 export function headersOf({ event, space, method, path }: Sent): OutgoingHttpHeaders {
   const headers: OutgoingHttpHeaders = { "gateway-space": space, "gateway-method": method, "gateway-path": path };
   return Object.assign(headers, event.headers);

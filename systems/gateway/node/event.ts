@@ -9,7 +9,7 @@ export type Event = {
   readonly id: string;
   readonly source: string;
   readonly type: string;
-  /** The headers and the body with which a function gets it. */
+  /** The headers with which the event is sent to a function, together with `body`. */
   readonly headers: OutgoingHttpHeaders;
   readonly body: Buffer;
 };
@@ -29,7 +29,10 @@ export class EventFormat {
     this.#CloudEvent = Class;
   }
 
-  /** Null if the request does not claim to be a CloudEvent. Throws HttpError. */
+  /**
+   * Reads the CloudEvent in a request. Returns null if the request does not claim to be one, and throws HttpError if it
+   * is invalid.
+   */
   read(headers: IncomingHttpHeaders, body: Buffer): Event | null {
     if ((headers["content-encoding"] ?? "identity") !== "identity")
       throw new HttpError(415, "content-encoding: compressed bodies are not supported.");
@@ -41,14 +44,14 @@ export class EventFormat {
     return this.#structured(body);
   }
 
-  /** An event of the gateway's own. */
+  /** Creates an event whose source is the gateway itself. */
   create(type: string, data: object): Event {
     const event = new this.#CloudEvent({ type, source: OWN_SOURCE, datacontenttype: "application/json", data });
     const body = Buffer.from(event.toString());
     return { id: event.id, source: OWN_SOURCE, type, headers: { "content-type": STRUCTURED }, body };
   }
 
-  /** The event for a request that is no CloudEvent. */
+  /** Wraps a plain HTTP request, which is not a CloudEvent, in an event of the type `http.request`. */
   wrap({ method, headers }: IncomingMessage, path: string, query: string, body: Buffer): Event {
     const content = isUtf8(body) ? { body: body.toString() } : { bodyBase64: body.toString("base64") };
     return this.create(HTTP_REQUEST, { method, path, query, headers, ...content });
@@ -90,9 +93,12 @@ export class EventFormat {
     return this.#checked(attributes, "body.", { "content-type": STRUCTURED }, body);
   }
 
-  /** `where` is what precedes an attribute's name in a refusal. */
+  /**
+   * Validates an event's attributes and returns the event. `where` is the prefix of attribute names in error messages.
+   */
   #checked(attributes: Attributes, where: string, headers: OutgoingHttpHeaders, body: Buffer): Event {
-    // The SDK would invent a missing id, version or time, and does not check other versions.
+    // Check these here, because the CloudEvents SDK fills in a missing id, version or time, and skips validation for
+    // other versions.
     for (const name of REQUIRED) if (attributes[name] === undefined) refuse(where + name, "missing");
     for (const name in attributes)
       if (typeof attributes[name] !== "string" || attributes[name] === "")
@@ -115,7 +121,7 @@ export class EventFormat {
 }
 
 function objectOf(body: Buffer): Attributes {
-  // Functions get these bytes unchanged, and most parsers of JSON fail on the mark.
+  // Reject a byte order mark: functions receive these bytes unchanged, and most JSON parsers fail on it.
   if (body.toString("utf8", 0, 3) === "\ufeff") refuse("body", "starts with a byte order mark, which must be removed");
   let value: unknown;
   try {
@@ -128,17 +134,18 @@ function objectOf(body: Buffer): Attributes {
   return value as Attributes;
 }
 
-/** Unquotes and percent-decodes a header, as the HTTP binding demands (3.1.3.2). */
+/** Unquotes and percent-decodes a header's value, as the CloudEvents HTTP binding requires (section 3.1.3.2). */
 function attributeOf(header: string, text: string): string {
   const unquoted = /^"(?:[^"\\]|\\.)*"$/s.test(text) ? text.slice(1, -1).replace(/\\(.)/gs, "$1") : text;
   let value: string;
   try {
-    // Some SDKs encode nothing, so a "%" without digits is accepted.
+    // Some SDKs do not percent-encode at all, so accept a "%" that is not followed by two hex digits.
     value = unquoted.replace(/(%[\da-f]{2})+/gi, (bytes) => decodeURIComponent(bytes));
   } catch {
     refuse(header, "not percent-encoded UTF-8");
   }
-  // For the same reason, the escapes in a URI may be its own.
+  // Some SDKs do not percent-encode, so the escapes in a URI may be part of it. Keep them if decoding gives an invalid
+  // URI.
   const isUri = header === "ce-source" || header === "ce-dataschema";
   return isUri && /[^\w.~:/?#@!$&'()*+,;=%-]|%(?![\da-f]{2})/i.test(value) ? unquoted : value;
 }

@@ -1,4 +1,4 @@
-/** The events API: decides whether an event is accepted, and answers its sender. See docs/systems/gateway.md. */
+/** The events API: decides whether an event is accepted, and responds to its sender. See docs/systems/gateway.md. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "../../../runtime/real/errors.ts";
 import { readBytes } from "../../kit/node/http.ts";
@@ -26,9 +26,15 @@ export type Parts = {
 
 type Destination = Record<"space" | "path" | "query", string> & { readonly segments: readonly string[] };
 
-/** With pipelining, one connection can have many. */
+/**
+ * Maximum number of requests in progress. A limit on connections is not enough, because HTTP pipelining allows many on
+ * each.
+ */
 const OPEN_REQUESTS_MAX = 1_024;
-/** Headers of a function's response that describe its connection, or that only the gateway sets. */
+/**
+ * The headers of a function's response that are not relayed, because they describe its connection or only the gateway
+ * may set them.
+ */
 const NOT_RELAYED =
   /^(connection|keep-alive|transfer-encoding|content-length|upgrade|trailer|te|(proxy|gateway|access-control)-.*)$/;
 
@@ -42,15 +48,15 @@ export class EventsApi {
     this.#parts = parts;
   }
 
-  /** Never rejects. */
+  /** Handles one request to the events API. Never rejects: every error becomes an HTTP response. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#openRequests++;
-    // Also without `Origin`: a cache must not give that response to a page.
+    // Set `Vary` even if the request has no `Origin`, so that an HTTP cache does not serve this response to a web page.
     response.setHeader("vary", "origin");
     try {
       requireKnownHost(request, this.#parts.names);
       const destination = destinationOf(request.url!);
-      // First, and from a stale cache too, so that a page can read a refusal.
+      // Set the CORS headers first, even from a stale cache, so that a web page can read a refusal.
       const space = this.#parts.cache.space(destination.space);
       if (space !== undefined && setCorsHeaders(request, response, space, destination.segments))
         return this.#end(response, 204);
@@ -78,9 +84,9 @@ export class EventsApi {
     const { space: name, path, query, segments } = destination;
     let space = this.#currentSpace(name);
     requireAllowedOrigin(request, space, segments);
-    // The rule may have been created while the body arrived.
+    // Check for a preflight request again, because its CORS rule may have been created while the body was arriving.
     if (setCorsHeaders(request, response, space, segments)) return this.#end(response, 204);
-    // A function whose URL is a gateway's could pass an event around forever.
+    // Refuse calls from a gateway. Otherwise a function whose URL points at a gateway would loop an event forever.
     if (request.headers["gateway-space"] !== undefined)
       throw new HttpError(400, "gateway-space: a gateway's own calls are not accepted as events.");
     const event = format.read(request.headers, body) ?? format.wrap(request, path, query, body);
@@ -110,7 +116,7 @@ export class EventsApi {
     return space;
   }
 
-  /** Only an answer with 2xx lets the event through. */
+  /** Calls the authorizer, and throws HttpError unless it responds with a 2xx status. */
   async #authorize(space: SpaceRoutes, functionId: string, sent: Sent, credentials: string | undefined): Promise<void> {
     const target = space.functions.get(functionId);
     if (target === undefined) throw new HttpError(502, "The record of the authorizer is missing or malformed.");
@@ -146,7 +152,7 @@ export class EventsApi {
   }
 }
 
-/** Throws HttpError if the type is not registered. */
+/** Returns the id of the event type's authorizer, if it has one. Throws HttpError if the type is not registered. */
 function authorizerOf(space: SpaceRoutes, type: string): string | undefined {
   const registered = space.eventTypes.get(type);
   if (registered !== undefined) return registered.authorizerId;
@@ -158,7 +164,7 @@ function authorizerOf(space: SpaceRoutes, type: string): string | undefined {
   throw new HttpError(400, `type: ${JSON.stringify(type.slice(0, 128))} is not an event type of this space.`);
 }
 
-/** Splits "/<space><path>?<query>". */
+/** Splits a request URL of the form "/<space><path>?<query>" into its parts. */
 function destinationOf(url: string): Destination {
   const [, space, path, query = ""] = /^\/([^/?]+)([^?]*)(?:\?(.*))?$/s.exec(url) ?? [];
   if (space === undefined || path === undefined)

@@ -1,4 +1,4 @@
-/** Keeps the cache equal to the store: lists it, watches it, and checks that the watch keeps up. */
+/** Keeps the cache in sync with etcd: lists the records, watches for changes, and checks that the watch keeps up. */
 import { messageOf } from "../../../runtime/real/errors.ts";
 import type { Cache } from "./cache.ts";
 import type { Log, Settings } from "./options.ts";
@@ -16,9 +16,9 @@ export class Follower {
   readonly #log: Log;
   readonly #lagMsMax: number;
   readonly #checkMs: number;
-  /** The cluster whose history the cache follows; null if the cache needs a new list. */
+  /** The id of the etcd cluster that the cache was loaded from, or null if the cache must be loaded again. */
   #cluster: string | null = null;
-  /** Since the cache was last confirmed. */
+  /** The number of failures since the cache was last confirmed to be current. */
   #failures = 0;
   #isStopped = false;
 
@@ -30,7 +30,7 @@ export class Follower {
     this.#checkMs = Math.min(settings.maxStaleMs / CHECKS_WITHIN_MAX_STALE, CHECK_MS_MAX);
   }
 
-  /** Resolves after `stop`, and never rejects. */
+  /** Keeps the cache in sync, and retries after failures. Resolves after `stop`, and never rejects. */
   async run(): Promise<void> {
     while (!this.#isStopped) {
       try {
@@ -61,12 +61,16 @@ export class Follower {
     this.#log("info", "read the configuration", { revision, records: records.length });
   }
 
-  /** Resolves when the cache needs a new list, and rejects when the watch can be resumed. */
+  /**
+   * Watches for changes. Resolves when the cache must be loaded again or after `stop`. Rejects if the watch failed but
+   * can be resumed.
+   */
   async #watch(): Promise<void> {
     const cache = this.#cache;
     let failure: Error | null = null;
     const isOver = (): boolean => this.#isStopped || this.#cluster === null || failure !== null;
-    // Not from the next revision: if etcd was compacted exactly there, it may leave out that revision's deletion.
+    // Start at the cache's revision, not the next one. If etcd was compacted exactly at the start revision, it may omit
+    // a deletion there.
     const watch = await this.#store.watch(cache.revision, {
       onChanges: (changes) => cache.apply(changes),
       onCompacted: () => {
@@ -80,12 +84,13 @@ export class Follower {
       },
     });
     try {
-      // A broken connection, or a member that is cut off, looks the same as a configuration that nobody changes.
+      // Poll the last change's revision, because a dead connection or a partitioned member looks just like an unchanged
+      // configuration.
       while (!isOver()) {
         const askedMs = performance.now();
         const known = cache.revision;
         const { cluster, revision, head } = await this.#store.head();
-        // etcd was restored from a backup.
+        // Another cluster id or a lower revision means that etcd was restored from a backup, so load the cache again.
         if (cluster !== this.#cluster || revision < known) this.#cluster = null;
         await cache.waiting.until(() => isOver() || cache.revision >= head, this.#lagMsMax);
         if (isOver()) break;

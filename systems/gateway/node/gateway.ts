@@ -1,4 +1,4 @@
-/** Puts an instance together, and takes it down in order. */
+/** Assembles a gateway instance from its parts, and shuts them down in order. */
 import type { CloudEvent } from "cloudevents";
 import type { Etcd3 } from "etcd3";
 import { messageOf } from "../../../runtime/real/errors.ts";
@@ -15,13 +15,13 @@ import type { Log, Settings } from "./options.ts";
 import { Store } from "./store.ts";
 import type { Gateway, GatewayStatus } from "./types.ts";
 
-/** What the gateway uses of its two optional packages. */
+/** The classes that the gateway uses from its two optional packages. */
 export type Packages = { readonly CloudEvent: typeof CloudEvent; readonly Etcd3: typeof Etcd3 };
 
-/** For the last responses to leave, after the drain. */
+/** Time allowed after the drain for the last responses to be sent. */
 const FLUSH_MS = 1_000;
 
-/** Rejects with StartError if a port cannot be opened. */
+/** Starts a gateway instance. Rejects with StartError if a port cannot be opened. */
 export async function openGateway(packages: Packages, settings: Settings): Promise<Gateway> {
   const log: Log = (level, message, details) =>
     settings.log({ time: new Date().toISOString(), level, host: "gateway", message, details });
@@ -35,7 +35,7 @@ export async function openGateway(packages: Packages, settings: Settings): Promi
   const names = { allowed: settings.allowedHosts, own, flag: "--allow-host, or the option allowedHosts" };
   const api = new EventsApi({ cache, calls, dispatcher, format, settings, names, log });
 
-  // A request may wait for an authorizer and then for a subscriber.
+  // Allow two function timeouts, because a request may wait for an authorizer and then for a subscriber.
   const handlerMs = 2 * settings.functionTimeoutMs;
   const events = await openServer(settings.events, settings.tls, handlerMs, (request, response) =>
     api.handle(request, response),
@@ -58,7 +58,7 @@ export async function openGateway(packages: Packages, settings: Settings): Promi
   const stop = async (): Promise<GatewayStatus> => {
     api.isDraining = true;
     log("info", "draining", { pending: dispatcher.deliveries.pending });
-    // The follower goes on, since deliveries need a fresh cache.
+    // The follower keeps updating the cache during the drain, because deliveries need a fresh cache.
     await dispatcher.drain(settings.drainTimeoutMs);
     await Promise.all([events.close(FLUSH_MS), config.close(FLUSH_MS)]);
     follower.stop();

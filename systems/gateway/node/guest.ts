@@ -1,4 +1,6 @@
-/** What `seedbed serve gateway` runs, without the command line around it. Scenarios run this file as a guest. */
+/**
+ * The entry point that scenarios run as a guest. It runs the server of `seedbed serve gateway` without Seedbed's CLI.
+ */
 import { parseArgs } from "node:util";
 import { CloudEvent } from "cloudevents";
 import { Etcd3 } from "etcd3";

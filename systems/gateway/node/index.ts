@@ -18,8 +18,9 @@ export type {
 } from "./types.ts";
 
 /**
- * Starts an instance in this process, and resolves once both ports are open. Events get 503 until it has read the
- * configuration from etcd. Rejects with StartError for a wrong option or a port in use. It handles no signals.
+ * Starts a gateway instance in this process, and resolves once both ports are open. Events get 503 until it has read
+ * the configuration from etcd. Rejects with StartError for an invalid option or a port in use. It installs no signal
+ * handlers.
  */
 export async function startGateway(options: GatewayOptions = {}): Promise<Gateway> {
   const settings = settingsOf(options);

@@ -7,31 +7,40 @@ import { allowedHostsOf } from "../../kit/node/web-pages.ts";
 export type GatewayOptions = {
   /** The client URLs of etcd's members, over `http:`. Default: `["http://127.0.0.1:2379"]`. */
   readonly etcd?: readonly string[];
-  /** The keys that the gateway owns. Instances with the same prefix share a configuration. Default: "/gateway/". */
+  /**
+   * The prefix of the gateway's keys in etcd. Instances with the same prefix share a configuration. Default:
+   * "/gateway/".
+   */
   readonly prefix?: string;
   /** The address of the events API. Port 0 takes a free port. Default: 127.0.0.1:4000. */
   readonly events?: Address;
   /** The address of the configuration API. Default: 127.0.0.1:4001. */
   readonly config?: Address;
-  /** PEM texts, to serve both APIs over HTTPS. With `ca`, clients need a certificate from that authority. */
+  /**
+   * A certificate and key as PEM text, to serve both APIs over HTTPS. If `ca` is set, clients need a certificate from
+   * that authority.
+   */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string | null } | null;
-  /** Further names that clients may give in `Host`, or "*" for any. On loopback, other names are refused. */
+  /** Additional host names that clients may send in `Host`, or "*" for any. On loopback, other names are refused. */
   readonly allowedHosts?: readonly string[];
-  /** No function is called from a cache that etcd has not confirmed for this long. Default: 10,000. */
+  /**
+   * The gateway stops calling functions if etcd has not confirmed its cached configuration for this long. Default:
+   * 10,000.
+   */
   readonly maxStaleMs?: number;
-  /** For one request to etcd; the next one goes to another member. Default: 2,000. */
+  /** Timeout of one request to etcd. After a failure, the next request goes to another member. Default: 2,000. */
   readonly etcdTimeoutMs?: number;
-  /** For one call of a function, up to the end of its response. Default: 10,000. */
+  /** Timeout of one call to a function, up to the end of its response. Default: 10,000. */
   readonly functionTimeoutMs?: number;
   /** How long `close` waits for unfinished deliveries. Default: 8,000. */
   readonly drainTimeoutMs?: number;
-  /** The most asynchronous deliveries that wait or run. Default: 10,000. */
+  /** Maximum number of asynchronous deliveries that are queued or running. Default: 10,000. */
   readonly backlog?: number;
-  /** The most asynchronous deliveries that run at once. Default: 64. */
+  /** Maximum number of asynchronous deliveries that run at once. Default: 64. */
   readonly concurrency?: number;
-  /** The largest body of an event, and of a function's response. Default: 1 MiB. */
+  /** Maximum size of an event's body, and of a function's response. Default: 1 MiB. */
   readonly maxBodyBytes?: number;
-  /** Default: writes JSON lines to stderr. */
+  /** Receives each log record. By default, records are written to stderr as JSON lines. */
   readonly log?: (record: LogRecord) => void;
 };
 
@@ -52,7 +61,7 @@ const DEFAULTS: Settings = {
   maxStaleMs: 10_000,
   etcdTimeoutMs: 2_000,
   functionTimeoutMs: 10_000,
-  // Below the 10 s after which Docker kills a container.
+  // The drain must end within the 10 s after which Docker kills a container.
   drainTimeoutMs: 8_000,
   backlog: 10_000,
   concurrency: 64,
@@ -70,7 +79,10 @@ const RANGES = {
   maxBodyBytes: [1, 1 << 24],
 } as const;
 
-/** Throws StartError. `nameOf` gives the name under which the user knows an option. */
+/**
+ * Validates the options and fills in the defaults. Throws StartError for an invalid option. `nameOf` returns the
+ * option's name for that message, such as its flag.
+ */
 export function settingsOf(options: GatewayOptions, nameOf: (option: string) => string = String): Settings {
   const refuse = (option: string, expected: string, found: unknown): never => {
     throw new StartError("options", `${nameOf(option)}: expected ${expected}, found ${JSON.stringify(found)}.`);
@@ -91,7 +103,7 @@ export function settingsOf(options: GatewayOptions, nameOf: (option: string) => 
   if (!/^[!-~]{0,127}\/$/.test(prefix)) refuse("prefix", 'up to 128 ASCII characters that end in "/"', prefix);
   for (const option of ["events", "config"] as const) {
     const { host, port } = settings[option] ?? {};
-    // Without a host, Node would listen on every address.
+    // Require a host, because without one Node would listen on every address.
     if (typeof host !== "string" || host === "" || !Number.isInteger(port) || port < 0 || port > 65_535)
       refuse(option, "a host and a port", settings[option]);
   }

@@ -2,7 +2,10 @@
 import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import type { Packages } from "./gateway.ts";
 
-/** Rejects with an error that has the install command if one is missing. `feature` is the subject of its message. */
+/**
+ * Imports `cloudevents` and `etcd3`. If one is missing, rejects with an error that names `feature` and gives the
+ * install command.
+ */
 export async function loadPackages(feature: string): Promise<Packages> {
   const installed = requirePackages(feature, ["cloudevents", "etcd3"]);
   const [events, etcd] = await Promise.all(installed.map((copy) => importPackage<{ default: Packages }>(copy)));

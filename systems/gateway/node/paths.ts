@@ -1,6 +1,9 @@
-/** Path patterns: fixed segments, `:name` for any one segment, and a final `*name` for all remaining ones. */
+/**
+ * Path patterns. A pattern has literal segments, `:name` for any one segment, and a final `*name` for all remaining
+ * ones.
+ */
 
-/** Empty segments do not count, so "/a/" and "/a" are the same path. */
+/** Splits a path into segments. Empty segments are dropped, so "/a/" and "/a" are the same path. */
 export function segmentsOf(path: string): string[] {
   return path.split("/").filter((segment) => segment !== "");
 }
@@ -11,7 +14,10 @@ export function isPattern(path: string): boolean {
   return /^(?=.)(\/([\w.~@+=,-]+|:\w+))*(\/\*\w+)?$/.test(path) && new Set(names).size === names.length;
 }
 
-/** The parameters as a query string, such as "id=7"; null if the path does not match. */
+/**
+ * Matches a path's segments against a pattern. Returns the parameters as a query string, such as "id=7", or null if the
+ * path does not match.
+ */
 export function match(pattern: readonly string[], segments: readonly string[]): string | null {
   let params = "";
   for (let i = 0; i < pattern.length; i++) {
@@ -25,7 +31,7 @@ export function match(pattern: readonly string[], segments: readonly string[]): 
   return pattern.length === segments.length ? params.slice(1) : null;
 }
 
-/** Whether some path matches both. */
+/** True if some path matches both patterns. */
 export function overlap(a: readonly string[], b: readonly string[]): boolean {
   for (let i = 0; ; i++) {
     const x = a[i];

@@ -1,4 +1,4 @@
-/** The gateway as a process: its flags and its signals. */
+/** Runs the gateway as a process: parses its flags and handles its signals. */
 import { INTEGER, type Notation, readValue } from "../../../runtime/command/values.ts";
 import { parseDuration } from "../../../runtime/text/duration.ts";
 import { ADDRESS } from "../../kit/node/addresses.ts";
@@ -25,7 +25,7 @@ const OPTIONS: { readonly [flag in keyof GatewayFlags]-?: readonly [keyof Settin
   "max-body-bytes": ["maxBodyBytes", INTEGER],
 };
 
-/** Throws UsageError or StartError. */
+/** Converts command-line flags to settings. Throws UsageError or StartError for an invalid value. */
 export function settingsOfFlags(flags: GatewayFlags): Settings {
   const rows = Object.entries(OPTIONS);
   const options = rows.map(([flag, [option, notation]]) => [
@@ -35,12 +35,12 @@ export function settingsOfFlags(flags: GatewayFlags): Settings {
   return settingsOf(Object.fromEntries(options), (name) => `--${rows.find(([, [option]]) => option === name)![0]}`);
 }
 
-/** Serves until SIGTERM or SIGINT, drains, and exits the process. Rejects with StartError. */
+/** Serves until SIGTERM or SIGINT, drains, and exits the process. Rejects with StartError if it cannot start. */
 export async function serveGateway(packages: Packages, settings: Settings): Promise<never> {
   const signalled = new Promise((resolve) => process.on("SIGTERM", resolve).on("SIGINT", resolve));
   const gateway = await openGateway(packages, settings);
   await signalled;
   await gateway.close();
-  // A connection to a silent etcd member would keep the process alive.
+  // Exit explicitly, because a connection to an unresponsive etcd member would keep the process alive.
   process.exit(0);
 }

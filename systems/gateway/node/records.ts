@@ -2,20 +2,20 @@
 import { crc32 } from "../../kit/checksum.ts";
 import { type Entry, idOf, KINDS_IN_SPACE, type Kind, SCHEMAS } from "./schemas.ts";
 
-/** Where a record is. The `space` of a space is its own name. */
+/** Identifies a configuration record. In the record of a space itself, `space` is that space's name. */
 export type Place = { readonly space: string; readonly kind: Kind; readonly id: string };
 
 export type Stored = {
   readonly key: string;
-  /** Of its last change. */
+  /** The etcd revision of the record's last change. */
   readonly revision: number;
-  /** Null for a key that the gateway would not write. */
+  /** The space, kind and id that the key encodes, or null if the key does not follow the gateway's layout. */
   readonly place: Place | null;
-  /** Null if the record is malformed. */
+  /** The decoded record, or null if it is malformed. */
   readonly entry: Entry | null;
 };
 
-/** Every change also writes this key, so its revision tells whether the configuration has changed. */
+/** Every change also writes this key, so its revision shows whether the configuration has changed. */
 export const HEAD = "head";
 export const RECORD_BYTES_MAX = 4_096;
 const VERSION = 1;
@@ -24,17 +24,17 @@ export function keyOf({ space, kind, id }: Place): string {
   return `${folderOf(space, kind)}${id}`;
 }
 
-/** What the keys of one kind begin with. */
+/** Returns the key prefix of the records of one kind in a space. */
 export function folderOf(space: string, kind: Kind): string {
   return kind === "spaces" ? "spaces/" : `${contentsOf(space)}${kind}/`;
 }
 
-/** What the keys of all records in a space begin with. */
+/** Returns the key prefix of all records in a space. */
 export function contentsOf(space: string): string {
   return `in/${space}/`;
 }
 
-/** "<version> <CRC-32 of the key and the JSON> <JSON>" */
+/** Encodes a record as "<version> <CRC-32 of the key and the JSON> <JSON>". */
 export function encode(key: string, value: object): Buffer {
   const json = Buffer.from(JSON.stringify(value));
   return Buffer.concat([Buffer.from(headerOf(key, json)), json]);

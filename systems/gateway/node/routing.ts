@@ -46,7 +46,7 @@ export class SpaceRoutes {
   }
 }
 
-/** By the name of the space. A malformed record counts as absent. */
+/** Builds the routing table of each space, by the space's name. Malformed records are ignored. */
 export function routesOf(records: readonly Stored[]): Map<string, SpaceRoutes> {
   const spaces = new Map<string, SpaceRoutes>();
   for (const { entry } of records) if (entry?.kind === "spaces") spaces.set(entry.value.name, new SpaceRoutes());

@@ -1,4 +1,7 @@
-/** Which changes keep the configuration consistent. Each function sees the records of one space, and throws HttpError. */
+/**
+ * Checks that a change keeps the configuration consistent. Each check gets the records of one space, and throws
+ * HttpError to refuse the change.
+ */
 import { HttpError } from "../../kit/node/routes.ts";
 import { overlap, segmentsOf } from "./paths.ts";
 import { keyOf, type Place, type Stored } from "./records.ts";
@@ -13,13 +16,13 @@ type Reference = { readonly field: string; readonly kind: Kind; readonly id: str
 export function checkCreate({ records, count }: Snapshot, place: Place, entry: Entry): void {
   if (find(records, place) !== undefined) throw new HttpError(409, `${keyOf(place)} already exists.`);
   if (count >= RECORDS_MAX) throw new HttpError(409, `The configuration has reached ${RECORDS_MAX} records.`);
-  // The space's own record is among them.
+  // The comparison is strict because `records` also includes the record of the space itself.
   if (records.length > RECORDS_IN_SPACE_MAX)
     throw new HttpError(409, `The space has reached ${RECORDS_IN_SPACE_MAX} records.`);
   checkEntry(records, place, entry);
 }
 
-/** An update also repairs a malformed record. */
+/** Validates an update. The existing record may be malformed, so that an update can repair it. */
 export function checkUpdate({ records }: Snapshot, place: Place, entry: Entry): void {
   existing(records, place);
   checkEntry(records, place, entry);
@@ -66,7 +69,10 @@ function referencesOf({ kind, value }: Entry): Reference[] {
   return [called, { field: "eventType", kind: "eventtypes", id: value.eventType }];
 }
 
-/** What a malformed record refers to is unknown, so it holds on to everything that its kind can refer to. */
+/**
+ * True if the first record may refer to the second. The references of a malformed record are unknown, so it is assumed
+ * to refer to everything that its kind can.
+ */
 function mayNeed({ place, entry }: Stored, { kind, id }: Place): boolean {
   if (kind === "spaces") return place !== null;
   if (entry !== null) return referencesOf(entry).some((reference) => reference.kind === kind && reference.id === id);
@@ -74,7 +80,10 @@ function mayNeed({ place, entry }: Stored, { kind, id }: Place): boolean {
   return kind === "eventtypes" && place?.kind === "subscriptions";
 }
 
-/** A request has at most one synchronous subscriber, and one CORS rule. */
+/**
+ * True if one request could match both records, which is not allowed for two synchronous subscriptions or two CORS
+ * rules.
+ */
 function compete(a: Entry, b: Entry): boolean {
   if (a.kind === "cors" && b.kind === "cors") return shareRequests(a.value, b.value);
   if (a.kind !== "subscriptions" || b.kind !== "subscriptions") return false;

@@ -19,7 +19,7 @@ export type Entry = { [K in Kind]: { readonly kind: K; readonly value: Values[K]
 
 export const KINDS_IN_SPACE: readonly Kind[] = ["eventtypes", "functions", "subscriptions", "cors"];
 
-/** The type of a request that is no CloudEvent. */
+/** The event type given to a plain HTTP request that is not a CloudEvent. */
 export const HTTP_REQUEST = "http.request";
 export const SYSTEM_PREFIX = "eventgateway.";
 
@@ -84,7 +84,7 @@ export const SCHEMAS: { readonly [K in Kind]: z.ZodType<Values[K]> } = {
     }),
 };
 
-/** The fields that make a record's id, and that an update therefore cannot change. */
+/** The fields from which a record's id is derived, and which an update therefore cannot change. */
 export const ID_FIELDS: { readonly [K in Kind]: readonly (keyof Values[K])[] } = {
   spaces: ["name"],
   eventtypes: ["name"],
@@ -96,7 +96,7 @@ export const ID_FIELDS: { readonly [K in Kind]: readonly (keyof Values[K])[] } =
 export function idOf({ kind, value }: Entry): string {
   const parts = ID_FIELDS[kind].map((field) => (value as Record<string, unknown>)[field]);
   if (parts.length === 1) return parts[0] as string;
-  // As JSON, because a separator could also occur inside a field.
+  // Hash the fields as JSON, because a plain separator could also occur inside a field.
   return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 24);
 }
 

@@ -1,9 +1,12 @@
-/** The gateway's requests to etcd. They go to one member, and to the next one after a failure. None is repeated here. */
+/**
+ * The gateway's requests to etcd. They go to one member, and to the next member after a failure. This file never
+ * retries a request.
+ */
 import type { Etcd3, IKeyValue, IRangeRequest, IWatchResponse } from "etcd3";
 import type { Settings } from "./options.ts";
 import { decode, encode, HEAD, type Stored } from "./records.ts";
 
-/** One event of the watch. `stored` is null for a deletion. */
+/** One change reported by the watch. `stored` is null for a deletion. */
 export type Change = { readonly key: string; readonly revision: number; readonly stored: Stored | null };
 
 /** A point in the history of one etcd cluster. */
@@ -12,26 +15,31 @@ export type Position = { readonly cluster: string; readonly revision: number };
 export type Snapshot = {
   /** The revision of the last change of the configuration. */
   readonly head: number;
-  /** Of all records under the prefix. */
+  /** The number of all records under the gateway's prefix, not only those that were read. */
   readonly count: number;
   readonly records: readonly Stored[];
 };
 
 export type WatchHandlers = {
-  /** All changes of a revision come in one call. */
+  /** Called with new changes. All changes of one revision arrive in the same call. */
   onChanges(changes: readonly Change[]): void;
   onCompacted(): void;
   onBroken(error: Error): void;
 };
 
 export type Watch = {
-  /** No handler is called afterwards. With `isSuspect`, later requests avoid the member that served it. */
+  /**
+   * Ends the watch. No handler is called afterwards. If `isSuspect` is true, later requests go to another etcd member.
+   */
   close(isSuspect: boolean): void;
 };
 
 const PAGE_RECORDS = 500;
 const RESPONSE_BYTES_MAX = 64 << 20;
-/** By default etcd3 repeats a failed request. A repeated transaction would take its own first attempt for a conflict. */
+/**
+ * A policy that disables etcd3's automatic retries. A retried transaction would mistake its own first attempt for a
+ * conflict.
+ */
 const ONCE = { execute: async (call: () => unknown) => call() } as never;
 
 export class Store {
@@ -47,13 +55,13 @@ export class Store {
     this.#turn = Math.floor(Math.random() * settings.etcd.length);
   }
 
-  /** The current position, and the revision of the last change of the configuration. */
+  /** Returns etcd's cluster id and current revision, and in `head` the revision of the configuration's last change. */
   async head(): Promise<Position & { readonly head: number }> {
     const { header, kvs } = await this.#call((client) => client.kv.range(this.#rangeOf(HEAD), this.#deadline()));
     return { cluster: header.cluster_id, revision: Number(header.revision), head: Number(kvs[0]?.mod_revision ?? 0) };
   }
 
-  /** All records, as of one revision. */
+  /** Reads all configuration records at one revision, in pages. */
   async list(): Promise<Position & { readonly records: readonly Stored[] }> {
     const records: Stored[] = [];
     let request: IRangeRequest = { ...this.#rangeOf(""), limit: PAGE_RECORDS };
@@ -66,7 +74,7 @@ export class Store {
     }
   }
 
-  /** Reads keys in one transaction. A key that ends in "/" stands for all that begin with it. */
+  /** Reads keys in one transaction. A key that ends in "/" is treated as a prefix. */
   async read(keys: readonly string[]): Promise<Snapshot> {
     const ranges = [{ ...this.#rangeOf(""), count_only: true }, ...[HEAD, ...keys].map((key) => this.#rangeOf(key))];
     const success = ranges.map((request_range) => ({ request_range }));
@@ -96,8 +104,8 @@ export class Store {
   }
 
   /**
-   * Reports the changes from `revision` on. It uses the bare stream: etcd3's own watcher resumes at the revision of the
-   * last response's header, which can be ahead of the last event that it has received.
+   * Reports the changes from `revision` on. It uses the raw gRPC stream, because etcd3's own watcher resumes at the
+   * revision in the last response's header, which can be ahead of the last event received.
    */
   async watch(revision: number, handlers: WatchHandlers): Promise<Watch> {
     const client = this.#current();
@@ -145,10 +153,10 @@ export class Store {
       hosts: etcd[this.#turn++ % etcd.length]!,
       faultHandling: { global: ONCE, host: () => ONCE },
       grpcOptions: {
-        // With gRPC's shared pool, a new client would inherit the dead connection and its back-off.
+        // Use a separate pool. With gRPC's shared one, a new client would inherit the dead connection and its back-off.
         "grpc.use_local_subchannel_pool": 1,
         "grpc.max_receive_message_length": RESPONSE_BYTES_MAX,
-        // gRPC would obey `https_proxy`, even for loopback.
+        // Disable proxies, because gRPC would otherwise obey `https_proxy`, even for loopback.
         "grpc.enable_http_proxy": 0,
       },
     });
@@ -171,7 +179,7 @@ export class Store {
 
   #rangeOf(key: string): { key: Buffer; range_end?: Buffer } {
     const start = this.#settings.prefix + key;
-    // "0" is the character after "/".
+    // "0" is the character after "/", so this range covers all keys with the prefix.
     const end = start.endsWith("/") ? { range_end: Buffer.from(`${start.slice(0, -1)}0`) } : {};
     return { key: Buffer.from(start), ...end };
   }

@@ -1,76 +1,79 @@
-/** The records of the configuration API, and what a running gateway offers. */
+/** The public types of the gateway: the records of the configuration API, and the interface of a running instance. */
 
 type Described = {
-  /** Free labels, by which lists can be filtered. */
+  /** Arbitrary labels, by which lists of records can be filtered. */
   readonly metadata: { readonly [label: string]: string };
 };
 
-/** Holds the other records. Events and references never cross spaces. */
+/** A namespace for event types, functions, subscriptions and CORS rules. Events and references never cross spaces. */
 export type Space = Described & { readonly name: string };
 
-/** Only events of a registered type are accepted. */
+/** A registered type of event. The gateway accepts only events of registered types. */
 export type EventType = Described & {
   readonly name: string;
-  /** The function that allows or refuses each event of this type. */
+  /** The id of the function that allows or refuses each event of this type. */
   readonly authorizerId?: string | undefined;
 };
 
 /** An HTTP endpoint to which events are posted. */
 export type HttpFunction = Described & { readonly functionId: string; readonly url: string };
 
-/** Sends the events of one type that arrive with this method and path to a function. */
+/** Delivers to a function the events of one type that arrive with this HTTP method and path. */
 export type Subscription = Described & {
-  /** With "sync", the sender gets the function's response. */
+  /** With "sync", the event's sender gets the function's response. With "async", the event is queued for delivery. */
   readonly type: "sync" | "async";
   readonly eventType: string;
   readonly functionId: string;
   readonly method: string;
-  /** `:name` matches one segment, and a final `*name` all remaining ones. */
+  /** The path pattern. `:name` matches one segment, and a final `*name` matches all remaining ones. */
   readonly path: string;
 };
 
-/** Lets web pages send events with this method and path. */
+/** Allows web pages from the listed origins to send events with this HTTP method and path. */
 export type CorsRule = Described & {
   readonly method: string;
   readonly path: string;
-  /** Such as "https://example.com", or "*" for all. */
+  /** The origins that may send events, such as "https://example.com", or "*" for all. */
   readonly allowedOrigins: readonly string[];
-  /** Besides Content-Type and the `ce-` headers. */
+  /** The request headers that pages may send, in addition to Content-Type and the `ce-` headers. */
   readonly allowedHeaders: readonly string[];
   readonly allowCredentials: boolean;
 };
 
-/** A delivery is one accepted event for one subscription. `total` is the sum of the others. */
+/**
+ * Counts deliveries by their state. A delivery is one accepted event for one subscription. `total` is the sum of the
+ * other counts.
+ */
 export type DeliveryCounts = {
   total: number;
-  /** Waiting or running. */
+  /** The number of deliveries that are queued or in progress. */
   pending: number;
-  /** The function answered: with 2xx, or to a synchronous call with any status. */
+  /** The number of deliveries to which the function responded with 2xx, or with any status for a synchronous call. */
   delivered: number;
-  /** The call began and got no such answer. The function may have received the event. */
+  /** The number of deliveries whose call was started but failed. The function may have received the event. */
   failed: number;
-  /** The function was never called. */
+  /** The number of deliveries for which the function was never called. */
   dropped: number;
 };
 
-/** The body of `GET /v1/status`. Counts begin at the start of the instance. */
+/** The body of `GET /v1/status`. All counts are since the instance started. */
 export type GatewayStatus = {
-  /** Events are accepted only while it is "serving". */
+  /** The state of the instance. It accepts events only while it is "serving". */
   readonly state: "serving" | "stale" | "draining";
   /** The cache has every change up to this revision of etcd. */
   readonly revision: number;
-  /** The keys under the prefix whose records cannot be read. */
+  /** The keys under the gateway's prefix whose records cannot be decoded. */
   readonly malformed: readonly string[];
   readonly events: { readonly accepted: number; readonly refused: number };
   readonly deliveries: Readonly<DeliveryCounts>;
-  /** Of the gateway's own events. */
+  /** The delivery counts of system events, which the gateway emits itself. */
   readonly systemDeliveries: Readonly<DeliveryCounts>;
-  /** How often it has read all records, resumed a broken watch, and found its revision compacted. */
+  /** How often the instance has loaded all records, resumed a broken watch, and found its revision compacted. */
   readonly cache: { readonly lists: number; readonly resumes: number; readonly compactions: number };
 };
 
 export type Gateway = {
-  /** Such as "http://127.0.0.1:4000". */
+  /** The base URL of the events API, such as "http://127.0.0.1:4000". */
   readonly eventsUrl: string;
   readonly configUrl: string;
   status(): GatewayStatus;

@@ -1,8 +1,8 @@
-/** Waits for conditions, with a time limit. Whoever changes what they depend on calls `wake`. */
+/** Waits for conditions with a time limit. Code that changes the state on which they depend must call `wake`. */
 export class Waiting {
   readonly #checks = new Set<() => void>();
 
-  /** Resolves with true once the condition holds, and with false after `withinMs`. */
+  /** Resolves with true once the condition holds, or with false if it still does not after `withinMs`. */
   until(condition: () => boolean, withinMs: number): Promise<boolean> {
     if (condition()) return Promise.resolve(true);
     return new Promise((resolve) => {
