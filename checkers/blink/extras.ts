@@ -1,10 +1,13 @@
-/** Checks that generated ids rise, even across crashes, and that a subscriber gets exactly the commits to its prefix. */
+/**
+ * Checks that the B-link tree's generated ids increase, even across crashes, and that each subscriber receives exactly
+ * the committed writes to its key prefix.
+ */
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import { showBytes } from "../storage/describe.ts";
 import type { CommitRecord, StorageRecords } from "../storage/record.ts";
 import type { BlinkRecords, ExtraRecord, ExtraRecords } from "./record.ts";
 
-/** What a queued event counts, besides its key and value. */
+/** Bytes that each queued event counts towards a subscriber's limit, in addition to its key and value. */
 const EVENT_BYTES = 128;
 
 type Event = { readonly key: string; readonly value: string | null };
@@ -13,7 +16,7 @@ type Subscription = {
   readonly prefix: string;
   readonly queueBytes: number;
   readonly unread: Event[];
-  /** More than `queueBytes` have been unread at some time. */
+  /** True once the unread events have exceeded `queueBytes`. Only then may the subscriber report an overflow. */
   mayOverflow: boolean;
 };
 
@@ -42,7 +45,7 @@ export class ExtrasMonitor implements Monitor<Records> {
     },
   };
 
-  /** `isTrusted` is false while the disk may hold something else than what was written. */
+  /** `isTrusted` returns false while an undetectable disk fault may have changed the stored data. */
   constructor(isTrusted: () => boolean) {
     this.#isTrusted = isTrusted;
   }

@@ -1,20 +1,23 @@
-/** A copy of all pages, made from the steps that a database reports. Recovery takes back the steps that it has lost. */
+/**
+ * A copy of all pages of a B-link tree, built from the steps that the database reports. When the database recovers, the
+ * copy undoes the steps that the crash lost.
+ */
 import type { OpenRecord, PageChange, PageImage, StepRecord } from "./record.ts";
 
 export type MirroredPage = PageImage & {
-  /** The right sibling has no entry in the level above. */
+  /** True if this page's right sibling has no entry in the level above. */
   readonly isUnlinked: boolean;
-  /** The keys and values of the last base record, with the bytes that frame them. */
+  /** Size of the page's last base record: its keys and values, plus the header and framing. */
   readonly baseBytes: number;
 };
 
-/** The pages that a step has changed, as they were before it. */
+/** The earlier state of each page that a step changed, by page id. Undefined means that the page did not exist. */
 export type Before = ReadonlyMap<number, MirroredPage | undefined>;
 
 const PAGE_BYTES = 34;
 const ENTRY_BYTES = 6;
 
-/** The id that is the value of an index entry. */
+/** Decodes the child's page id from the value of an index entry (four bytes, big-endian). */
 export function childOf(value: string): number {
   return (value.charCodeAt(0) << 24) | (value.charCodeAt(1) << 16) | (value.charCodeAt(2) << 8) | value.charCodeAt(3);
 }

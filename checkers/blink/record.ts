@@ -1,6 +1,6 @@
 /** What the B-link tree reports to its monitors. Keys are byte strings: one character for each byte. */
 
-/** The atomic steps. All but `write` leave the contents of the trees as they are. */
+/** The kinds of atomic step of the B-link tree. Only `write` changes the keys and values that users see. */
 export type Step =
   | "create"
   | "write"
@@ -17,15 +17,15 @@ export type PageImage = {
   readonly tree: number;
   readonly level: number;
   readonly low: string;
-  /** Meaningless without a right sibling. */
+  /** The exclusive upper bound of the page's keys. Meaningless if the page has no right sibling. */
   readonly high: string;
-  /** 0 for none. */
+  /** The page id of the right sibling, or 0 if there is none. */
   readonly right: number;
   /** In an index page, a value is the id of a child, as four bytes. */
   readonly entries: readonly (readonly [key: string, value: string])[];
 };
 
-/** One record of the log. */
+/** The change that one log record makes to one page. */
 export type PageChange = { readonly page: number } & (
   | { readonly type: "base"; readonly image: PageImage }
   | { readonly type: "put"; readonly key: string; readonly value: string }
@@ -33,15 +33,15 @@ export type PageChange = { readonly page: number } & (
   | { readonly type: "linked" | "unlinked" | "free" | "other" }
 );
 
-/** An atomic group of records, which ends at the address `end`. */
+/** One atomic step and its group of log records. `end` is the log address just after the group. */
 export type StepRecord = { readonly step: Step; readonly end: number; readonly changes: readonly PageChange[] };
 
-/** Recovery has kept the log up to `end`. */
+/** Published when a database opens. Recovery has kept the log up to the address `end`. */
 export type OpenRecord = { readonly directory: string; readonly end: number };
 
 export type BlinkRecords = { readonly "blink-step": StepRecord; readonly "blink-open": OpenRecord };
 
-/** What a caller saw of the generated ids and of a subscriber. `id` joins the records of one subscriber. */
+/** A generated id or a subscriber's event, as the caller saw it. All records of one subscriber have the same `id`. */
 export type ExtraRecord =
   | { readonly type: "id"; readonly value: number }
   | {
@@ -53,10 +53,10 @@ export type ExtraRecord =
     }
   | { readonly type: "event"; readonly id: number; readonly key: string; readonly value: string | null }
   | { readonly type: "overflowed"; readonly id: number }
-  /** The subscriber has waited for an event in vain, or the database was closed. */
+  /** The subscriber's stream ended, because its wait for an event timed out or the database was closed. */
   | { readonly type: "drained"; readonly id: number };
 
-/** What a database says of itself when it has been closed. */
+/** The sizes that a database reports after it has been closed. */
 export type CloseRecord = { readonly sizeOnDisk: number; readonly pages: number; readonly liveBytes: number };
 
 export type ExtraRecords = { readonly "blink-call": ExtraRecord; readonly "blink-close": CloseRecord };

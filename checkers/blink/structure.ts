@@ -49,7 +49,7 @@ export class StructureMonitor implements Monitor<BlinkRecords> {
     },
   };
 
-  /** `isTrusted` is false while the disk may hold something else than what was written. */
+  /** `isTrusted` returns false while an undetectable disk fault may have changed the stored data. */
   constructor(isTrusted: () => boolean) {
     this.#isTrusted = isTrusted;
   }

@@ -1,6 +1,6 @@
 /**
- * Checks what the disk guarantees at the moments when the engine relies on it, so that a missing sync is found without
- * a power loss at just that time.
+ * Checks that data is durable on the simulated disk whenever the LSM tree relies on that: when it acknowledges a write,
+ * removes a log or renames the manifest. This finds a missing sync without a power loss at exactly that moment.
  */
 import { MANIFEST, numberedFiles, numberedPath } from "../../systems/lsm/files.ts";
 import { firstSequenceOf } from "../../systems/lsm/log/batch.ts";
@@ -22,7 +22,9 @@ export class DurableMonitor implements Monitor<Records> {
   readonly #canLie: boolean;
   #directory: string;
   #acknowledged = 0;
-  /** The tables of the latest manifest that was written. */
+  /**
+   * The numbers of the tables in the most recently written manifest, which may not have been renamed into place yet.
+   */
   #drafted: ReadonlySet<number> = new Set();
   #judged = 0;
 
@@ -45,7 +47,11 @@ export class DurableMonitor implements Monitor<Records> {
     },
   };
 
-  /** Unless the disk can lie, a false claim comes from a sync that was repeated after a failure, and excuses nothing. */
+  /**
+   * `canLie` is true if the scenario injects syncs that falsely report success. Violations after such a sync are
+   * ignored. If it is false, a false success can only come from the engine retrying a failed sync, so violations still
+   * count.
+   */
   constructor(disk: DiskView, directory: string, canLie: boolean) {
     this.#disk = disk;
     this.#directory = directory;

@@ -1,4 +1,7 @@
-/** Compares the disk with what the database reports: no file is leaked, the levels are in shape, a checkpoint is durable. */
+/**
+ * Compares the LSM tree's files on disk with the statistics that it reports. Checks that no file is leaked, that the
+ * levels are within their limits, and that a finished checkpoint is durable.
+ */
 import { MANIFEST } from "../../systems/lsm/files.ts";
 import { decodeManifest, type Manifest } from "../../systems/lsm/manifest.ts";
 import type { Tuning } from "../../systems/lsm/options.ts";
@@ -81,7 +84,7 @@ export class FilesMonitor implements Monitor<Records> {
       ["open tables", openTables, 0, Math.min(tables.length, tuning.openTables)],
       ["bytes of indexes", indexBytes, openTables, openTables === 0 ? 0 : tuning.indexBytes],
       ["memtables", memtables, 1, 1],
-      // The memtable has fewer than the limit before its last group of batches.
+      // The memtable is below the limit before its last group of batches, which may take it over the limit.
       ["range deletes", rangeDeletes, 0, 2 * tuning.rangeDeletes + 24],
       ["tables in level 0", levels[0]!.tables, 0, tuning.level0Tables - 1],
     ];
@@ -96,7 +99,10 @@ export class FilesMonitor implements Monitor<Records> {
   }
 }
 
-/** Without a snapshot, nothing keeps range deletes from being applied. */
+/**
+ * Returns the rules for the manifest of an idle database. No snapshot is open, so nothing may prevent range deletes
+ * from being applied.
+ */
 function manifestRules({ levels, rangeDeletes }: Manifest, tuning: Tuning): Rule[] {
   const hidden = levels
     .flat()
@@ -116,7 +122,7 @@ function manifestRules({ levels, rangeDeletes }: Manifest, tuning: Tuning): Rule
   ];
 }
 
-/** Not the engine's comparison, whose bugs this monitor must see. */
+/** Compares keys bytewise. It does not use the engine's comparison, so that the monitor can detect bugs in that. */
 function compareKeys(a: Uint8Array, b: Uint8Array): number {
   const at = a.findIndex((byte, i) => byte !== b[i]);
   return at < 0 ? a.length - b.length : a[at]! - (b[at] ?? -1);

@@ -10,7 +10,10 @@ type Argument =
 
 export type Step = { readonly event: string; readonly args?: readonly Argument[] };
 
-/** `started` is an operation that a crash may leave done. `ended` follows it, with the step that did occur. */
+/**
+ * Reports a disk operation. `started` is published when the operation begins; after a crash, it may or may not have
+ * taken effect. `ended` carries the step that did take effect, or null if none did.
+ */
 export type StepRecord =
   | { readonly type: "started"; readonly step: Step }
   | { readonly type: "ended"; readonly started: Step | null; readonly step: Step | null };

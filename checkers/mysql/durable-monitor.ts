@@ -1,4 +1,7 @@
-/** At all times, a shard's primary has each acknowledged write or a later one, unless a failover reported its loss. */
+/**
+ * Checks that a shard's primary always has each acknowledged write, or a later write to the same row, unless a failover
+ * reported that the write may be lost.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import { contains, endOf, type Fleet } from "./fleet.ts";
 import type { MysqlRecords, PoolRecord } from "./record.ts";
@@ -8,12 +11,12 @@ type Write = { readonly value: string; readonly sequence: number };
 export class DurableMonitor implements Monitor<MysqlRecords> {
   readonly name = "mysql.durable";
   readonly violations: Violation[] = [];
-  /** The acknowledged writes that failovers have given up. */
+  /** Number of acknowledged writes that failovers lost with the operator's consent. */
   givenUp = 0;
   readonly #fleet: Fleet;
-  /** Each value is written once. They are numbered in the order in which they were logged. */
+  /** The position of each written value in the order in which servers logged the values. Values are unique. */
   readonly #order = new Map<string | null | undefined, number>();
-  /** By id, the newest last. */
+  /** The acknowledged writes of each row id, oldest first. */
   readonly #acknowledged = new Map<number, Write[]>();
   #judged = 0;
 

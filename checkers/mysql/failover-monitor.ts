@@ -1,4 +1,6 @@
-/** The first primary must be replaced while it is unreachable, which it is until `endUs`. */
+/**
+ * Returns a monitor that checks that another server replaces the first primary, db1, before its outage ends at `endUs`.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MysqlRecords } from "./record.ts";

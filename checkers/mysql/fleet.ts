@@ -1,4 +1,7 @@
-/** What the monitors of MySQL share: the last state of each server, and the stored topology. It must listen first. */
+/**
+ * Tracks the last state of each MySQL server and the stored topology, and checks that only a shard's primary accepts
+ * writes. The other MySQL monitors read this state, so this monitor must receive each record first.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { MysqlRecords, PoolRecord, RangeRecord, ServerRecord, TopologyRecord } from "./record.ts";
 
@@ -22,11 +25,14 @@ export class Fleet implements Monitor<MysqlRecords> {
   readonly servers: Map<string, ServerRecord> = new Map();
   topology: TopologyRecord = { version: 0, pools: [], spares: [], retired: [], operations: [] };
   /**
-   * Primaries that a failover has replaced without reaching them, until they rejoin. True if it reported a loss.
-   * Otherwise they may stay open, but must acknowledge nothing that their successor lacks.
+   * The former primaries that a failover replaced without reaching them, until they rejoin. The value is true if the
+   * failover reported a possible loss. If it is false, the server may stay writable, but must not acknowledge a write
+   * that its successor lacks.
    */
   readonly cutOff: Map<string, boolean> = new Map();
-  /** The pools whose failover, in the last stored version, has reported a loss that the operator accepted. */
+  /**
+   * The pools that failed over in the last stored topology version, with a loss of writes that the operator accepted.
+   */
   losing: readonly PoolRecord[] = [];
   #judged = 0;
 

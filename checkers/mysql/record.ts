@@ -6,13 +6,13 @@ export type Transaction = {
   readonly writes: readonly (readonly [id: number, value: string | null])[];
 };
 
-/** A server after each change. The log and the rows are its own, so they go on changing. */
+/** A server's state, published after each change. `log` and `rows` are not copies: the server keeps mutating them. */
 export type ServerRecord = {
   readonly isReadOnly: boolean;
-  /** The sequence number at which the log starts. */
+  /** The sequence number of the last transaction before `log`, or 0 if the log starts at the beginning. */
   readonly start: number;
   readonly log: readonly Transaction[];
-  /** The sequence number of the last transaction that `rows` shows. Later ones wait for an acknowledgement. */
+  /** The sequence number of the last transaction applied to `rows`. Later ones await a replica's acknowledgement. */
   readonly committed: number;
   readonly rows: ReadonlyMap<number, string>;
 };
@@ -47,7 +47,10 @@ export type TopologyRecord = {
   readonly retired: readonly string[];
   readonly operations: readonly {
     readonly request: RequestRecord;
-    /** The pools that it holds. An unfinished cutover or split may have released the one that its request names. */
+    /**
+     * The pools that the operation has locked. An unfinished cutover or split may already have released the pool that
+     * its request names.
+     */
     readonly pools: readonly string[];
     readonly choice: { readonly doubts: readonly string[] } | null;
   }[];
@@ -60,18 +63,18 @@ export type RoutingRecord = {
 
 export type MysqlRecords = {
   readonly "mysql.server": ServerRecord;
-  /** A client's write is in the binary log. */
+  /** Published when a client's write has been appended to the binary log. */
   readonly "mysql.logged": Transaction;
-  /** The server tells the client that its write has succeeded. */
+  /** Published when a server replies to the client that its write has succeeded. */
   readonly "mysql.acknowledged": Transaction;
-  /** Each version of the topology, from its store. */
+  /** Published by the topology store for each version that it stores. */
   readonly "mysql.stored": TopologyRecord;
-  /** A manager has completed a request. */
+  /** Published when a manager reports that it has completed a request. */
   readonly "mysql.reported": {
     readonly request: RequestRecord;
     readonly primary: string | null;
     readonly loss: PoolRecord["loss"];
   };
-  /** A manager hands a configuration to the application. */
+  /** Published when a manager passes a routing configuration to the application. */
   readonly "mysql.published": RoutingRecord;
 };

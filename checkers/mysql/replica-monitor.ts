@@ -1,9 +1,12 @@
-/** A server that the topology calls a faithful copy has a prefix of its source's log, and the same rows there. */
+/**
+ * Checks that replicas do not diverge. Each server that the topology lists as a replica in good standing must have a
+ * prefix of its source's log, and the same rows whenever both have committed up to the same transaction.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import { endOf, type Fleet } from "./fleet.ts";
 import type { MysqlRecords, ServerRecord } from "./record.ts";
 
-/** Null if the replica is a copy of the source at some position. */
+/** Describes how the replica has diverged from its source. Returns null if no divergence is found. */
 export function differenceOf(replica: ServerRecord, source: ServerRecord): string | null {
   const end = endOf(replica);
   if (end > endOf(source)) return `it is at transaction ${end}, and its source at ${endOf(source)}`;

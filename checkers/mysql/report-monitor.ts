@@ -1,8 +1,11 @@
-/** A request that a manager reports as done has had its effect, and the report has the stored primary and loss. */
+/**
+ * Checks that each request that a manager reports as done has taken effect, and that the reported primary and loss
+ * match the stored topology.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { MysqlRecords, RequestRecord, TopologyRecord } from "./record.ts";
 
-/** The state in which each step of a split leaves the children. */
+/** The state of the child pools after each step of a shard split. */
 const CHILD_STATES: ReadonlyMap<string, string> = new Map([
   ["split", "copied"],
   ["split-reads", "reads"],
@@ -27,9 +30,9 @@ function isDone(request: RequestRecord, { pools, spares, retired }: TopologyReco
 export class ReportMonitor implements Monitor<MysqlRecords> {
   readonly name = "mysql.reports";
   readonly violations: Violation[] = [];
-  /** The request, the primary and the loss of each operation that has chosen a primary, as JSON. */
+  /** For each operation that chose a primary: the JSON of its request kind, pool, primary and possible loss. */
   readonly #outcomes = new Set<string>();
-  /** The requests, as JSON, whose effect was stored while they ran or as they ended. */
+  /** The JSON of each request whose effect appeared in the stored topology during its operation or at its end. */
   readonly #done = new Set<string>();
   #last: TopologyRecord | null = null;
 

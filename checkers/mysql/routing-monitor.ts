@@ -1,4 +1,7 @@
-/** Every published configuration covers each id once, and routes reads only to servers with complete data. */
+/**
+ * Checks that every published routing configuration covers each row id exactly once, routes writes to the shard's
+ * primary, and routes reads only to servers with complete data.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { MysqlRecords, RoutingRecord, TopologyRecord } from "./record.ts";
 

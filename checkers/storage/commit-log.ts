@@ -1,10 +1,13 @@
-/** The commits of a store in order, and the value of each key after each of them. A merge appends its operand. */
+/**
+ * Records the commits of a store in order, and the value of each key after each commit. A merge is modelled as
+ * appending its operand to the value.
+ */
 import type { Change, Contents } from "./record.ts";
 
-/** `position` counts commits from 1; position 0 is the empty store. */
+/** A key's value after the commit at `position`; null means absent. Commits count from 1, and 0 is the empty store. */
 export type Version = { readonly position: number; readonly value: string | null };
 
-/** The versions of one key, oldest first. The first one is its absence at position 0. */
+/** The versions of one key, oldest first. The first version is always null (absent) at position 0. */
 export type Versions = { readonly space: string; readonly key: string; readonly list: Version[] };
 
 export function valueAt({ list }: Versions, position: number): string | null {
@@ -20,7 +23,7 @@ export class CommitLog {
     return this.#touched.length;
   }
 
-  /** The bytes of all present keys and values. */
+  /** The total size of the keys and values that are present after the last commit. */
   get liveBytes(): number {
     let bytes = 0;
     for (const { key, list } of this.#all()) {
@@ -36,7 +39,10 @@ export class CommitLog {
     return keys.get(key)!;
   }
 
-  /** The keys in a range that were ever named, in no order. */
+  /**
+   * Returns the versions of every key in [from, to) that was ever written or looked up, unordered. A null `to` means no
+   * upper bound.
+   */
   within(space: string, from: string, to: string | null): Versions[] {
     const found: Versions[] = [];
     for (const versions of this.#keysOf(space).values())
@@ -69,8 +75,8 @@ export class CommitLog {
   }
 
   /**
-   * The latest position at which the store was closest to `contents`, and the keys that differ there. None differs if
-   * the contents are the result of a prefix of the commits.
+   * Finds the latest commit position whose state differs from `contents` in the fewest keys, and returns it with those
+   * keys. `differing` is empty if the contents are the result of a prefix of the commits.
    */
   closest(contents: Contents): { position: number; differing: { versions: Versions; found: string | null }[] } {
     const values = new Map<Versions, string>();

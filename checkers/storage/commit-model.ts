@@ -7,24 +7,28 @@ import { CommitLog, valueAt, type Versions } from "./commit-log.ts";
 import { showBytes, showKey } from "./describe.ts";
 import type { CallRecord, Change, Contents, Segment } from "./record.ts";
 
-/** Times count the records that the model has seen. */
+/**
+ * A committed batch. `orderedAt` and `visibleAt` are logical times, which count the records that the model has seen.
+ */
 type Commit = { readonly signature: string; readonly orderedAt: number; visibleAt: number };
 
 type Submission = { readonly signature: string; readonly first: Change | undefined; readonly submittedAt: number };
 
 type Read = {
   readonly beganAt: number;
-  /** The latest commits that were visible and acknowledged when it began. */
+  /** The positions of the latest visible commit and (below) the latest acknowledged commit when the read began. */
   readonly visible: number;
   readonly acknowledged: number;
-  /** For a snapshot, the positions that agree with all that it has returned. */
+  /**
+   * The commit positions that are consistent with all results of this snapshot so far. Null if it is not a snapshot.
+   */
   positions: number[] | null;
 };
 
 type Seen = readonly (readonly [Versions, string | null])[];
 
 export type ModelOptions = {
-  /** Commits become visible in their order. Otherwise only the commits to each key must. */
+  /** True if all commits must become visible in commit order. If false, that is required only of commits to one key. */
   readonly isVisibleInOrder: boolean;
 };
 
@@ -42,7 +46,7 @@ export class CommitModel {
   readonly #options: ModelOptions;
   readonly #commits: Commit[] = [];
   readonly #submissions: Map<number, Submission> = new Map();
-  /** How many submitted batches with each signature have no place in the order yet. */
+  /** For each batch signature, the number of submitted batches that have not been committed yet. */
   readonly #unordered: Map<string, number> = new Map();
   readonly #reads: Map<number, Read> = new Map();
   #now = 0;
@@ -54,7 +58,7 @@ export class CommitModel {
     this.#options = options;
   }
 
-  /** A batch has got the next place in the commit order. */
+  /** Appends a batch to the commit order. Returns a violation if no caller submitted that batch. */
   commit(changes: readonly Change[]): Violation | null {
     const signature = signatureOf(changes);
     const waiting = this.#unordered.get(signature) ?? 0;
@@ -69,7 +73,7 @@ export class CommitModel {
     return null;
   }
 
-  /** Takes what a caller saw. Errors and replacements are not the model's concern. */
+  /** Checks one record of what a caller saw, and updates the model. Ignores errors, tampering and replaced stores. */
   call(record: CallRecord): Violation | null {
     this.#now++;
     switch (record.type) {
@@ -108,12 +112,15 @@ export class CommitModel {
     }
   }
 
-  /** Whether a store may hold these contents after a crash now. Changes nothing. */
+  /** Returns a violation if a store must not recover to `contents` after a crash now. Does not advance the model. */
   checkRecovery(contents: Contents): Violation | null {
     return this.#judge(this.log.closest(contents));
   }
 
-  /** Damage at the end of a log looks like a crash, so the writes synced so far may be lost, from the last one back. */
+  /**
+   * Allows recovery to lose any suffix of the commits so far, even synced ones. Called after damage at the end of a
+   * log, which an engine cannot distinguish from an unfinished write.
+   */
   waiveDurability(): void {
     this.#durable = 0;
   }
@@ -150,7 +157,8 @@ export class CommitModel {
     const { signature, first, submittedAt } = this.#submissions.get(id)!;
     this.#submissions.delete(id);
     if (first === undefined) return null;
-    // Equal batches cannot be told apart. The earliest one demands the least.
+    // Identical batches are indistinguishable, so assume the earliest matching commit, which is the weakest
+    // requirement.
     const positions: number[] = [];
     for (
       let position = this.log.length;
@@ -175,7 +183,7 @@ export class CommitModel {
     return { property: "reads-are-current", message };
   }
 
-  /** Reads that begin from now on must see this commit, all of it. */
+  /** Marks the commit at `position` as visible: reads that begin from now on must see all of its changes. */
   #reveal(position: number): void {
     const from = this.#options.isVisibleInOrder ? this.#visible + 1 : position;
     for (let each = Math.max(1, from); each <= position; each++) {
@@ -222,7 +230,7 @@ export class CommitModel {
     );
     for (let i = oldest; i < list.length; i++) {
       if (list[i]!.value !== value) continue;
-      // With two candidates, it is open which commit was seen.
+      // If two versions have this value, the read does not show which commit was visible.
       const isAmbiguous = list.findLastIndex((version) => version.value === value) !== i;
       if (i > oldest && (this.#options.isVisibleInOrder || !isAmbiguous)) this.#reveal(list[i]!.position);
       return null;

@@ -1,4 +1,4 @@
-/** Keys and values in the messages of violations. */
+/** Formats keys and values for the messages of violations. */
 
 const SHOWN_MAX = 40;
 

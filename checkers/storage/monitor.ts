@@ -1,20 +1,24 @@
 /**
- * The monitor of a storage engine. It demands as much as the disk allows: on a sound disk the whole commit model and no
- * error without a cause; after media damage the model, or errors; after undetectable faults only that no value is invented.
+ * The monitor of a storage engine. What it checks depends on the disk's condition:
+ * - On an undamaged disk, results must match the commit model, and every error must come from a disk error.
+ * - After media damage, results must still match the model, but any call may fail.
+ * - After an undetectable fault, the only check is that every value returned was once written to its key.
  */
 import type { Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import { CommitModel, type ModelOptions } from "./commit-model.ts";
 import { showBytes, showKey } from "./describe.ts";
 import type { CallRecord, StorageRecords } from "./record.ts";
 
-/** `log-tail` is media damage in a file whose damaged end cannot be told from an unfinished write. */
+/**
+ * The kinds of disk damage. `log-tail` is media damage to a log, where a damaged end looks like an unfinished write.
+ */
 export type Damage = "media" | "log-tail" | "undetectable";
 
 export class StorageMonitor implements Monitor<StorageRecords> {
   readonly name = "storage-model";
   readonly violations: Violation[] = [];
   model: CommitModel;
-  /** The disk has broken its promises, so the model does not know what the store holds. */
+  /** True after an undetectable disk fault, when the commit model can no longer predict the store's contents. */
   isBlind = false;
   #isDamaged = false;
   #judged = 0;
@@ -89,7 +93,7 @@ export class StorageMonitor implements Monitor<StorageRecords> {
   }
 }
 
-/** Whether the value is one of the parts, or several merged. No part may begin with another that is not empty. */
+/** True if the value is one of `parts` or a concatenation of several. No non-empty part may be a prefix of another. */
 function isMadeOf(value: string, parts: ReadonlySet<string>): boolean {
   let rest = value;
   while (!parts.has(rest)) {

@@ -1,12 +1,15 @@
 /**
- * Turns a history of `get` and `put` over successive clusters into one in which each cluster has keys of its own, for a
- * check of linearizability. Values are unique, and the `result` of an `ok` is the generation of its cluster.
+ * Prepares a history of `get` and `put` that spans several successive clusters for a linearizability check, by giving
+ * each cluster its own keys. Written values must be unique, and the `result` of an `ok` is its cluster's generation.
  */
 import type { HistoryEvent, PlainJson } from "../history.ts";
 
-/** A cluster may begin with any one value of an earlier cluster under each key. That value becomes null. */
+/**
+ * Returns the history with the cluster's generation appended to each key. A reseeded cluster may start with any one
+ * earlier value of each key; reads of that value are rewritten as null, the initial value.
+ */
 export function splitByCluster(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  // A put without an answer belongs to the first cluster in which its value was read.
+  // A put with an unknown outcome is assigned to the first cluster in which its value was read.
   const origins = new Map<PlainJson, number>();
   for (const { type, f, value, result } of history)
     if (type === "ok" && f === "get")
@@ -27,7 +30,7 @@ export function splitByCluster(history: readonly HistoryEvent[]): readonly Histo
     let seen = value;
     if (type === "invoke") invocations.set(process, split.length);
     else {
-      const place = invocations.get(process)!; // a completion follows its invocation
+      const place = invocations.get(process)!; // Every completion has an earlier invocation.
       split[place] = { ...split[place]!, key };
     }
     if (type === "ok" && f === "get") {

@@ -1,4 +1,7 @@
-/** What the members really do, from their own records. It checks that tasks and clusters exclude each other. */
+/**
+ * Tracks the true state of the supervised etcd members from their own observations. Checks that a task starts only
+ * once, that an agent runs one task at a time, and that a cluster never starts while an earlier one has a quorum.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { RaftStateRecord } from "../raft/record.ts";
 import type { SupervisorRecords, TaskRecord } from "./record.ts";
@@ -6,19 +9,21 @@ import type { SupervisorRecords, TaskRecord } from "./record.ts";
 export type Run = {
   readonly task: TaskRecord;
   isAlive: boolean;
-  /** Its disk was wiped or damaged. */
+  /** True if the disk of the member's host was wiped or damaged. */
   isHarmed: boolean;
   raft: RaftStateRecord | null;
-  /** Its log: the terms by index, from `baseIndex` on. */
+  /** The base index of the member's Raft log. `terms[i]` is the term of the entry at `baseIndex + i`. */
   baseIndex: number;
   terms: number[];
 };
 
 type Cluster = {
-  /** The entries up to which leaders have committed, each in its own term. */
+  /**
+   * The commit indexes that leaders have reached, ascending. Each names an entry of the committing leader's own term.
+   */
   readonly commits: { readonly index: number; readonly term: number }[];
   readonly revisions: Map<number, number>;
-  /** The end of its longest log when a later cluster started. */
+  /** The last index of this cluster's longest log at the time a later cluster started, or null if none has started. */
   lastIndex: number | null;
 };
 
@@ -27,7 +32,9 @@ export class Fleet implements Monitor<SupervisorRecords> {
   readonly violations: Violation[] = [];
   readonly #runs: Map<string, Run> = new Map();
   readonly #clusters: Map<number, Cluster> = new Map();
-  /** Tasks that agents have confirmed as ended, and each agent's latest confirmed session. */
+  /**
+   * The numbers of the tasks whose end an agent has confirmed. `#sessions` has each agent's latest reported session.
+   */
   readonly #ended: Set<number> = new Set();
   readonly #sessions: Map<string, number> = new Map();
 
@@ -76,12 +83,18 @@ export class Fleet implements Monitor<SupervisorRecords> {
     return this.runs().filter(({ isAlive }) => isAlive);
   }
 
-  /** Whether such a confirmation has reached the scheduler, in any of its boots. */
+  /**
+   * True if the scheduler, in any of its boots, has received confirmation that the task has ended: explicitly, or
+   * through a later session of the task's agent.
+   */
   isConfirmedEnded({ number, agent, session }: TaskRecord): boolean {
     return this.#ended.has(number) || (this.#sessions.get(agent) ?? 0) > session;
   }
 
-  /** The running voters of a cluster, by the most recent log among its running members; none unless they are a quorum. */
+  /**
+   * Returns the running voters of a cluster if they form a quorum, and otherwise an empty list. The configuration is
+   * taken from the running member with the most up-to-date log.
+   */
   quorumOf(generation: number): readonly Run[] {
     const alive = this.alive().filter(({ task, raft }) => task.generation === generation && raft !== null);
     const [best] = alive.toSorted(
@@ -93,8 +106,9 @@ export class Fleet implements Monitor<SupervisorRecords> {
   }
 
   /**
-   * The revision of the committed entries that a member holds durably; 0 for none. An entry counts once an entry of the
-   * committing leader's term follows it: before that, a more recent log may lack it (figure 8 of the Raft paper).
+   * Returns the etcd revision of the committed entries that a member holds durably, or 0 if there are none. An entry
+   * counts only if the member also holds a committed entry of the committing leader's term at or after it. Otherwise a
+   * more up-to-date log may lack the entry (figure 8 of the Raft paper).
    */
   revisionHeldBy({ task, raft, baseIndex, terms }: Run): number {
     const cluster = this.#clusters.get(task.generation);
@@ -141,11 +155,11 @@ export class Fleet implements Monitor<SupervisorRecords> {
       else [run.baseIndex, run.terms] = [change.baseIndex, [change.baseTerm]];
       for (const entry of change.entries) run.terms.push(entry.term);
     }
-    const { commits, lastIndex } = this.#clusters.get(run.task.generation)!; // its first member has started
+    const { commits, lastIndex } = this.#clusters.get(run.task.generation)!; // Set when its first member started.
     if (role !== "leader" || commit <= (commits.at(-1)?.index ?? 0) || run.terms[commit - run.baseIndex] !== term)
       return;
     commits.push({ index: commit, term });
-    // An entry from before may still be committed, by acknowledgements that were under way.
+    // A replaced cluster may still commit entries that it already had, because acknowledgements may be in flight.
     if (lastIndex !== null && commit > lastIndex)
       this.#fail(`cluster ${run.task.generation} commits a new entry after a later cluster has started.`, timeUs);
   }

@@ -1,4 +1,7 @@
-/** What is observed of the supervisor. systems/supervisor/driver.ts and state.ts describe the fields. */
+/**
+ * The observations that the supervisor publishes to monitors. systems/supervisor/driver.ts and state.ts describe the
+ * fields.
+ */
 import type { EtcdAppliedRecord } from "../etcd/record.ts";
 import type { RaftStateRecord } from "../raft/record.ts";
 
@@ -57,21 +60,24 @@ export type SupervisorRecords = {
     readonly task: TaskRecord;
     readonly start: { readonly kind: "found" | "join" } | { readonly kind: "reseed"; readonly from: TaskRecord };
   };
-  /** These three come from a wrapper around the Driver. `nowUs` is the scheduler's clock; `view` is of the last round. */
+  /**
+   * The start of a scheduler round. `nowUs` is the scheduler's clock, and `view` is the previous round's result. A
+   * wrapper around the Driver publishes this record and the next two.
+   */
   readonly "supervisor.round": { readonly nowUs: number; readonly view: ViewRecord | null };
   readonly "supervisor.command": CommandRecord;
   readonly "supervisor.answer": AnswerRecord;
-  /** Of the members, whose label is `member-<number of the task>`. */
+  /** A member's process started or ended. In all `nested` records, `label` is `member-<task number>`. */
   readonly "nested.life": { readonly label: string; readonly isAlive: boolean };
   readonly "nested/raft.state": { readonly label: string; readonly data: RaftStateRecord };
   readonly "nested/etcd.applied": { readonly label: string; readonly data: EtcdAppliedRecord };
 };
 
-/** The scheduler's options. */
+/** The scheduler's options that the monitors check its decisions against. */
 export type SupervisorRules = {
   readonly size: number;
   readonly reseedTimeoutUs: number;
-  /** What a reseed must add to the revision for each generation since that of its source. */
+  /** The amount by which a reseed must raise the etcd revision, for each generation between its source and itself. */
   readonly revisionBump: number;
   readonly replaceTimeoutUs: number;
   readonly fenceTimeoutUs: number;

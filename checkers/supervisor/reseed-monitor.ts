@@ -1,4 +1,8 @@
-/** A reseed needs a lost quorum and the timeout, keeps what reachable survivors had, reuses no revision, and has one seed. */
+/**
+ * Checks the supervisor's reseeds, which start a new cluster from one survivor's data. A reseed may begin only after
+ * the quorum has been lost for the timeout. It must keep the writes that reachable survivors had, must not reuse a
+ * revision, and must start from exactly one seed member.
+ */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { Fleet } from "./fleet.ts";
 import type { PlacedRecord, StateRecord, SupervisorRecords, SupervisorRules } from "./record.ts";
@@ -7,24 +11,27 @@ import type { PlacedRecord, StateRecord, SupervisorRecords, SupervisorRules } fr
 type Boot = {
   readonly incarnation: number;
   nowUs: number;
-  /** Of the last round with a quorum or a new seed, or else of the first round. */
+  /** Start of the last round that reached a quorum or chose a new seed, or else of the boot's first round. */
   healthyUs: number;
-  /** For each task, since the last seed: the first request to stop, and the last answer. */
+  /** When each task was first requested to stop, since the last seed was chosen. `answeredUs` has its last reply. */
   readonly askedUs: Map<number, number>;
   readonly answeredUs: Map<number, number>;
 };
 
-/** What a new cluster must begin with, and who had it. */
+/** The minimum revision that a reseeded cluster must start with, and the surviving task (`holder`) that had it. */
 type Debt = {
   readonly revision: number;
   readonly holder: number;
   readonly generation: number | null;
   readonly source: number | null;
-  /** The scheduler omits the bump. */
+  /** True if the scheduler considers the reseed lossless, and therefore does not bump the revision. */
   readonly isLossless: boolean;
 };
 
-/** Since the last answer to a request to stop, or else since the first request. */
+/**
+ * Returns the time since a task's last reply to a stop request, or else since the first such request; 0 if none was
+ * sent.
+ */
 function silenceOf(number: number, { nowUs, askedUs, answeredUs }: Boot): number {
   return nowUs - (answeredUs.get(number) ?? askedUs.get(number) ?? nowUs);
 }
@@ -37,9 +44,9 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
   #boot: Boot | null = null;
   #state: StateRecord = { generation: 0, isFencing: false, tasks: [] };
   readonly #debts: Map<number, Debt> = new Map();
-  /** By generation: the first task that the scheduler has launched. */
+  /** The number of the task that started each generation's cluster, by generation. */
   readonly #seeds: Map<number, number> = new Map();
-  /** Generations whose end was decided for a reason. */
+  /** The generations for which the scheduler has begun a reseed. Each such decision is checked only once. */
   readonly #givenUp: Set<number> = new Set();
   #wasHealthy = false;
   /** The highest revision that any member has applied. */
@@ -57,7 +64,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       this.#boot.nowUs = nowUs;
     },
     "supervisor.command": (command, moment) => {
-      const { askedUs, nowUs } = this.#boot!; // a round has begun
+      const { askedUs, nowUs } = this.#boot!; // Set by the first round, which precedes every command.
       if (command.call !== "stop" && command.call !== "destroy") return;
       const { number, generation } = command.task;
       if (!askedUs.has(number)) askedUs.set(number, nowUs);
@@ -65,7 +72,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
         this.#fail(`the scheduler stops task ${number}, a voter of a cluster whose quorum is alive.`, moment);
     },
     "supervisor.answer": (answer) => {
-      const boot = this.#boot!; // a round has begun
+      const boot = this.#boot!; // Set by the first round, which precedes every reply.
       if (answer.call === "stop") boot.answeredUs.set(answer.task.number, boot.nowUs);
       if (answer.call === "members") boot.healthyUs = boot.nowUs;
     },
@@ -76,7 +83,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       if (start.kind !== "join") this.#seeds.set(task.generation, task.number);
     },
     "nested/etcd.applied": ({ label, data }, moment) => {
-      const { generation } = this.#fleet.runOf(Number(label.split("-")[1]))!.task; // it has started
+      const { generation } = this.#fleet.runOf(Number(label.split("-")[1]))!.task; // The task has started.
       const debt = this.#debts.get(generation);
       this.#debts.delete(generation);
       const first = data.revision - (data.kind === "put" ? 1 : 0);
@@ -91,7 +98,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
           );
         return;
       }
-      // The bump must not pass for writes that were kept.
+      // Add the revision bump to the requirement, or the bump would hide lost writes.
       const bump = debt.source === null ? 0 : this.#rules.revisionBump * (generation - (debt.generation ?? generation));
       if (first >= debt.revision + bump) return;
       const had = `task ${debt.holder} had revision ${debt.revision} and was reachable`;
@@ -112,7 +119,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
 
   #judge(state: StateRecord, moment: Moment): void {
     const { generation, isFencing, tasks } = state;
-    const boot = this.#boot!; // a round has begun
+    const boot = this.#boot!; // Set by the first round, which precedes every decision.
     const before = this.#state;
     this.#state = state;
     this.#wasHealthy ||= tasks.some(({ role }) => role === "learner");
@@ -124,7 +131,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
         this.#fail(`a reseed begins after only ${boot.nowUs - boot.healthyUs} µs without a quorum.`, moment);
     }
     if (generation <= before.generation) return;
-    const seed = tasks.at(-1)!; // a generation begins with its first task
+    const seed = tasks.at(-1)!; // A new generation's seed is the newest task.
     const unconfirmed = before.tasks.filter((task) => task.generation === generation - 1 && task.role === "voter");
     if (unconfirmed.length > 0 && !unconfirmed.some((task) => this.#fleet.isConfirmedEnded(task)))
       this.#fail(`a seed is chosen although no voter of cluster ${generation - 1} has ended.`, moment);
@@ -145,7 +152,10 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
     boot.answeredUs.clear();
   }
 
-  /** A survivor counts as reachable unless it was asked, and has been silent for the whole timeout. */
+  /**
+   * Returns the highest revision held by a reachable, undamaged survivor of the latest cluster. A survivor counts as
+   * reachable unless it has not replied to stop requests for the whole fence timeout.
+   */
   #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<Debt, "source" | "isLossless"> {
     const held = tasks.flatMap(({ number, role, generation }) => {
       const run = this.#fleet.runOf(number);
@@ -154,7 +164,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
         return [];
       return [{ generation, holder: number, revision: this.#fleet.revisionHeldBy(run) }];
     });
-    // A later cluster has replaced an earlier one even if it began with less.
+    // Only the latest cluster counts: it supersedes earlier clusters even if it started with fewer writes.
     const latest = Math.max(...tasks.filter(({ number }) => this.#hasLog(number)).map((task) => task.generation));
     const [most] = held.filter(({ generation }) => generation >= latest).sort((a, b) => b.revision - a.revision);
     return most ?? { revision: 0, holder: 0, generation: null };

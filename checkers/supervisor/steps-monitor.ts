@@ -1,4 +1,7 @@
-/** Every change of the members has a cause in what the scheduler has heard, and no confirmed end is ignored. */
+/**
+ * Checks that every membership change by the scheduler is justified by the replies that it has received, and that the
+ * scheduler does not ignore a task's confirmed end.
+ */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { Fleet } from "./fleet.ts";
 import type {
@@ -11,13 +14,13 @@ import type {
   ViewRecord,
 } from "./record.ts";
 
-/** What the scheduler has heard in one round. */
+/** The replies that the scheduler has received in one round of its control loop. */
 type Round = {
   readonly incarnation: number;
   readonly nowUs: number;
   readonly well: Set<number>;
   readonly offered: Set<string>;
-  /** Tasks whose end the survey has reported. */
+  /** The numbers of the tasks that this round's survey of the agents reported as ended. */
   ended: readonly number[];
   members: readonly ListingRecord[] | null;
   changes: number;
@@ -32,9 +35,13 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
   readonly #rules: SupervisorRules;
   #round: Round | null = null;
   #state: StateRecord = { generation: 0, isFencing: false, tasks: [] };
-  /** A boot may find an earlier state than the last one that was decided. */
+  /**
+   * False from a scheduler's restart until its next decision, because it may load an older state than it last decided.
+   */
   #isStateKnown = true;
-  /** The last round in which a task was well or was placed, or else the first of this boot. */
+  /**
+   * For each task, the start of the last round of this boot in which it was placed or reported that it has a leader.
+   */
   readonly #wellUs: Map<number, number> = new Map();
   #bootUs = 0;
   #commands = 0;
@@ -55,7 +62,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
       this.#round = { incarnation, nowUs, well: new Set(), offered: new Set(), ended: [], members: null, changes: 0 };
     },
     "supervisor.answer": (answer) => {
-      const round = this.#round!; // a round has begun
+      const round = this.#round!; // Set by the first round, which precedes every reply.
       if (answer.call === "members") round.members = answer.members;
       if (answer.call === "status" && answer.hasLeader) {
         round.well.add(answer.task.number);
@@ -96,7 +103,9 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
     return this.#state.tasks.find((task) => this.#rules.peerUrlOf(task) === peerUrl);
   }
 
-  /** The number of members, if a quorum has listed them in this round and all are voters that are well; else 0. */
+  /**
+   * Returns the cluster's size if a quorum listed the members in this round and all are healthy voters; otherwise 0.
+   */
   #settledSize({ members, well }: Round): number {
     const isSettled = (listing: ListingRecord): boolean =>
       !listing.isLearner && well.has(this.#taskOf(listing)?.number ?? 0);
@@ -118,7 +127,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
   }
 
   #judgeCommand(command: CommandRecord, moment: Moment): void {
-    const round = this.#round!; // a round has begun
+    const round = this.#round!; // Set by the first round, which precedes every command.
     const { call } = command;
     this.#commands += 1;
     if (call !== "add" && call !== "promote" && call !== "remove") return;
@@ -138,7 +147,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
   }
 
   #problemOf(task: PlacedRecord, was: PlacedRecord | undefined, next: StateRecord): string | null {
-    const round = this.#round!; // a round has begun
+    const round = this.#round!; // Set by the first round, which precedes every decision.
     if (was === undefined) return this.#problemOfPlacing(task, round);
     if (task.role === was.role || (task.role === "retired" && next.generation > this.#state.generation)) return null;
     if (round.members === null) return `becomes ${task.role} without a health check`;

@@ -1,4 +1,4 @@
-/** The B-link tree in the scenarios of a storage engine. */
+/** Runs the B-link tree in the generic storage engine scenario of scenarios/storage. */
 import type { Scenario } from "../../run/scenario.ts";
 import { floorsOf } from "../floors.ts";
 import { CRASH_KINDS, DAMAGE_KINDS, EVERY_DISK_KIND, engineScenario } from "../storage/scenario.ts";

@@ -27,7 +27,7 @@ type Subscribe = {
 };
 type OwnAction = Swap | Subscribe | { readonly do: "id" | "compact" } | { readonly do: "tree"; readonly name: string };
 
-/** How long a subscriber waits for an event. */
+/** How long a subscriber waits for the next event before the driver closes it. */
 const PATIENCE_US = 10_000;
 
 export function drawAction(draw: Draw): OwnAction {
@@ -48,7 +48,7 @@ export function drawAction(draw: Draw): OwnAction {
   return { do: "subscribe", space: draw.space(), prefix, queueBytes: random.pick([400, 100_000]), pausesUs };
 }
 
-/** Overwrites the array, which belongs to the caller. */
+/** Returns the array as a byte string, then overwrites the array to expose an engine that still uses it. */
 function take(value: Uint8Array | null | undefined): string | null {
   if (value === null || value === undefined) return null;
   const taken = bytesOfArray(value);
@@ -56,7 +56,10 @@ function take(value: Uint8Array | null | undefined): string | null {
   return taken;
 }
 
-/** Makes a call with arrays that are overwritten as soon as it has returned its promise. */
+/**
+ * Calls `call`, then overwrites the arrays that it made with `arrayOf`, without waiting for its promise. This exposes
+ * an engine that fails to copy its arguments.
+ */
 function lend<T>(call: (arrayOf: (bytes: string) => Uint8Array) => T): T {
   const arrays: Uint8Array[] = [];
   const result = call((bytes) => arrays[arrays.push(arrayOfBytes(bytes)) - 1]!);
@@ -110,7 +113,7 @@ async function subscribe(tree: Tree, { space, prefix, queueBytes, pausesUs }: Su
   subscriber.close();
 }
 
-/** Two callers create the same tree at once. */
+/** Opens the same tree twice concurrently, and checks that the database lists it only once. */
 async function createTree(database: Blink, name: string, host: Host): Promise<void> {
   await Promise.all([database.openTree(name), database.openTree(name)]);
   const names = await database.treeNames();

@@ -1,4 +1,4 @@
-/** The B-link tree as an engine under test. */
+/** Describes the B-link tree to the generic storage engine scenario. */
 import { ExtrasMonitor } from "../../checkers/blink/extras.ts";
 import { StructureMonitor } from "../../checkers/blink/structure.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
@@ -10,7 +10,7 @@ import { logBytesMax, spaceMonitor } from "./space.ts";
 import { SPECIFICATION } from "./specification.ts";
 import { watchTrust } from "./trust.ts";
 
-/** A page with one entry takes this much besides the value, and has its share of the index. */
+/** Upper bound on the bytes per key besides its value: a page with only that entry, plus its share of the index. */
 const KEY_BYTES_MAX = 200;
 
 export const BLINK: EngineUnderTest<BlinkSpec> = {
@@ -21,9 +21,9 @@ export const BLINK: EngineUnderTest<BlinkSpec> = {
   open: (host, directory, settings) => openDriver(host, directory, optionsOf(settings)),
   drawAction,
   rootFile: SNAPSHOT,
-  // The watermark distinguishes damage from an unfinished write.
+  // No file is ambiguous: the B-link tree's watermark of synced data distinguishes damage from an unfinished write.
   isLog: () => false,
-  // Removed keys take up space until their page is consolidated. space.ts has the tighter bound.
+  // A loose bound, because removed keys take up space until their page is consolidated. space.ts has a tighter one.
   bytesMax: (_liveBytes, settings) => {
     const { keys, valueBytesMax } = settings;
     const pages = SPACES.length * keys + 16;

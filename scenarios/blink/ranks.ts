@@ -1,14 +1,17 @@
-/** Integers for byte strings, in the same order, for a specification that compares keys as numbers. */
+/** Maps byte strings to integers in the same order, because the TLA+ specification compares keys as numbers. */
 
-/** Above all keys. */
+/** A rank above that of every key. */
 export const TOP = 1_000_000_000_000_000;
 
 export class Ranks {
-  /** In order. */
+  /** All keys added so far, sorted. */
   readonly #keys: string[] = [""];
   readonly #ranks: Map<string, number> = new Map([["", 0]]);
 
-  /** Gives a new key the middle of its gap. Returns false if there was no room, so that all keys got new ranks. */
+  /**
+   * Gives a new key the rank halfway between its neighbours. Returns false if there was no room, in which case all keys
+   * have been renumbered.
+   */
   add(key: string): boolean {
     if (this.#ranks.has(key)) return true;
     const keys = this.#keys;

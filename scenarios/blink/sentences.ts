@@ -1,4 +1,4 @@
-/** The B-link tree's observations in explanations. */
+/** Turns the B-link tree's observations into sentences for the explanation of a failure. */
 import { childOf, Mirror } from "../../checkers/blink/mirror.ts";
 import type { BlinkRecords, ExtraRecords, PageChange, Step } from "../../checkers/blink/record.ts";
 import { showBytes } from "../../checkers/storage/describe.ts";

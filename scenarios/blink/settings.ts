@@ -1,4 +1,4 @@
-/** The options of the B-link tree, drawn so small that its rare paths are common. */
+/** Scenario settings for the B-link tree's options. The sizes are tiny, so that rare code paths run often. */
 import type { Setting, Settings } from "../../run/settings.ts";
 import type { BlinkOptions } from "../../systems/blink/options.ts";
 

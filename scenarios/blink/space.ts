@@ -1,6 +1,7 @@
 /**
- * Checks during the whole run that the log stays proportional to the pages. Removals are blind, so their space counts
- * as used until their page is consolidated, and the cleaner catches up gradually: the bound follows the peak.
+ * Checks throughout a run that the size of the B-link tree's log stays proportional to the size of its pages. The bound
+ * uses the peak size, because removed keys take up space until their page is consolidated, and the cleaner catches up
+ * only gradually.
  */
 import type { Mirror } from "../../checkers/blink/mirror.ts";
 import type { BlinkRecords, ExtraRecords } from "../../checkers/blink/record.ts";
@@ -9,12 +10,15 @@ import type { Control } from "../../sim/control.ts";
 import type { BlinkOptions } from "../../systems/blink/options.ts";
 
 const STEPS_PER_CHECK = 32;
-/** Sixteen times a row of the page table. */
+/** Log bytes between checkpoints, per page: sixteen times the size of a row in the page table's snapshot. */
 const INTERVAL_BYTES_PER_PAGE = 464;
 
 type Peak = { readonly baseBytes: number; readonly pages: number; readonly groupBytes: number };
 
-/** The log, a segment that the cleaner leaves, one that is partly deleted, and the intervals between checkpoints. */
+/**
+ * Returns an upper bound on the log's size. It allows for the live pages and their permitted garbage, a segment that
+ * the cleaner skips, a partly obsolete segment, and the bytes written between checkpoints.
+ */
 export function logBytesMax({ baseBytes, pages, groupBytes }: Peak, options: Required<BlinkOptions>): number {
   const { spacePercent, segmentBytes } = options;
   const interval = Math.max(segmentBytes, INTERVAL_BYTES_PER_PAGE * (pages + 2));

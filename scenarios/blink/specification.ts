@@ -1,6 +1,6 @@
 /**
- * How a run is read as a behaviour of tla/specs/blink/BLinkTree.tla: each step on the default tree is one action, and
- * the pages after it are those of the records that it has logged.
+ * Maps a run to a behaviour of tla/specs/blink/BLinkTree.tla. Each step on the default tree is one action, and the
+ * pages after the step are derived from the records that it logged.
  */
 import { childOf, Mirror, type MirroredPage } from "../../checkers/blink/mirror.ts";
 import type { BlinkRecords, PageChange, StepRecord } from "../../checkers/blink/record.ts";
@@ -37,7 +37,7 @@ class Translator {
     this.#tell = tell;
   }
 
-  /** Tells the whole tree. Before its root is created, it counts as empty. */
+  /** Reports all pages of the default tree as a `recover` event. A tree without a root yet is reported as empty. */
   recover(): void {
     const value = this.#pages();
     this.#tell({ event: "recover", args: [value], changes: [{ variable: "page", value }] });

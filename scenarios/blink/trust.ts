@@ -1,4 +1,7 @@
-/** Tells the monitors when the disk has broken its promises, so that the pages they have seen are not what it holds. */
+/**
+ * Lets monitors find out whether an undetectable disk fault has occurred, after which the disk may not hold the pages
+ * that they have observed.
+ */
 import type { StorageRecords } from "../../checkers/storage/record.ts";
 import { type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { listenTo } from "../../run/monitors.ts";

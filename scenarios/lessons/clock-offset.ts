@@ -1,6 +1,6 @@
 /**
- * The range store on a clock that breaks the declared bound. A leaseholder is cut off from its peers while its clock
- * is far behind, so it still serves reads after a successor has accepted writes.
+ * A lesson that runs the range store with a clock offset beyond the declared bound. A leaseholder is partitioned from
+ * its peers while its clock is far behind, so it still serves reads after a successor has accepted writes.
  */
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import { rangesScenario } from "../ranges/cluster.ts";
@@ -44,7 +44,9 @@ const { specification: _specification, ...watched } = rangesScenario({
     ]).flat(),
 });
 
-/** Without monitors and specifications, which would stop the run before a client sees the stale read. */
+/**
+ * The lesson runs without monitors and specifications, which would stop the run before a client sees the stale read.
+ */
 export const lessonClockOffset: Scenario = scenario({
   ...watched,
   watch: (control, context, options) => watched.watch!(control, context, { ...options, hasMonitors: false }),

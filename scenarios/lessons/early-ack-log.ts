@@ -1,4 +1,4 @@
-/** A log that acknowledges before it syncs, under power losses: acknowledged entries vanish. */
+/** A lesson: a log that acknowledges appends before it syncs them loses acknowledged entries in a power loss. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { earlyAckLog, earlyAckLogClient } from "../../systems/lessons/early-ack-log.ts";
@@ -45,7 +45,7 @@ export const lessonEarlyAckLog: Scenario = scenario({
   floors: floorsOf(10),
 });
 
-/** Every acknowledged entry is in the final read. */
+/** Checks that every acknowledged entry is in the final read. */
 function acknowledgedKept(history: readonly HistoryEvent[]): Verdict {
   const reads = history.filter(({ f, type }) => f === "read" && type === "ok");
   const last = reads.at(-1);

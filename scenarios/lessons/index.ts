@@ -34,7 +34,7 @@ export const SCENARIOS: readonly Listed[] = [
   },
 ];
 
-/** Lessons have no aimed runs, so that the reader can repeat every failure by its seed. */
+/** Returns a lesson's listing, with aimed runs disabled so that a seed alone reproduces every failure. */
 export function listed(name: string): Listing & { readonly aimsFaults: false } {
   return { ...listingIn(SCENARIOS)(name), aimsFaults: false };
 }

@@ -1,4 +1,7 @@
-/** A register that reads from any replica: the first failure that a newcomer sees, and a canary for the tool. */
+/**
+ * A lesson: a register that reads from any replica returns stale values. It is the first failure that a newcomer sees,
+ * and a smoke test that Seedbed finds bugs.
+ */
 import { staleReadClient, staleReadReplica } from "../../systems/lessons/stale-read.ts";
 import { REGISTER } from "../../checkers/linearizability/registers.ts";
 import { linearizableAs } from "../../run/checks.ts";

@@ -1,4 +1,7 @@
-/** A lock whose holder pauses, and a storage that does not ask who holds it: an acknowledged add is lost. */
+/**
+ * A lesson: a lock's holder is paused past its lease, and the storage server checks no fencing token, so an
+ * acknowledged increment is lost.
+ */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
@@ -8,7 +11,7 @@ import { counterClient, counterStorage, lockService, worker } from "../../system
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
-/** n1 is the lock service, n2 the storage. */
+/** Number of nodes that are not workers: n1 is the lock service, and n2 is the storage server. */
 const OTHERS = 2;
 const PAUSES = 4;
 
@@ -54,13 +57,13 @@ export const lessonUnfencedLock: Scenario = scenario({
   floors: floorsOf(4),
 });
 
-/** Longer than the lease of the lock lives. */
+/** Draws a pause of one worker that lasts longer than the lock's lease. */
 function drawPause(random: Random, workers: readonly string[], chaosUs: number): unknown {
   const atUs = random.between(0, chaosUs - 2_000_000);
   return { kind: "pause", atUs, forUs: random.between(1_000_000, 2_000_000), hosts: [random.pick(workers)] };
 }
 
-/** Each add leads to a number of its own: where two have the same, one was overwritten. */
+/** Checks that successful increments return distinct values. If two return the same value, one overwrote the other. */
 function noAddIsLost(history: readonly HistoryEvent[]): Verdict {
   const added = new Map<unknown, HistoryEvent>();
   for (const event of history) {

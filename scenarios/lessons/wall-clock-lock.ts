@@ -1,4 +1,4 @@
-/** A lock that trusts the wall clock, under clock faults: two holders at once. */
+/** A lesson: a lock whose leases expire by the wall clock has two holders at once under clock faults. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
@@ -43,8 +43,8 @@ export const lessonWallClockLock: Scenario = scenario({
 type Hold = { readonly process: number; readonly from: HistoryEvent; readonly to: HistoryEvent };
 
 /**
- * Between the answer "granted" and the call of a release that the holder still believed in, nobody else may do the
- * same.
+ * Checks that no two processes hold the lock at once. A hold lasts from the "granted" response to the invocation of the
+ * release, and counts only if that release did not fail.
  */
 function mutualExclusion(history: readonly HistoryEvent[]): Verdict {
   const holds = certainHolds(history);
@@ -72,7 +72,7 @@ function certainHolds(history: readonly HistoryEvent[]): Hold[] {
     if (type === "invoke") releasing.set(process, event);
     else {
       const from = granted.get(process);
-      // A release that nobody answered was still called by one who believed to hold the lock.
+      // A release with an unknown outcome counts too, because its caller believed that it held the lock.
       if (from !== undefined && type !== "fail") holds.push({ process, from, to: releasing.get(process)! });
       granted.delete(process);
     }

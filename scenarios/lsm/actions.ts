@@ -1,4 +1,7 @@
-/** The actions that only the LSM tree has: long-lived snapshots, manual compactions, checkpoints and bad calls. */
+/**
+ * The workload actions specific to the LSM tree: long-lived snapshots, manual compactions, checkpoints and invalid
+ * calls.
+ */
 import { DiskError, type Host } from "../../sim/host.ts";
 import { bytesOfArray } from "../../systems/kit/byte-string.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
@@ -49,7 +52,10 @@ export async function readSnapshot(lsm: Lsm, action: LsmAction & { do: "snapshot
   }
 }
 
-/** With the expired values, which the model does not see. */
+/**
+ * Lists the keys and value lengths that a snapshot sees in the "expiring" family. It includes expired values, which are
+ * hidden from the commit model.
+ */
 async function expiringEntries(lsm: Lsm, snapshot: Snapshot): Promise<string> {
   let text = "";
   for await (const [key, value] of lsm.family(EXPIRING).iterator({}, { snapshot }))
@@ -57,7 +63,10 @@ async function expiringEntries(lsm: Lsm, snapshot: Snapshot): Promise<string> {
   return text;
 }
 
-/** The copy must be durable, and hold the state of one moment during the call. */
+/**
+ * Takes a checkpoint and opens it. Monitors check that it is durable, and holds the state of one moment during the
+ * call.
+ */
 export async function checkCheckpoint(lsm: Lsm, name: number, calls: Calls): Promise<void> {
   const { host } = calls;
   const id = calls.begin();
@@ -74,7 +83,9 @@ export async function checkCheckpoint(lsm: Lsm, name: number, calls: Calls): Pro
   await removeFiles(host, directory);
 }
 
-/** So that faults mostly hit the files of the store. */
+/**
+ * Deletes a checkpoint's files, ignoring disk errors, so that later disk faults mostly hit the files of the live store.
+ */
 async function removeFiles({ disk }: Host, directory: string): Promise<void> {
   try {
     for (const name of await disk.list(directory)) await disk.unlink(`${directory}/${name}`);

@@ -1,4 +1,7 @@
-/** An open LSM tree behind the interface of scenarios/storage, with the checks that need to know the calls in flight. */
+/**
+ * Adapts an open LSM tree to the Driver interface of scenarios/storage. It also makes the checks that depend on which
+ * calls are in flight.
+ */
 import type { QuietRecord } from "../../checkers/lsm/files-monitor.ts";
 import type { Change } from "../../checkers/storage/record.ts";
 import type { Host, Timer } from "../../sim/host.ts";
@@ -29,11 +32,16 @@ class LsmDriver implements Driver {
   readonly #tap: DiskTap;
   readonly #lsm: Lsm;
   readonly #reader: Reader;
-  /** Two frozen memtables may still be flushed when level 0 stalls the writes, and a third one when the store closes. */
+  /**
+   * Upper bound on the tables in level 0. Two frozen memtables may still be flushed after level 0 stalls writes, and a
+   * third when the store closes.
+   */
   readonly #level0TablesMax: number;
   #idle: Timer;
   #callsInFlight = 0;
-  /** The sequence numbers of the last change that was submitted, and of the last one whose write resolved. */
+  /**
+   * The sequence number of the last submitted change. `#written` is that of the last change whose write has resolved.
+   */
   #submitted: number;
   #written: number;
   #hasStopped = false;
@@ -133,7 +141,10 @@ class LsmDriver implements Driver {
     this.#host.observe("lsm-quiet", () => record);
   }
 
-  /** After an error it exits. The next boot meets a lasting error again, and reports it. */
+  /**
+   * Starts a timer that compacts the store after `IDLE_US`. If the compaction fails, the program exits; if the error is
+   * permanent, the next boot hits it again and reports it.
+   */
   #compactLater(): Timer {
     return this.#host.timers.after(IDLE_US, async () => {
       try {
@@ -146,7 +157,10 @@ class LsmDriver implements Driver {
   }
 }
 
-/** A single change goes through the method of its family. */
+/**
+ * Writes a batch. A batch of one change uses the family's own method (`put`, `merge`, ...), so that those are tested
+ * too.
+ */
 function submit(lsm: Lsm, writes: readonly LsmWrite[], sync: boolean): Promise<void> {
   if (writes.length !== 1) return lsm.write(writes, { sync });
   const [write] = writes as [LsmWrite];

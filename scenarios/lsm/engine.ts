@@ -1,4 +1,4 @@
-/** The LSM tree as an engine under test. */
+/** Describes the LSM tree to the generic storage engine scenario. */
 import { DurableMonitor } from "../../checkers/lsm/durable-monitor.ts";
 import { FilesMonitor } from "../../checkers/lsm/files-monitor.ts";
 import { MANIFEST } from "../../systems/lsm/files.ts";
@@ -40,7 +40,10 @@ export const LSM_ENGINE: EngineUnderTest<LsmSpec> = {
   specification: LSM_SPECIFICATION,
 };
 
-/** `canLie`: the scenario has syncs that report success without persisting anything. */
+/**
+ * Returns the factory of the LSM tree's monitors. `canLie` is true if the scenario injects syncs that report success
+ * without persisting anything.
+ */
 export function monitorsOf(canLie: boolean): NonNullable<EngineUnderTest<LsmSpec>["monitors"]> {
   return (control, { nodes, settings }) => {
     const { disk } = control.host(nodes[0]!);

@@ -1,8 +1,8 @@
 /**
- * The column families of the scenarios, and their translation for the commit model.
+ * Defines the column families of the LSM scenarios, and translates their changes for the commit model.
  *
  * The model has no compaction filters. In the family "expiring", a delete is therefore stored as the value EXPIRED,
- * which the filter removes at some later time, and which readers take for an absent key.
+ * which the filter removes at some later time, and which readers treat as an absent key.
  */
 import type { Change, CommitRecord } from "../../checkers/storage/record.ts";
 import type { Channel, Disk } from "../../sim/host.ts";
@@ -20,7 +20,10 @@ export function isExpired(value: Uint8Array): boolean {
   return value.length === EXPIRED.length && bytesOfArray(value) === EXPIRED;
 }
 
-/** It overwrites its arguments, which the engine must not use again. */
+/**
+ * The merge operator: concatenates the value and the operand. It then overwrites both, to expose an engine that reuses
+ * them.
+ */
 function append(existing: Uint8Array | undefined, operand: Uint8Array): Uint8Array {
   const merged = concatenate(existing === undefined || isExpired(existing) ? [operand] : [existing, operand]);
   existing?.fill(0x3f);
@@ -33,7 +36,10 @@ export const FAMILIES: { readonly [name: string]: FamilyOptions } = {
   [EXPIRING]: { merge: append, filter: (_key, value) => !isExpired(value) && (value.length % 2 === 0 || value) },
 };
 
-/** ASCII is its own UTF-8, so it can be passed as a string. */
+/**
+ * Converts a byte string to an argument for the engine. Some ASCII data is passed as a string, to test that form too;
+ * its UTF-8 encoding has the same bytes.
+ */
 function dataOf(bytes: string): Data {
   return bytes.length % 3 === 0 && [...bytes].every((byte) => byte < "\x80") ? bytes : arrayOfBytes(bytes);
 }
@@ -46,7 +52,7 @@ export function writeOf(change: Change): LsmWrite {
   return { ...place, value: change.space === EXPIRING ? dataOf(EXPIRED) : null };
 }
 
-/** The host with another disk, on which commit records show a delete instead of the value EXPIRED. */
+/** Returns a view of the host that uses `disk`, and whose commit records show a put of EXPIRED as a delete. */
 export function withModelledCommits(host: LsmHost, disk: Disk): LsmHost {
   const commits = host.channel<CommitRecord>("storage-commit");
   const modelled = (change: Change): Change =>
@@ -84,7 +90,10 @@ export function readerOf(lsm: Lsm, options: ReadOptions = {}): Reader {
   };
 }
 
-/** It reads one entry through the async iterator, which reads ahead, and more entries through `nextMany`. */
+/**
+ * Wraps a cursor so that it skips expired values. To test both paths, a single entry is read through the async
+ * iterator, which reads ahead, and several entries through `nextMany`.
+ */
 function withoutExpired(cursor: Cursor): Cursor {
   const iterator = cursor[Symbol.asyncIterator]();
   const read = async (count: number): Promise<Entry[]> => {

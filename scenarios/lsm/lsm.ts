@@ -1,4 +1,4 @@
-/** The LSM tree in the frame of scenarios/storage. */
+/** Runs the LSM tree in the generic storage engine scenario of scenarios/storage. */
 import type { Scenario } from "../../run/scenario.ts";
 import { CRASH_KINDS, DAMAGE_KINDS, EVERY_DISK_KIND, engineScenario } from "../storage/scenario.ts";
 import { LSM_ENGINE, monitorsOf } from "./engine.ts";

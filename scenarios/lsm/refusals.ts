@@ -1,4 +1,6 @@
-/** Calls that must be refused, and must change nothing. The commit model notices one that does. */
+/**
+ * Invalid calls that the LSM tree must reject without any effect. The commit model detects a call that changes data.
+ */
 import type { Host } from "../../sim/host.ts";
 import { openLsm } from "../../systems/lsm/lsm.ts";
 import { KEY_BYTES_MAX, RANGE_DELETES_MAX } from "../../systems/lsm/options.ts";
@@ -69,7 +71,7 @@ export const REFUSALS: readonly Refusal[] = [
   withCursor("CLOSED", {}, true, 1),
 ];
 
-/** Every call on a closed database. */
+/** Calls that a closed database must reject with the code CLOSED. */
 export const AFTER_CLOSE: readonly Refusal[] = [
   ["CLOSED", (lsm) => lsm.get("a")],
   ["CLOSED", (lsm) => lsm.delete("a")],

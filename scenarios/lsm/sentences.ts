@@ -1,4 +1,4 @@
-/** The LSM tree's observations in explanations. */
+/** Turns the LSM tree's observations into sentences for the explanation of a failure. */
 import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { storageSentences } from "../storage/sentences.ts";

@@ -1,4 +1,4 @@
-/** The options of the LSM tree, drawn so small that a few kilobytes fill several levels. */
+/** Scenario settings for the LSM tree's options. The sizes are tiny, so that a few kilobytes fill several levels. */
 import type { Settings, SettingsSpec } from "../../run/settings.ts";
 import type { LsmOptions, Tuning } from "../../systems/lsm/options.ts";
 import { FAMILIES } from "./families.ts";

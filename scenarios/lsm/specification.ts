@@ -1,6 +1,6 @@
 /**
- * How a run is read as a behaviour of tla/specs/lsm/LsmDurability.tla: each step of tap.ts is the action of that name.
- * All variables are ghosts, so the actions' guards and the invariants do the checking.
+ * Maps a run to a behaviour of tla/specs/lsm/LsmDurability.tla: each step that tap.ts reports is the action of the same
+ * name. No variable is observed (all are ghosts), so only the actions' guards and the invariants check the run.
  */
 import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -46,7 +46,7 @@ export const LSM_SPECIFICATION: Specification<LsmSpec> = {
     const { disk } = control.host(nodes[0]!);
     const inFlight = new Set<Step>();
     let isDamaged = false;
-    // The specification has failed syncs, but no other damage. It follows a run up to the first.
+    // The specification models failed syncs, but no other disk damage, so checking stops at the first other damage.
     const pass = (step: Step): void => {
       isDamaged ||= disk.lastingHarm.some(({ kind }) => kind !== "disk-failed-sync");
       if (!isDamaged) tell(step);
@@ -63,7 +63,7 @@ export const LSM_SPECIFICATION: Specification<LsmSpec> = {
         "storage-call": ({ type }) => {
           isDamaged ||= type === "replaced" || type === "tampered";
         },
-        // Recover allows for each of them not to have happened.
+        // At a crash, report the disk operations in flight as done. The Recover action allows each of them to be lost.
         "host.down": () => {
           for (const step of inFlight) pass(step);
           inFlight.clear();

@@ -1,6 +1,6 @@
 /**
- * Reads the disk operations of one open database as steps of tla/specs/lsm/LsmDurability.tla. It decodes what is
- * written, and takes nothing on the engine's word.
+ * Intercepts the disk operations of one open LSM tree, and reports them as steps of tla/specs/lsm/LsmDurability.tla. It
+ * decodes the bytes that are written, instead of trusting the engine's own state.
  */
 import { lastSequenceIn } from "../../checkers/lsm/frames.ts";
 import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
@@ -15,13 +15,13 @@ type Summary = { readonly flushed: number; readonly log: number; readonly tables
 
 export class DiskTap {
   readonly disk: Disk;
-  /** Of the files in the directory. */
+  /** Number of open files in the database's directory. */
   openFiles = 0;
-  /** Of the latest manifest that was read or written. It is known only while the steps have a subscriber. */
+  /** The flushed sequence number in the manifest last read or written. Updated only if "lsm-step" has a subscriber. */
   flushedSequence = 0;
   readonly #directory: string;
   readonly #steps: Channel<StepRecord>;
-  /** The parts of each file that recovery has read; null once it has synced the directory. */
+  /** The chunks that recovery has read from each file, by path. Null once recovery has synced the directory. */
   #read: Map<string, Uint8Array[]> | null = new Map();
 
   constructor(host: Host, directory: string) {
@@ -84,7 +84,10 @@ export class DiskTap {
     };
   }
 
-  /** A write that fails may have been done in part; another operation that fails has no effect. */
+  /**
+   * Publishes the start and the end of a disk operation that changes files. A failed write is still reported as a step,
+   * because it may be partly done; any other failed operation has no effect.
+   */
   #change<T>(operation: Promise<T>, stepOf: () => Step | null, isWrite = false): Promise<T> {
     const step = this.#steps.hasSubscribers ? stepOf() : null;
     if (step === null) return operation;

@@ -1,4 +1,7 @@
-/** Without faults, each request that fits the topology finishes at once, and any other is refused without a change. */
+/**
+ * Tests the MySQL manager without faults. Each request that is valid for the topology must finish on its first attempt,
+ * and any other must be refused without a change.
+ */
 import type { Client } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import * as mysql from "../../systems/mysql/index.ts";
@@ -9,7 +12,9 @@ type Candidate = readonly [request: mysql.Request, fits: boolean];
 const ROLES = ["active", "standby", "backup"] as const;
 const SPLIT_STEPS = { copied: "split-reads", reads: "split-writes", serving: "split-cleanup" } as const;
 
-/** Requests about one pool, each with whether docs/systems/mysql.md allows it now. */
+/**
+ * Returns possible requests for one pool, each with whether docs/systems/mysql.md allows it in the current topology.
+ */
 function candidatesOf(host: Host, topology: mysql.Topology, chosen: mysql.Pool): Candidate[] {
   const { name: pool, state, range, parent, primary, replicas } = chosen;
   const { pools, spares, isSemiSync } = topology;
@@ -42,7 +47,7 @@ function candidatesOf(host: Host, topology: mysql.Topology, chosen: mysql.Pool):
   ];
 }
 
-/** The first server that is not set up as the topology lists it. */
+/** Returns the first server whose actual configuration differs from the topology, or undefined if all match. */
 async function misconfigured(driver: mysql.Driver, topology: mysql.Topology): Promise<string | undefined> {
   for (const server of topology.retired) {
     const { isReadOnly, replication } = await driver.status(server);
@@ -60,10 +65,16 @@ async function misconfigured(driver: mysql.Driver, topology: mysql.Topology): Pr
   return undefined;
 }
 
-/** The only manager. Each operation makes one request that must be refused, and one that must finish. */
+/**
+ * Returns the client that acts as the only manager in a run without faults. Each of its operations makes one request
+ * that must be refused, and one that must finish.
+ */
 export function calmConsole(host: Host, context: MysqlContext): Client {
   const driver = mysql.modelDriver(host);
-  /** A client with an old configuration may still write to these, so they never become spares. */
+  /**
+   * Every server that was ever published as a writer. These never become spares, because a client with an old routing
+   * configuration may still write to them.
+   */
   const writers = new Set<string>();
   const manager = mysql.createManager(host, {
     ...{ driver, store: mysql.modelStore(host, STORE), chunkRows: context.settings.chunkRows },
@@ -94,7 +105,7 @@ export function calmConsole(host: Host, context: MysqlContext): Client {
       const all = topology.pools.flatMap((pool) => candidatesOf(host, topology, pool));
       for (const server of topology.retired) if (!writers.has(server)) all.push([{ kind: "add-spare", server }, true]);
       const fitting = all.filter(([, fits]) => fits);
-      // Otherwise few splits would get through their four steps before a failover abandons them.
+      // Prefer the steps of a split, or few splits would finish all four steps before a failover abandons them.
       const splitting = fitting.filter(([{ kind }]) => kind.startsWith("split"));
       const [request] = host.random.pick(splitting.length > 0 && host.random.chance(500_000) ? splitting : fitting);
       await refuse(host.random.pick(all.filter(([, fits]) => !fits))[0]);

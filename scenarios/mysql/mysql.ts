@@ -1,4 +1,6 @@
-/** A topology store, two managers and up to eleven simulated servers, under an application's writes. */
+/**
+ * The MySQL scenarios: a topology store, two managers and up to eleven simulated servers, with clients that write rows.
+ */
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { linearizableAs } from "../../run/checks.ts";
 import { type Check, type Scenario, scenario } from "../../run/scenario.ts";
@@ -14,7 +16,10 @@ import { MANAGERS, MYSQL_SETTINGS, type MysqlContext, SERVERS, STORE } from "./s
 import { TARGETS, watchMysql } from "./watch.ts";
 import { clientOf, finalReads, livenessOf, operationsOf, writesOf } from "./workload.ts";
 
-/** The only reads are the final ones: each finds the last acknowledged write, or one that may be later. */
+/**
+ * Checks that each final read returns the last acknowledged write to its row, or a write that may have come later. The
+ * workload makes no other reads.
+ */
 const lastWrite: Check = {
   name: "linearizable",
   check: (run) =>

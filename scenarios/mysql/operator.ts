@@ -1,4 +1,7 @@
-/** The program of a manager's host. It carries out the console's orders, and repairs what it finds broken. */
+/**
+ * The program of a manager's host. It executes the commands that the operator's console (a client) sends, and
+ * periodically repairs failed primaries, broken replicas and stuck operations.
+ */
 import type { Host, Program } from "../../sim/host.ts";
 import * as mysql from "../../systems/mysql/index.ts";
 import { serveCalls } from "../../systems/mysql/model/calls.ts";
@@ -17,11 +20,11 @@ export const ORDERS = [
   "resume",
 ] as const;
 export type Order = (typeof ORDERS)[number];
-/** `pick` chooses the pool, the replica and the variant. */
+/** The remote interface of a manager's host. `pick` is a random number that selects the pool, replica and variant. */
 export type Console = { order(order: Order, pick: number): void };
 
 const ROUND_US = 150_000;
-/** An operation that makes no step for this long is resumed, and after two failures abandoned. */
+/** An operation that makes no progress for this long is resumed. After two failed resumptions it is abandoned. */
 const PATIENCE_US = 500_000;
 
 type Desk = {
@@ -42,7 +45,10 @@ function deskOf(host: Host, context: MysqlContext): Desk {
   return { host, context, manager, driver };
 }
 
-/** Null after a failure that the manager declares. */
+/**
+ * Returns the result of `work`, or logs the error and returns null if it is an expected one: a ServerError, or a
+ * ManagerError other than "corrupt". Rethrows any other error.
+ */
 export function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
   return work.catch((error) => {
     const isDeclared =
@@ -54,8 +60,8 @@ export function tolerate<T>(host: Host, work: Promise<T>): Promise<T | null> {
 }
 
 /**
- * An operation that stalls, or that a database does not answer, is left to `repair`, which abandons it in the end.
- * Resuming it for ever would prevent that.
+ * Swallows the error of a resumed operation that stalled or could not reach a database server, and rethrows others.
+ * Such an operation is left to `repair`, which eventually abandons it; resuming it forever would prevent that.
  */
 function leaveStalled(error: unknown): readonly mysql.Report[] {
   if (error instanceof mysql.ManagerError && error.code === "stalled") return [];
@@ -78,7 +84,7 @@ async function failOver(desk: Desk, pool: string): Promise<void> {
     await run(desk, { kind: "failover", pool, acceptsLoss: true });
 }
 
-/** The next step of the split that has begun, if there is one. */
+/** Returns the request for the next step of the shard split in progress, or null if there is none. */
 export function splitStepOf({ pools }: mysql.Topology): mysql.Request | null {
   const child = pools.find(({ parent }) => parent !== null);
   if (child === undefined) return null;
@@ -107,11 +113,11 @@ async function obey(desk: Desk, order: Order, pick: number): Promise<unknown> {
   if (order === "split") return run(desk, splitStepOf(topology) ?? splitOf(serving[0]!));
   if (order === "replace") {
     const removal = await run(desk, { kind: "remove", pool, server, isGone: false });
-    // No client has ever sent a write to a backup, so it can be used again at once.
+    // No client has ever sent a write to a backup replica, so a removed backup can become a spare at once.
     const isBackup = replicas.some((one) => one.server === server && one.role === "backup");
     return removal !== null && isBackup ? run(desk, { kind: "add-spare", server }) : null;
   }
-  // Sometimes the operator names an id that is in use, which the manager must refuse.
+  // Sometimes request a cutover at a row id that is already in use, which the manager must refuse.
   const last = serving.find(({ range }) => range.max === null)!;
   const used = { min: last.range.min + 1, max: null };
   const isMistaken =
@@ -171,7 +177,7 @@ export function operatorOf(context: MysqlContext): Program {
     const round = async (): Promise<unknown> => {
       const topology = await tolerate(host, desk.manager.topology());
       if (topology === null) return host.name === MANAGERS[0] ? desk.manager.init(layoutOf(context)) : null;
-      // After a restart, as an operator would.
+      // After a restart, resume the unfinished operations, as a human operator would.
       if (!isResumed) isResumed = (await tolerate(host, desk.manager.resume().catch(leaveStalled))) !== null;
       for (const pool of topology.pools.filter(({ state }) => state === "serving"))
         await tolerate(

@@ -1,4 +1,4 @@
-/** Fault plans. No disk suffers lasting harm. */
+/** Fault plans for the MySQL scenarios. They contain no fault that permanently damages a disk. */
 import { generatePlan } from "../../nemesis/draw/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf } from "../../nemesis/kinds/registry.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
@@ -15,7 +15,7 @@ export const POINTS: { readonly message: readonly string[]; readonly mark: reado
 
 const briefly = (random: Random): number => random.logarithmic(50_000, 1_500_000);
 
-/** The host dies, freezes or is cut off. */
+/** Draws a fault that crashes, pauses or isolates the host for `forUs`. */
 function outage(random: Random, host: string, forUs: number): Fault {
   const kind = random.pick(["kill", "power-loss", "pause", "partition"] as const);
   return (
@@ -23,7 +23,7 @@ function outage(random: Random, host: string, forUs: number): Fault {
   ) as Fault;
 }
 
-/** The primary goes on serving clients and replicas, but the managers cannot reach it. */
+/** Returns a partition that stops the managers from reaching the primary, which still serves clients and replicas. */
 function hidePrimary(atUs: number, forUs: number): Fault {
   return {
     kind: "partition",
@@ -34,7 +34,9 @@ function hidePrimary(atUs: number, forUs: number): Fault {
   };
 }
 
-/** A replica falls behind or restarts, and then the primary fails. */
+/**
+ * Draws an outage of the primary. A replica may fall behind just before it, and a replica may fail at the same time.
+ */
 function losePrimary(random: Random, atUs: number): Fault[] {
   const forUs = random.between(400_000, 1_500_000);
   const faults = [random.chance(300_000) ? hidePrimary(atUs, forUs) : { ...outage(random, "primary", forUs), atUs }];
@@ -47,7 +49,9 @@ function losePrimary(random: Random, atUs: number): Fault[] {
   return faults;
 }
 
-/** Hits a manager between two steps, or either end of one of its calls. */
+/**
+ * Draws an outage that is triggered by a manager's step or call. It hits the triggering host, the primary or a manager.
+ */
 function interrupt(random: Random, afterUs: number): Fault[] {
   const when = random.chance(500_000)
     ? ({ on: "mark", name: random.pick(POINTS.mark), afterUs, count: 1 } as const)
@@ -55,7 +59,10 @@ function interrupt(random: Random, afterUs: number): Fault[] {
   return [{ ...outage(random, random.pick(["trigger", "trigger", "primary", ...MANAGERS]), briefly(random)), when }];
 }
 
-/** A few faults of any kind, and some aimed at the primary and at the managers' steps. */
+/**
+ * Draws a plan with a few random transient faults, plus one to three fault sequences that target the primary or the
+ * managers' steps.
+ */
 export function drawPlan(random: Random, { nodes, clients, settings }: MysqlContext): Plan {
   const endUs = chaosEndUs(settings);
   const where = { nodes, clients, groups: ["rack1", "rack2", "rack3"], targets: ["primary"], startUs: SETUP_US, endUs };
@@ -69,7 +76,7 @@ export function drawPlan(random: Random, { nodes, clients, settings }: MysqlCont
 
 export const OUTAGE_US = 1_100_000;
 
-/** The primary is out of reach until the chaos phase ends, and one replica has fallen behind just before. */
+/** Draws a plan in which one replica falls behind, and then the primary is unreachable until the chaos phase ends. */
 export function failoverPlan(random: Random): Plan {
   const forUs = 3_600_000_000;
   const leadUs = random.between(1, 300_000);

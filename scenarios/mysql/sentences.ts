@@ -1,4 +1,4 @@
-/** The observations of the MySQL manager and its servers in explanations. */
+/** Turns the observations of the MySQL manager and its servers into sentences for the explanation of a failure. */
 import type { MysqlRecords, PoolRecord, RangeRecord, RequestRecord, Transaction } from "../../checkers/mysql/record.ts";
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
@@ -6,7 +6,10 @@ type Marks = { readonly [mark in `mysql.${"fenced" | "superseded" | "diverged" |
 
 export function mysqlSentences(): Sentences<MysqlRecords & Marks> {
   const last = new Map<string, string>();
-  /** Each record has a whole state, of which only the changed parts are news. */
+  /**
+   * Returns the sentence only if it differs from the last one about `subject`, because each record repeats the whole
+   * state.
+   */
   const news = (subject: string, text: string, ...about: string[]): Sentence[] => {
     const isNew = last.get(subject) !== text;
     last.set(subject, text);

@@ -6,7 +6,7 @@ export const STORE = "store";
 export const MANAGERS: readonly string[] = ["m1", "m2"];
 export const SERVERS: readonly string[] = Array.from({ length: 11 }, (_, i) => `db${i + 1}`);
 
-/** The application uses the ids below this one, and a few from `CUTOVER_ID` once a shard starts there. */
+/** The application writes the row ids below `IDS`, plus two ids from `CUTOVER_ID` once a shard starts there. */
 export const IDS = 16;
 export const CUTOVER_ID = 100;
 

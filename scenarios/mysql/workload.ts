@@ -1,4 +1,7 @@
-/** The operator's console, and an application that keeps its routing configuration until a write fails. */
+/**
+ * The clients of the MySQL scenarios: the operator's console, which sends commands to managers, and an application that
+ * caches its routing configuration until a write fails.
+ */
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -35,7 +38,9 @@ export function clientOf(host: Host): Client {
     }
     return { type: "fail", error: "no answer" };
   };
-  /** Takes one step, and fails until no split is left halfway. */
+  /**
+   * Runs the next step of an unfinished shard split, and returns `fail`. Returns `ok` only if no split is unfinished.
+   */
   const finishSplit = async (): Promise<Outcome> => {
     const step = splitStepOf(await manager.topology());
     if (step === null) return { type: "ok" };
@@ -57,7 +62,7 @@ export function clientOf(host: Host): Client {
   };
 }
 
-/** In periods that are busy, sparse or silent. */
+/** Plans the application's writes, in periods that are busy, sparse or nearly idle. */
 export function writesOf(random: Random, { clients, settings }: MysqlContext): PlannedOperation[] {
   const periods = Array.from({ length: Math.ceil(settings.chaosUs / PERIOD_US) + 1 }, () =>
     random.pick([25_000, 60_000, 60_000, 250_000, 2 * PERIOD_US]),
@@ -72,7 +77,10 @@ export function writesOf(random: Random, { clients, settings }: MysqlContext): P
   return operations;
 }
 
-/** Each run has a few favourite orders, so that many get through all four steps of a split. */
+/**
+ * Plans the console's commands and the application's writes. Each run favours a few commands, so that many runs
+ * complete all four steps of a shard split.
+ */
 export function operationsOf(random: Random, context: MysqlContext): PlannedOperation[] {
   const favourites = random.pick<readonly Order[]>([
     ["split"],
@@ -95,7 +103,9 @@ export function livenessOf(process: number): PlannedOperation[] {
   return [0, IDS - 1].map((id) => ({ process, afterUs: 0, f: "put", key: String(id), value: `${process}.live.${id}` }));
 }
 
-/** A split that has begun must be able to finish, and the reads then check its copies. */
+/**
+ * Plans the final operations: finish any shard split in progress, then read every key, which checks the copied rows.
+ */
 export function finalReads(): PlannedOperation[] {
   const reads = KEYS.map((key) => ({ process: 0, afterUs: 0, f: "get", key, value: null }));
   return [{ process: 0, afterUs: 0, f: "finish-split", value: null }, ...reads];

@@ -17,10 +17,10 @@ export type Mix = {
   readonly drawOwn: (draw: Draw) => Action;
 };
 
-/** Closes the store under load, and opens it again. */
+/** The action that closes the store while other calls are running, and opens it again. */
 export const REOPEN: Action = { do: "reopen" };
 
-/** The operation of a client: actions that run at the same time in the node. */
+/** Returns a client operation that makes the node run all `actions` concurrently. */
 export function burst(process: number, afterUs: number, actions: readonly Action[]): PlannedOperation {
   return { process, afterUs, f: "burst", value: actions };
 }
@@ -36,7 +36,7 @@ function drawAction(draw: Draw, mix: Mix, writesPerMillion: number): Action {
   return random.chance(650_000) ? { do: "get", space: draw.space(), key: draw.key() } : { do: "scan", ...draw.scan() };
 }
 
-/** Periods that are busy or sparse, and mostly write, mostly read or only read. */
+/** Draws the clients' operations. Each period has its own rate, and is write-heavy, read-heavy or read-only. */
 export function drawBursts(draw: Draw, mix: Mix): PlannedOperation[] {
   const { random } = draw;
   const operations: PlannedOperation[] = [];

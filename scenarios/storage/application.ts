@@ -1,6 +1,6 @@
 /**
- * The program around a store: it opens the store, reads all of it, and runs the bursts that clients send. After an error
- * it goes on briefly, so that a store that should have stopped can do harm, and exits.
+ * The program that hosts a store under test. It opens the store, reads all of it, and runs the actions that clients
+ * send. After an error it keeps running briefly before it exits, to expose a store that should have stopped writing.
  */
 import type { Client, Outcome } from "../../run/scenario.ts";
 import type { Settings, SettingsSpec } from "../../run/settings.ts";
@@ -16,18 +16,19 @@ type Message =
   | { readonly type: "burst"; readonly id: number; readonly actions: readonly Action[] }
   | { readonly type: "done"; readonly id: number; readonly outcome: Outcome };
 
-/** What the operator of the machine remembers across boots. */
+/** The state of the simulated operator, who replaces a damaged store. It survives the host's restarts. */
 type Operator = { generation: number; failedBoots: number; firstFailureUs: number; readonly tamperer: Tamperer };
 
 const PORT = 7;
 const codec: Codec<Message> = jsonCodec();
 const LINGER_US = 20_000;
 const TIMEOUT_US = 400_000;
-/** After this many boots that met EIO without a synced write in between, the operator takes the disk for damaged. */
+/** The operator replaces the store after this many boots have failed with EIO, with no synced write in between. */
 const FAILED_BOOTS_MAX = 40;
 /**
- * Or after such boots have gone on for longer than a chaos phase. If only a client's request meets the damage, as in an
- * index page that opening does not read, each boot lasts until that client's timeout.
+ * The operator also replaces the store once boots have been failing with EIO for this long, which exceeds a chaos
+ * phase. Counting boots alone can be too slow: if only a client's request hits the damage, as in an index page that
+ * opening does not read, each boot lasts until that client's timeout.
  */
 const FAILING_US_MAX = 4_000_000;
 
@@ -47,7 +48,7 @@ class Application<S extends SettingsSpec> {
   readonly #operator: Operator;
   readonly #calls: Calls;
   readonly #running: Set<Promise<boolean>> = new Set();
-  /** Null while the store is being opened or closed. */
+  /** The open store. Null while it is being opened or closed. */
   #driver: Driver | null = null;
   #hasFailed = false;
 
@@ -91,14 +92,15 @@ class Application<S extends SettingsSpec> {
     this.#driver = null;
     const id = this.#calls.begin();
     if (!(await this.#attempt(() => driver.close()))) return false;
-    // A store that has stopped may release its files without a flush.
+    // A successful close counts as a flush, unless an earlier error has stopped the store, which may then skip the
+    // flush.
     if (!this.#hasFailed) this.#calls.publish({ type: "flushed", id });
     await Promise.all(this.#running);
     this.#host.reachable("a store is closed and opened again");
     return !this.#hasFailed && (await this.open());
   }
 
-  /** Any error but a StorageError crashes the host. */
+  /** Runs `work`, and returns false if it throws a StorageError. Any other error crashes the host. */
   async #attempt(work: () => Promise<void>): Promise<boolean> {
     try {
       await work();

@@ -14,12 +14,12 @@ function later(a: string, b: string): string {
   return compareBytes(a, b) > 0 ? a : b;
 }
 
-/** The end of a range whose last key is `key`, unless `end` comes first. */
+/** Returns the exclusive upper bound just after `key`, or `end` if that is lower. A null `end` means no bound. */
 function endAfter(key: string, end: string | null): string {
   return end !== null && end <= key ? end : `${key}\0`;
 }
 
-/** Overwrites the arrays, which belong to the caller: an engine that still uses them returns wrong results. */
+/** Converts entries to byte strings, then overwrites their arrays to expose an engine that still uses them. */
 function take(entries: readonly Entry[]): [string, string][] {
   const taken = entries.map(([key, value]): [string, string] => [bytesOfArray(key), bytesOfArray(value)]);
   for (const entry of entries) for (const array of entry) array.fill(0x3f);
@@ -40,24 +40,33 @@ export class Calls {
     this.#channel.publish(record);
   }
 
-  /** Call it right before a write. Publish "written" with the id if the write takes effect. */
+  /**
+   * Records that a batch is about to be written, and returns its id. If the write succeeds, publish "written" with that
+   * id.
+   */
   submit(changes: readonly Change[]): number {
     this.publish({ type: "submit", id: ++this.#lastId, changes });
     return this.#lastId;
   }
 
-  /** Call it right before a read, a flush or the creation of a snapshot. Publish "pinned" once a snapshot exists. */
+  /**
+   * Records that a read, a flush or the creation of a snapshot is about to begin, and returns its id. For a snapshot,
+   * publish "pinned" with that id once it exists.
+   */
   begin(): number {
     this.publish({ type: "begin", id: ++this.#lastId });
     return this.#lastId;
   }
 
-  /** `id` is that of a snapshot, if `reader` is one. */
+  /** Reads a key and publishes the result. If `reader` reads from a snapshot, pass that snapshot's `id`. */
   async get(reader: Reader, space: string, key: string, id: number = this.begin()): Promise<void> {
     this.publish({ type: "got", id, space, key, value: await reader.get(space, key) });
   }
 
-  /** `pins`: the iterator takes a snapshot when it is created. `id` is as for `get`. */
+  /**
+   * Runs a scan and publishes its results. `pins` is true if creating the iterator takes a snapshot. If `reader` reads
+   * from an existing snapshot, pass that snapshot's `id`.
+   */
   async scan(reader: Reader, spec: ScanSpec, pins: boolean, id: number = this.begin()): Promise<void> {
     const cursor = reader.iterator(spec.space, keyRangeOf(spec.range));
     if (pins) this.publish({ type: "pinned", id });
@@ -80,7 +89,9 @@ export class Calls {
     return contents;
   }
 
-  /** Publishes each part of the range that the cursor passes. `from` and `to` enclose what is left of it. */
+  /**
+   * Runs the steps of a scan, and publishes the key range that each step covers. `from` and `to` bound the unread rest.
+   */
   async #follow(cursor: Cursor, { space, range, steps }: ScanSpec, id: number): Promise<void> {
     const isReverse = range.reverse;
     const first = range.gte ?? (range.gt === undefined ? "" : `${range.gt}\0`);

@@ -1,4 +1,7 @@
-/** The workload with which `checkEveryCrash` tests a storage engine. Its notes are the records of the commit model. */
+/**
+ * The workload with which `checkEveryCrash` tests a storage engine. The notes that it saves before a crash are records
+ * for the commit model, which then checks the recovered contents.
+ */
 import type { Violation } from "../../checkers/monitor.ts";
 import { CommitModel } from "../../checkers/storage/commit-model.ts";
 import type { CallRecord, CommitRecord } from "../../checkers/storage/record.ts";
@@ -18,14 +21,14 @@ export type CrashWorkload<S extends SettingsSpec> = Pick<Shape, "keys" | "valueB
   readonly engine: EngineUnderTest<S>;
   readonly settings: Settings<S>;
   readonly seed: string;
-  /** In each round, up to four calls run at the same time. */
+  /** Number of rounds in the workload. In each round, up to four calls run concurrently. */
   readonly rounds: number;
   /** Receives the marks that the workload reaches, such as compactions and splits. */
   readonly onMark?: (name: string) => void;
 };
 
 const DIRECTORY = "/store";
-/** After each recovery, this many keys are also read with `get`, which takes another path than a scan. */
+/** After each recovery, up to this many keys are also read with `get`, which uses a different code path than a scan. */
 const GETS = 6;
 
 export function engineCrashCheck<S extends SettingsSpec>(workload: CrashWorkload<S>): CrashCheck<Host, Note> {
@@ -36,7 +39,10 @@ export function engineCrashCheck<S extends SettingsSpec>(workload: CrashWorkload
   };
 }
 
-/** Each note is a crash point, so records wait until one of them changes what a recovery may or must find. */
+/**
+ * Returns a view of the host that passes the commit model's records to `note`. Each note adds a crash point, so records
+ * are buffered until one changes what a recovery may or must find.
+ */
 function reporting(host: Host, note: (note: Note) => void, onMark?: (name: string) => void): Host {
   const waiting: ModelRecord[] = [];
   const add = (record: ModelRecord): void => {
@@ -64,7 +70,7 @@ async function runWorkload<S extends SettingsSpec>(workload: CrashWorkload<S>, h
   const random = new Random(workload.seed, "crash-workload");
   const draw = new Draw(random, { ...engine, ...workload });
   const calls = new Calls(host);
-  // Periods with few syncs leave much for a crash to lose; those with many make strong promises.
+  // Vary the sync rate: few syncs leave much for a crash to lose, and many syncs require much to survive.
   let syncsPerMillion = 0;
   const drawAction = (): Action => {
     if (random.chance(150_000)) return engine.drawAction(draw);
@@ -107,7 +113,7 @@ async function verify<S extends SettingsSpec>(
     host.always((await driver.get(space, key)) === value, "get agrees with a scan", () => ({ space, key }));
   }
   if (host.boot.incarnation > 2) return;
-  // A synced write makes all that was recovered durable, and the second crash tests that.
+  // A synced write must also make all recovered data durable. The second crash tests that.
   calls.publish({ type: "recovered", contents });
   const changes = [{ type: "put", space, key: "recovered", value: [1_000_000, 20] }];
   await perform(driver, { do: "write", changes, isSynced: true }, calls, engine.hasSnapshots);

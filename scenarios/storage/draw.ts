@@ -2,7 +2,7 @@
 import type { Change } from "../../checkers/storage/record.ts";
 import type { Random } from "../../sim/random.ts";
 
-/** A value as plans store it: a serial number and a length. Serial number 0 is the empty value. */
+/** The compact form of a value in a planned operation: a serial number and a length. Serial 0 is the empty value. */
 export type ValueSpec = readonly [serial: number, bytes: number];
 
 export type ChangeSpec = {
@@ -15,7 +15,7 @@ export type ChangeSpec = {
 
 export type RangeSpec = { gt?: string; gte?: string; lt?: string; lte?: string; reverse: boolean };
 
-/** A cursor reads `count` entries, after a pause and perhaps a seek. */
+/** One step of a scan: pause for `pauseUs`, seek if `seek` is given, and read up to `count` entries. */
 export type Step = { readonly pauseUs: number; readonly count: number; readonly seek?: string };
 
 export type ScanSpec = { readonly space: string; readonly range: RangeSpec; readonly steps: readonly Step[] };
@@ -27,10 +27,10 @@ export type Shape = {
   readonly valueBytesMax: number;
 };
 
-/** Few and extreme bytes, so that keys share prefixes and are prefixes of each other. */
+/** The alphabet of keys. It is small, so that keys often share prefixes, and it includes boundary byte values. */
 const KEY_BYTES = ["\0", "a", "b", "c", "\x7f", "\x80", "\xff"];
 
-/** No value but the empty one is a prefix of another. */
+/** Returns the value that a ValueSpec describes. Except for the empty value, no value is a prefix of another. */
 export function expandValue([serial, bytes]: ValueSpec): string {
   return serial === 0 ? "" : `${serial};`.padEnd(bytes, String.fromCharCode(serial % 256));
 }
@@ -43,10 +43,10 @@ export function changeOf({ type, space, key, value, end }: ChangeSpec): Change {
 export class Draw {
   readonly random: Random;
   readonly #shape: Shape;
-  /** In order. */
+  /** All keys of the workload, sorted. */
   readonly #keys: readonly string[];
   #serial = 0;
-  /** Half of all keys are drawn near this index, so that clients meet on one page. */
+  /** An index into `#keys`. Half of all keys are drawn near it, so that clients contend for the same page. */
   #focus = 0;
   #deletesPerMillion = 0;
 
@@ -64,7 +64,7 @@ export class Draw {
     this.#keys = [...keys].sort((a, b) => (a < b ? -1 : 1));
   }
 
-  /** Starts a period in which the store grows or shrinks, around another key. */
+  /** Starts a new period of the workload, with a new hot key and a new share of deletes. */
   shift(): void {
     this.#focus = this.random.below(this.#keys.length);
     this.#deletesPerMillion = this.random.pick([0, 0, 0, 200_000, 850_000]);
@@ -81,7 +81,7 @@ export class Draw {
     return this.#keys[(this.#focus + this.random.logarithmic(1, 12)) % this.#keys.length]!;
   }
 
-  /** A key, or a string just before or after one. */
+  /** Draws a bound for a scan: a key, its immediate successor, or the key without its last byte. */
   bound(): string {
     const key = this.key();
     return this.random.pick([key, key, key, `${key}\0`, key.slice(0, -1) || key]);
@@ -123,7 +123,9 @@ export class Draw {
     return { space: this.space(), range, steps };
   }
 
-  /** Sometimes long enough for the store to rewrite what a reader holds. */
+  /**
+   * Draws a reader's pause. It is usually 0, but sometimes long enough for the store to rewrite the data being read.
+   */
   pauseUs(): number {
     return this.random.chance(600_000) ? 0 : this.random.logarithmic(10, 60_000);
   }

@@ -1,4 +1,4 @@
-/** What the scenarios of a storage engine need to know about it. Keys and values are byte strings. */
+/** The interface that a storage engine implements to be tested by these scenarios. Keys and values are byte strings. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Change } from "../../checkers/storage/record.ts";
@@ -10,7 +10,7 @@ import type { Cursor, KeyRange } from "../../systems/storage/store.ts";
 import type { Calls } from "./calls.ts";
 import type { Draw } from "./draw.ts";
 
-/** One step of a client: `do` names it. The shared ones are in actions.ts. */
+/** One action of a client, whose type is `do`. actions.ts defines the actions that all engines support. */
 export type Action = { readonly do: string; readonly [field: string]: PlainJson };
 
 export type Reader = {
@@ -18,32 +18,35 @@ export type Reader = {
   iterator(space: string, range: KeyRange): Cursor;
 };
 
-/** An open store. */
+/** The interface through which scenarios use an open store of any engine. */
 export type Driver = Reader & {
   write(changes: readonly Change[], isSynced: boolean): Promise<void>;
   flush(): Promise<void>;
   close(): Promise<void>;
-  /** Performs one of the engine's own actions, and reports what it saw through `calls`. */
+  /** Performs an action that is specific to this engine, and reports its results through `calls`. */
   perform(action: Action, calls: Calls): Promise<void>;
 };
 
 export type EngineUnderTest<S extends SettingsSpec> = {
   readonly settings: S;
-  /** The column families or trees that the model follows. */
+  /** The names of the column families or trees that the workload uses and the commit model checks. */
   readonly spaces: readonly string[];
-  /** The types of change in its batches, each as often as it should be drawn. A merge must append its operand. */
+  /** The types of change to draw from; repeat a type to draw it more often. A merge must append its operand. */
   readonly changeTypes: readonly Change["type"][];
-  /** Commits become visible in order, and each iterator reads one snapshot. */
+  /** True if commits become visible in commit order, and each iterator reads from one snapshot. */
   readonly hasSnapshots: boolean;
-  /** Opens or creates the store, with its spaces, in a directory right below the root that may not exist yet. */
+  /**
+   * Opens or creates the store, with its column families or trees. `directory` is a child of "/", and may not exist
+   * yet.
+   */
   open(host: Host, directory: string, settings: Settings<S>): Promise<Driver>;
-  /** Draws one of the engine's own actions. */
+  /** Draws a random action that is specific to this engine. */
   drawAction(draw: Draw): Action;
-  /** The file that lists the others, and is replaced as a whole. */
+  /** The name of the file that describes the store's other files and is replaced atomically, such as a manifest. */
   readonly rootFile: string;
-  /** Whether damage at the end of this file cannot be told from an unfinished write. */
+  /** True if the engine cannot distinguish damage at the end of this file from an unfinished write. */
   isLog(path: string): boolean;
-  /** The most that the files of a quiet store may take up, with this many bytes of present keys and values. */
+  /** Returns the maximum size of an idle store's files, given the total size of its current keys and values. */
   bytesMax(liveBytes: number, settings: Settings<S>): number;
   /** The marks that can trigger a fault. */
   readonly marks: readonly string[];

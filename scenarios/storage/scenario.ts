@@ -1,4 +1,4 @@
-/** The scenario of a storage engine: one machine, concurrent clients, tiny limits and disk faults. */
+/** Builds the scenario for a storage engine: one machine, concurrent clients, tiny size limits and disk faults. */
 import { type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
 import type { Settings, SettingsSpec } from "../../run/settings.ts";
@@ -10,7 +10,7 @@ import { Draw } from "./draw.ts";
 import type { EngineUnderTest } from "./engine.ts";
 import { watchEngine } from "./watch.ts";
 
-/** An engine loses nothing that was synced under these, and reports no corruption. */
+/** The faults under which an engine must keep every synced write, and must not report corruption. */
 export const CRASH_KINDS: readonly FaultKind[] = [
   "kill",
   "power-loss",
@@ -24,10 +24,10 @@ export const CRASH_KINDS: readonly FaultKind[] = [
   "disk-slow",
 ];
 
-/** With media damage, after which an error is allowed. */
+/** The crash faults plus media damage, after which an engine may return errors. */
 export const DAMAGE_KINDS: readonly FaultKind[] = [...CRASH_KINDS, "disk-rot", "disk-latent"];
 
-/** With a disk that breaks its promises silently. */
+/** All disk faults, including undetectable ones such as silently lost or misplaced writes. */
 export const EVERY_DISK_KIND: readonly FaultKind[] = [...DAMAGE_KINDS, ...UNDETECTABLE_KINDS];
 
 const WORKLOAD_SETTINGS = {
@@ -41,7 +41,10 @@ const WORKLOAD_SETTINGS = {
   syncsPerMillion: { kind: "choice", of: [20_000, 200_000, 700_000], about: "share of writes that ask for a sync" },
 } as const;
 
-/** For the scenarios with media damage, after which an error is allowed too. */
+/**
+ * The setting for deleting or rolling back a store's files. Only scenarios with media damage have it, because the
+ * engine may return errors after either.
+ */
 const TAMPER_SETTINGS = {
   tampersPerMillion: {
     kind: "choice",
@@ -64,7 +67,10 @@ const DISK_POINTS = [
   "read",
 ];
 
-/** Declare a workload setting among the engine's own to change its range. */
+/**
+ * Returns a scenario that tests `engine` under the given kinds of fault. A setting in `engine.settings` overrides the
+ * workload setting of the same name.
+ */
 export function engineScenario<S extends SettingsSpec>(
   listing: Listing,
   engine: EngineUnderTest<S>,

@@ -1,4 +1,7 @@
-/** The commits and calls of a storage engine in explanations. Commits have the numbers that the model gives them. */
+/**
+ * Turns a storage engine's commits and calls into sentences for the explanation of a failure. Commits are numbered as
+ * in the commit model.
+ */
 import { CommitLog } from "../../checkers/storage/commit-log.ts";
 import { showBytes } from "../../checkers/storage/describe.ts";
 import type { Change, StorageRecords } from "../../checkers/storage/record.ts";
@@ -72,14 +75,14 @@ export function storageSentences(): Sentences<StorageRecords> {
   };
 }
 
-/** Long keys share their first bytes, so they are shown by their last. */
+/** Formats a key. A long key is cut at the front, because long keys tend to share their first bytes. */
 export function keyText(key: string): string {
   let start = 0;
   while (showBytes(key.slice(start)).length > KEY_MAX) start++;
   return start === 0 ? showBytes(key) : `"…${showBytes(key.slice(start)).slice(1)}`;
 }
 
-/** The workload's values begin with a unique number. */
+/** Formats a value. A long value is cut at the end, because the workload's values begin with a unique number. */
 function valueText(value: string | null): string {
   if (value === null || value.length <= VALUE_MAX) return showBytes(value);
   return `${showBytes(value.slice(0, VALUE_MAX)).slice(0, -1)}…" (${value.length} bytes)`;

@@ -1,11 +1,14 @@
-/** A careless operator: before a store is opened, one of its files is deleted, or an older root file is put back. */
+/**
+ * Simulates a careless operator: before a store is opened, one of its files may be deleted, or its root file (such as
+ * the manifest) replaced with an older copy.
+ */
 import { DiskError, type Host } from "../../sim/host.ts";
 import type { Calls } from "./calls.ts";
 
 export class Tamperer {
   readonly #rootFile: string;
   readonly #perMillion: number;
-  /** A store need not notice two such accidents that hide each other. */
+  /** The directories already tampered with. Each is hit only once, because two accidents could mask each other. */
   readonly #tampered: Set<string> = new Set();
 
   constructor(rootFile: string, perMillion: number) {
@@ -22,7 +25,7 @@ export class Tamperer {
       const names = await host.disk.list(directory);
       if (!names.includes(this.#rootFile)) return;
       const newestLog = names.findLast((name) => /\.(log|new)$/.test(name));
-      // A store without a log has the least to lose.
+      // Tamper less often with a store that has no log, because it has little to lose.
       const perMillion = newestLog === undefined ? Math.floor(this.#perMillion / 8) : this.#perMillion;
       if (!host.random.chance(perMillion)) return await copyFile(host, root, copy);
       const hasCopy = (await host.disk.list("/")).includes(copy.slice(1));
@@ -38,13 +41,13 @@ export class Tamperer {
       }
       await host.disk.syncDir(directory);
     } catch (error) {
-      // The opening meets the same faults.
+      // Ignore disk errors. Opening the store will hit the same faults, and report them.
       if (!(error instanceof DiskError)) throw error;
     }
   }
 }
 
-/** A copy that a fault has cut short is just another kind of damage. */
+/** Copies a file durably. A fault may leave a partial copy, which is acceptable as one more kind of damage. */
 async function copyFile({ disk }: Host, from: string, to: string): Promise<void> {
   const source = await disk.open(from);
   const bytes = await source.read({ offset: 0, length: await source.size() });

@@ -1,4 +1,4 @@
-/** Connects the monitor of a storage engine to the disk, and checks the space that a quiet store takes up. */
+/** Notifies a storage engine's monitor of disk damage, and checks how much space the store takes up once it is idle. */
 import type { Monitor } from "../../checkers/monitor.ts";
 import { type Damage, StorageMonitor } from "../../checkers/storage/monitor.ts";
 import type { StorageRecords } from "../../checkers/storage/record.ts";
@@ -13,7 +13,10 @@ import type { EngineUnderTest } from "./engine.ts";
 
 const SPACE_WITHIN_US = 15_000_000;
 
-/** A failed sync is reported to the engine, so it excuses nothing. */
+/**
+ * Classifies permanent disk damage for the monitor. Returns null for a failed sync, which relaxes no check because the
+ * engine receives the error.
+ */
 function damageOf({ kind, path }: LastingHarm, isLog: (path: string) => boolean): Damage | null {
   if (kind === "disk-failed-sync") return null;
   if (UNDETECTABLE_KINDS.includes(kind as FaultKind)) return "undetectable";

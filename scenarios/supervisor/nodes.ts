@@ -1,4 +1,7 @@
-/** The programs of the nodes. The scheduler's driver is observed, and reports and commands come late, twice or never. */
+/**
+ * The programs of the nodes in the supervisor's scenarios. The scheduler's driver is wrapped to publish its calls to
+ * monitors, to drop or repeat agents' reports, and to send delayed duplicates of commands.
+ */
 import type { AnswerRecord, CommandRecord, SupervisorRecords } from "../../checkers/supervisor/record.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { productionSettings } from "../../systems/etcd/open/settings.ts";

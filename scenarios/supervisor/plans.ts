@@ -1,4 +1,7 @@
-/** Fault plans. Only agents suffer lasting harm: a scheduler without its state refuses to start. */
+/**
+ * Fault plans for the supervisor. Only agents' disks are permanently damaged, because a scheduler that has lost its
+ * state refuses to start.
+ */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { generatePlan } from "../../nemesis/draw/generate.ts";
 import { FAULT_KINDS, type FaultKind, harmOf, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
@@ -7,7 +10,10 @@ import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import type { Random } from "../../sim/random.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
 
-/** A disk that lies would cut its agent off for good. */
+/**
+ * The fault kinds to inject. Undetectable disk faults other than `wipe` are omitted, because they would quarantine the
+ * agent for the rest of the run.
+ */
 export const KINDS: readonly FaultKind[] = [
   ...FAULT_KINDS.filter((kind) => kind === "wipe" || !UNDETECTABLE_KINDS.includes(kind)),
   ...CONNECTION_KINDS,
@@ -21,13 +27,16 @@ export const POINTS: { readonly message: readonly string[]; readonly mark: reado
   mark: [...RESEED_STEPS, ...CHANGES],
 };
 
-/** The first cluster is usually complete by then. */
+/** The time by which the first cluster usually has all its members. */
 const FORMED_US = 2_000_000;
 
 export const LOSSES = ["all-but-one", "machine", "majority-and-machine", "during-promotion"] as const;
 export type Loss = (typeof LOSSES)[number];
 
-/** A few faults of any kind, and up to three attacks on the supervisor's own steps. */
+/**
+ * Draws a plan with a few random faults of any kind, plus one to three fault sequences that target the supervisor's
+ * steps.
+ */
 export function drawPlan(random: Random, context: SupervisorContext): Plan {
   const { nodes, clients, settings } = context;
   const endUs = chaosEndUs(settings);
@@ -54,7 +63,10 @@ export function drawPlan(random: Random, context: SupervisorContext): Plan {
   return { format: 1, faults };
 }
 
-/** One loss, and nothing else. A machine that loses power stays down until the end of the chaos phase. */
+/**
+ * Draws a plan with only the given loss of members. A machine lost in `machine` or `majority-and-machine` stays down
+ * until the end of the chaos phase.
+ */
 export function lossPlan(random: Random, loss: Loss): Plan {
   const atUs = FORMED_US + random.below(300_000);
   const machine: Fault = { kind: "power-loss", hosts: ["newest"], atUs, forUs: 3_600_000_000 };
@@ -93,7 +105,10 @@ function hitScheduler(random: Random, steps: readonly string[], afterUs: number)
   return { kind: random.pick(["kill", "power-loss", "pause"] as const), ...fault };
 }
 
-/** A majority ends. A survivor may lag, be damaged, or be out of reach during the reseed; the seed may be lost too. */
+/**
+ * Draws faults that end a majority of the members. A survivor may also lag, be damaged or be unreachable during the
+ * reseed, and the new cluster's first member may crash too.
+ */
 function loseQuorum(random: Random, atUs: number): Fault[] {
   const faults: Fault[] = [];
   if (random.chance(600_000)) {
@@ -125,7 +140,7 @@ function loseMember(random: Random, atUs: number): Fault[] {
   return [loss, hitScheduler(random, CHANGES, atUs)];
 }
 
-/** The members run on, but the scheduler cannot see some or all of them. */
+/** Draws a partition in which the members keep running, but the scheduler cannot reach some or all of them. */
 function hideMembers(random: Random, atUs: number): Fault[] {
   const hidden = random.pick(["newest", "leader", "all-but-newest", "members"]);
   const forUs = random.between(1_000_000, 3_000_000);
@@ -135,7 +150,7 @@ function hideMembers(random: Random, atUs: number): Fault[] {
   return faults;
 }
 
-/** Members end while the outcome of a change is unknown. */
+/** Draws a crash that forces a membership change, and another crash that occurs in the middle of a change. */
 function interruptChange(random: Random, atUs: number): Fault[] {
   const afterUs = random.chance(400_000) ? SETUP_US : atUs;
   const when = { on: "mark", name: random.pick([...CHANGES, "supervisor.promoting"]), afterUs, count: 1 } as const;

@@ -1,10 +1,12 @@
-/** The supervisor's observations in explanations. */
+/** Turns the supervisor's observations into sentences for the explanation of a failure. */
 import type { SupervisorRecords, TaskRecord } from "../../checkers/supervisor/record.ts";
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
 export function supervisorSentences(): Sentences<SupervisorRecords> {
   const last = new Map<string, string>();
-  /** The scheduler polls, so most of its records repeat the previous one about the same subject. */
+  /**
+   * Returns the sentence only if it differs from the last one about `subject`, because polling repeats most records.
+   */
   const news = (subject: string, text: string, ...about: string[]): Sentence[] => {
     const isNew = last.get(subject) !== text;
     last.set(subject, text);

@@ -1,4 +1,7 @@
-/** A scheduler, a resource manager and five to seven agents keep an etcd cluster alive under client load. */
+/**
+ * The supervisor's scenarios: a scheduler, a resource manager and five to seven agents keep an etcd cluster running
+ * under client load.
+ */
 import { splitByCluster } from "../../checkers/supervisor/clusters.ts";
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { linearizableAs } from "../../run/checks.ts";
@@ -26,7 +29,7 @@ const SHARED = {
   faults: {
     kinds: KINDS,
     lastingHarmMax: ({ size }: { readonly size: number }): number => size - 1,
-    // A task never starts again.
+    // A wiped agent needs no quarantine, because a task is never started a second time.
     selfQuarantined: ["wipe"],
     points: POINTS,
   },
@@ -51,10 +54,10 @@ export const supervisorLoss: Scenario = scenario({
     ...SUPERVISOR_SETTINGS,
     nodes: { ...SUPERVISOR_SETTINGS.nodes, max: 7 },
     clients: { ...SUPERVISOR_SETTINGS.clients, max: 2 },
-    // The loss, both timeouts with slow rounds, an election and two joins take up to 7.2 s.
+    // Recovery takes up to 7.2 s: the loss, both timeouts with slow rounds, an election and two joins.
     chaosUs: { ...SUPERVISOR_SETTINGS.chaosUs, min: 8_000_000, max: 8_000_000 },
     size: { ...SUPERVISOR_SETTINGS.size, of: [3], others: [5] },
-    // Each old offer from the dead machine costs a timeout.
+    // No stale reports, because each stale offer from the dead machine would delay recovery by a timeout.
     stalePerMillion: { ...SUPERVISOR_SETTINGS.stalePerMillion, of: [0] },
     loss: { kind: "choice", of: LOSSES, about: "which members end, and whether a machine stays down" },
   },

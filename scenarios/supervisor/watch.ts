@@ -12,7 +12,10 @@ import { nameOf } from "../../systems/supervisor/driver.ts";
 import { peerUrlOf } from "../../systems/supervisor/protocol.ts";
 import { agentsOf, type SupervisorContext } from "./settings.ts";
 
-/** `oldest`, `newest` and `all-but-newest` match only after the first cluster was complete, so that data survives. */
+/**
+ * The names of the fault targets. `oldest`, `newest` and `all-but-newest` match no host until the first cluster has
+ * been complete, so that some copy of the data survives.
+ */
 export const TARGETS: readonly string[] = [
   "leader",
   "followers",
@@ -23,10 +26,13 @@ export const TARGETS: readonly string[] = [
   "all-but-newest",
 ];
 
-/** From the reseed timeout to a cluster of full size. */
+/** Time allowed from the end of the reseed timeout until the cluster has its full size again. */
 const RECOVERY_US = 30_000_000;
 
-/** `mustRecoverInChaos`: the cluster must be complete when the faults end, although a machine is still down. */
+/**
+ * Sets up the supervisor's monitors, fault targets and liveness condition. If `mustRecoverInChaos` is true, the cluster
+ * must be complete before the chaos phase ends, even if a machine is still down.
+ */
 export function watchSupervisor(
   control: Control,
   context: SupervisorContext,
@@ -82,7 +88,7 @@ export function watchSupervisor(
     const left = files.find((path) => !names.includes(path.split("/")[2] ?? ""));
     return left === undefined ? null : `${left} is not deleted`;
   };
-  // The bound holds from the start of the chaos phase, and so from any loss.
+  // The recovery time counts from the start of the chaos phase, so subtract that phase, but keep at least half.
   const withinUs = settings.reseedTimeoutUs + Math.max(RECOVERY_US - settings.chaosUs, RECOVERY_US / 2);
   return {
     monitors: watchMonitors(control, nodes, options, monitors).monitors,
@@ -101,10 +107,10 @@ export function watchSupervisor(
   };
 }
 
-/** Null if exactly `size` members run, as the voters of one cluster. */
+/** Describes what the cluster lacks. Returns null if exactly `size` members run, all as voters of one cluster. */
 function missingMembers(alive: readonly Run[], size: number): string | null {
   if (alive.length !== size) return `${alive.length} of ${size} members run`;
-  const first = alive[0]!; // size is positive
+  const first = alive[0]!; // `size` is positive, so the list is not empty.
   const outsider = alive.find(({ task, raft }) => {
     const { voters = [], learners = [] } = raft?.configuration ?? {};
     const isVoter = voters.length === size && learners.length === 0 && voters.includes(raft!.node);

@@ -1,4 +1,7 @@
-/** Most runs pass datagrams by reference. This makes a host decode them, and copies with one bad field too. */
+/**
+ * Tests the supervisor's message codecs. Most runs pass datagrams by reference; this wrapper makes a host encode and
+ * decode each one, and checks that copies with one invalid field are rejected.
+ */
 import type { Host, Net } from "../../sim/host.ts";
 import { DecodeError } from "../../systems/kit/decode-error.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
@@ -22,7 +25,7 @@ const BAD_VALUES: { readonly [field: string]: readonly unknown[] } = {
 
 type Tree = { readonly [field: string]: unknown };
 
-/** Every copy in which one field has a value that it must not have. */
+/** Returns all copies of a message in which exactly one field, at any depth, has an invalid value. */
 function spoiled(tree: Tree, isTop = true): Tree[] {
   return Object.entries(tree).flatMap(([field, value]) => {
     const own = isTop && field === "id" ? ["", "x1", "1x"] : (BAD_VALUES[field] ?? []);

@@ -1,4 +1,7 @@
-/** Clients that read and write a few keys. Each keeps its member until a request fails, also in a replaced cluster. */
+/**
+ * Clients that read and write a few keys. Each client keeps using one member until a request fails, even if that
+ * member's cluster has been replaced.
+ */
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -46,7 +49,7 @@ export function clientOf(host: Host, context: SupervisorContext): Client {
   };
 }
 
-/** In periods that are busy, sparse or read-only. */
+/** Plans the clients' reads and writes, in periods that are busy, sparse or read-only. */
 export function operationsOf(random: Random, { clients, settings }: SupervisorContext): PlannedOperation[] {
   const periods = Array.from({ length: Math.ceil(settings.chaosUs / PERIOD_US) + 1 }, () =>
     random.pick(["busy", "busy", "busy", "sparse", "read-only"]),
@@ -66,7 +69,7 @@ export function operationsOf(random: Random, { clients, settings }: SupervisorCo
 }
 
 export function livenessOf(process: number): PlannedOperation[] {
-  const key = KEYS[process % KEYS.length]!; // below the length
+  const key = KEYS[process % KEYS.length]!; // The index is in range.
   return [
     { process, afterUs: 0, f: "get", key, value: null },
     { process, afterUs: 0, f: "put", key, value: `${process}.live` },

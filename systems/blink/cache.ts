@@ -1,11 +1,12 @@
 /**
- * The cache: one ring of bytes that holds pages and recent deltas, and overwrites the oldest. It creates no garbage,
- * and its size is exact. A position counts the bytes written so far, so an overwritten item is recognized; 0 is none.
+ * The page cache: one ring buffer that holds pages and recent deltas, and overwrites the oldest. It creates no garbage,
+ * and its size is exact. An item's position is an ever-growing byte count, which shows whether the item has been
+ * overwritten. Position 0 means no item.
  */
 import { getU32, setU32 } from "../kit/bytes.ts";
 import { isDelta, lengthAt } from "./record.ts";
 
-/** Each record is preceded by the distance to the item that it follows in its chain, or 0. */
+/** Size of the link before each cached record: the distance back to the previous record of the same page, or 0. */
 const LINK_BYTES = 4;
 const ADMIT_EVERY = 16;
 
@@ -13,7 +14,7 @@ export class Cache {
   readonly buffer: ArrayBuffer;
   readonly #ring: Uint8Array;
   readonly #capacity: number;
-  /** The position of the ring's first byte in the current lap. */
+  /** The position that corresponds to the ring's first byte in the current pass over the ring. */
   #lap: number;
   readonly #firstLap: number;
   #end: number;
@@ -33,20 +34,20 @@ export class Cache {
     return this.#end - position <= this.#capacity;
   }
 
-  /** Whether the item will be overwritten soon. */
+  /** True if the item is in the oldest quarter of the ring, and so will be overwritten soon. */
   isOld(position: number): boolean {
     return this.#end - position > 0.75 * this.#capacity;
   }
 
   /**
-   * Whether a leaf that was read from the log should be added. While that would push out deltas, each of which costs a
-   * read of its own, only every few are: a leaf that is in demand still gets in soon.
+   * Decides whether to cache a leaf that was read from the log. While that would evict deltas, each of which costs a
+   * separate disk read, only one leaf in `ADMIT_EVERY` is admitted. A frequently read leaf is still cached soon.
    */
   admitsLeaf(): boolean {
     return this.#lap === this.#firstLap || !this.has(this.#lastDelta) || ++this.#refusals % ADMIT_EVERY === 0;
   }
 
-  /** A view of a record, which the next `add` may overwrite. */
+  /** Returns a view of the cached record at `position`. The next `add` may overwrite it. */
   get(position: number): Uint8Array {
     const at = this.#offset(position) + LINK_BYTES;
     return new Uint8Array(this.buffer, at, lengthAt(this.#ring, at));
@@ -57,7 +58,10 @@ export class Cache {
     return distance === 0 ? 0 : position - distance;
   }
 
-  /** Returns the position of the record, which may be a view of the ring, or 0 if it is too large. */
+  /**
+   * Copies a record into the cache and returns its position, or 0 if it is too large. `record` may be a view of the
+   * ring.
+   */
   add(record: Uint8Array, previous: number): number {
     const length = LINK_BYTES + record.length;
     if (length > this.#capacity / 4) return 0;

@@ -1,35 +1,46 @@
 /**
- * Reclaims space. The cleaner rewrites the pages with the oldest bases, which also consolidates them, so the start of
- * the log becomes garbage. A checkpoint then stores the page table, and deletes the segments that it does not refer to.
+ * Reclaims log space. The cleaner rewrites the pages with the oldest base records, which also consolidates them, so the
+ * start of the log becomes garbage. A checkpoint then stores the page table, and deletes the segments that the table no
+ * longer refers to.
  */
 import { replaceFile } from "./files.ts";
 import type { Pages } from "./pages.ts";
 import { encodeSnapshot, SNAPSHOT, snapshotBytes } from "./snapshot.ts";
 import type { Traversal } from "./traversal.ts";
 
-/** Snapshots take at most this share of the bytes written. */
+/**
+ * Minimum ratio of log bytes written between checkpoints to the size of a snapshot. It bounds the cost of snapshots.
+ */
 const LOG_BYTES_PER_SNAPSHOT_BYTE = 16;
-/** Writers wait when the log is this many intervals ahead of the last checkpoint. */
+/** Writers stall when the log is this many checkpoint intervals ahead of the last checkpoint. */
 const INTERVALS_MAX = 3;
-/** How much faster than necessary the cleaner may advance. This bounds the work that one write waits for. */
+/**
+ * The factor by which the cleaner may outpace the log's growth to catch up. It bounds the work that one write waits
+ * for.
+ */
 const PACE = 3;
-/** Victims are chosen this often between two checkpoints, which keeps their list short. */
+/**
+ * Each batch of pages to rewrite covers the checkpoint interval divided by this number, which keeps the batch small.
+ */
 const ROUNDS_PER_INTERVAL = 8;
 
 type Victim = { readonly id: number; readonly base: number };
 
 export class Cleaner {
-  /** The size of the stored snapshot. */
+  /** The size in bytes of the page table's snapshot on disk. */
   snapshotBytes: number;
-  /** The next checkpoint reuses its buffer. */
+  /** The most recently encoded snapshot. The next checkpoint reuses its buffer. */
   lastSnapshot: Uint8Array | undefined;
   readonly #pages: Pages;
   readonly #traversal: Traversal;
-  /** No page needs a record below this address. */
+  /** The log address below which no page needs any record. */
   #floor: number;
-  /** The pages with the oldest bases, the oldest last. */
+  /** The pages to rewrite next, sorted so that the page with the oldest base record is last. */
   #victims: Victim[] = [];
-  /** The end of the log at the last round, plus what that round has rewritten. */
+  /**
+   * The log's end when the last cleaning round began, plus the bytes that it rewrote. Log growth beyond this address
+   * determines how much the next round may clean.
+   */
   #paidUpTo: number;
   #checkpointedAt: number;
   #cleaning: Promise<void> | null = null;
@@ -51,13 +62,13 @@ export class Cleaner {
     return log.isBackedUp || this.#floor < this.#wantedFloor() || log.end - this.#checkpointedAt >= this.#interval();
   }
 
-  /** Does the caller's share of the cleaning, and waits while the disk is behind. */
+  /** Does a writer's share of the cleaning, and applies backpressure while log writes or checkpoints lag behind. */
   async makeRoom(): Promise<void> {
     const { log, context } = this.#pages;
     if (this.#floor < this.#wantedFloor()) await this.#share(() => this.#cleanAtPace());
     await this.#keepUp();
     if (this.#checkpointing === null || log.end - this.#yieldedAt < context.settings.bufferBytes) return;
-    // A caller whose awaits all resolve at once would keep the event loop, and so the checkpoint, from running.
+    // Yield to the event loop. A caller whose awaits all resolve immediately would otherwise starve the checkpoint.
     this.#yieldedAt = log.end;
     await context.host.timers.sleep(0);
   }
@@ -68,7 +79,7 @@ export class Cleaner {
     await this.checkpoint();
   }
 
-  /** Stores a snapshot that includes every record so far. */
+  /** Stores a snapshot of the page table that covers every record so far, and deletes the obsolete segments. */
   async checkpoint(): Promise<void> {
     await this.#checkpointing;
     await this.#startCheckpoint();
@@ -84,7 +95,7 @@ export class Cleaner {
     return log.end - (table.liveBytes * context.settings.spacePercent) / 100 - context.settings.segmentBytes;
   }
 
-  /** Runs one round at a time. A caller that finds one running waits for that instead. */
+  /** Starts a cleaning round. If a round is already running, returns its promise instead. */
   #share(round: () => Promise<void>): Promise<void> {
     this.#cleaning ??= round().finally(() => {
       this.#cleaning = null;
@@ -143,7 +154,7 @@ export class Cleaner {
     this.#checkpointing = this.#writeCheckpoint().finally(() => {
       this.#checkpointing = null;
     });
-    // A failure stops the log, so the next write reports it.
+    // The error can be ignored here: it stops the log, so the next write reports it.
     this.#checkpointing.catch(() => undefined);
     return this.#checkpointing;
   }

@@ -1,4 +1,4 @@
-/** What all parts of an open database share. */
+/** The state and helpers that all parts of an open B-link database share. */
 import type { Host } from "../../sim/host.ts";
 import { crc32OfRange } from "../kit/checksum.ts";
 import type { InvariantHost } from "../storage/invariant.ts";
@@ -8,10 +8,13 @@ import type { Settings } from "./options.ts";
 /** The parts of a `Host` that the database uses. */
 export type BlinkHost = Pick<Host, "disk" | "timers" | "random" | "channel" | "mark" | "sometimes"> & InvariantHost;
 
-/** The same function as `crc32OfRange`. */
+/** A CRC-32 implementation, which must return the same results as `crc32OfRange`. */
 export type Crc32 = (bytes: Uint8Array, start: number, end: number, before: number) => number;
 
-/** The rare paths. Each is a mark, which can trigger a fault, and a reachability property. */
+/**
+ * The names of rarely executed code paths. Each is reported as a mark, which can trigger a fault, and as a
+ * `host.sometimes` condition.
+ */
 const PATHS = [
   "split",
   "split-index",
@@ -41,14 +44,14 @@ const PATHS = [
 
 const SCRATCH_BYTES = 65_536;
 const YIELD_US_MAX = 200;
-/** Long enough for a checkpoint to pass. */
+/** Maximum length of an occasional long yield: enough for a whole checkpoint to finish meanwhile. */
 const LONG_YIELD_US_MAX = 15_000;
 
 export class Context {
   readonly host: BlinkHost;
   readonly directory: string;
   readonly settings: Settings;
-  /** For short-lived records and pages. */
+  /** An allocator for short-lived records and pages. */
   readonly scratch: Slab = new Slab(SCRATCH_BYTES);
   readonly #crc32: Crc32;
 
@@ -69,7 +72,10 @@ export class Context {
     return this.directory === "/" ? `/${name}` : `${this.directory}/${name}`;
   }
 
-  /** The CRC-32 of everything after the first four bytes. */
+  /**
+   * Returns the CRC-32 of a record or file, starting from `seed`. It skips the first four bytes, which hold the
+   * checksum.
+   */
   checksum(bytes: Uint8Array, seed: number): number {
     return this.#crc32(bytes, 4, bytes.length, seed);
   }
@@ -78,7 +84,7 @@ export class Context {
     return this.settings.yieldPerMillion > 0 && this.host.random.chance(this.settings.yieldPerMillion);
   }
 
-  /** Lets other operations run, as another thread could at this point. */
+  /** Sleeps for a random time so that other operations can interleave here, as other threads would. */
   sleep(): Promise<void> {
     const { timers, random } = this.host;
     return timers.sleep(random.below(random.chance(15_000) ? LONG_YIELD_US_MAX : YIELD_US_MAX));

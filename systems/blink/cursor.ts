@@ -8,7 +8,7 @@ import type { Engine } from "./engine.ts";
 import { NO_BYTES } from "./page-builder.ts";
 import { compareKeys } from "./page.ts";
 
-/** An own copy of a bound, or of the first key after it. */
+/** Returns a copy of a range bound, or its immediate successor (with a zero byte appended) if `isAfter` is true. */
 function boundOf(data: Data | undefined, isAfter: boolean): Uint8Array | undefined {
   if (data === undefined) return undefined;
   const key = bytesOf(data, "A bound");
@@ -21,12 +21,12 @@ function later(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareKeys(a, b) > 0 ? a : b;
 }
 
-/** Null is the end of all keys. */
+/** Returns the smaller of two keys. A null `b` is above all keys. */
 function earlier(a: Uint8Array, b: Uint8Array | null): Uint8Array {
   return b === null || compareKeys(a, b) < 0 ? a : b;
 }
 
-/** From `from` up to `to`, which is excluded. */
+/** The keys from `from` (inclusive) to `to` (exclusive). A null `to` means no upper bound. */
 type Interval = { readonly from: Uint8Array; readonly to: Uint8Array | null };
 
 export class TreeCursor implements Cursor {
@@ -35,11 +35,11 @@ export class TreeCursor implements Cursor {
   readonly #tree: number;
   readonly #isReverse: boolean;
   readonly #range: Interval;
-  /** What has not been read into `#entries`; null after the last leaf. */
+  /** The part of the range that has not been read into `#entries` yet. Null after the last leaf. */
   #rest: Interval | null;
-  /** The next entry is the last. */
+  /** Entries that were read but not returned yet, in reverse order, so that `pop` yields the next. */
   #entries: Entry[] = [];
-  /** The right sibling of the last leaf. */
+  /** The page id of the right sibling of the leaf last read, where the next search starts. 0 means no hint. */
   #hint = 0;
   #isClosed = false;
 
@@ -102,7 +102,10 @@ export class TreeCursor implements Cursor {
     if (this.#isClosed) throw new StorageError("CLOSED", "The cursor is closed.");
   }
 
-  /** An error must not lose the entries that were collected before it. The next call meets it again. */
+  /**
+   * Reads the next leaf, and returns false instead of throwing, so that the caller can still return the entries that it
+   * has collected. The next call to `nextMany` hits the error again.
+   */
   #readAhead(rest: Interval): Promise<boolean> {
     return this.#readLeaf(rest).then(
       () => true,
@@ -114,7 +117,7 @@ export class TreeCursor implements Cursor {
     const { from, to } = rest;
     const place = this.#isReverse ? ({ key: to, isBelow: true } as const) : ({ key: from, isBelow: false } as const);
     const leaf = await this.#engine.readLeaf(this.#tree, place, this.#hint);
-    // A seek, or a concurrent call, has moved the cursor.
+    // Discard the leaf if a seek or a concurrent call moved the cursor during the read.
     if (this.#rest !== rest) return;
     this.#entries = leaf.copyEntries(leaf.rank(from), to === null ? leaf.count : leaf.rank(to));
     if (this.#isReverse) {

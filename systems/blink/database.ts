@@ -1,4 +1,4 @@
-/** An open database. */
+/** Opens a B-link database, and implements its public interface. */
 import { invalid } from "../storage/arguments.ts";
 import { bytesOf } from "./arguments.ts";
 import { type BlinkHost, Context, type Crc32 } from "./context.ts";
@@ -16,15 +16,18 @@ import { WATERMARK_BYTES } from "./watermark.ts";
 const DEFAULT_NAME = "default";
 const DECODER = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** What the production host adds. */
+/** Optional hooks that the Node.js entry point supplies outside the simulator. */
 export type Platform = {
-  /** A faster implementation. */
+  /** A faster CRC-32 implementation to use instead of the portable one. */
   readonly crc32?: Crc32 | undefined;
   /** Called once, when the database has been closed, with the large buffers that it has used. */
   readonly release?: (buffers: ArrayBuffer[]) => unknown;
 };
 
-/** Opens or creates the database in a directory, given as an absolute path. Nothing else may use it meanwhile. */
+/**
+ * Opens or creates the database in a directory, given as an absolute path. The caller must ensure that nothing else
+ * uses the directory while the database is open.
+ */
 export async function openBlink(
   host: BlinkHost,
   directory: string,

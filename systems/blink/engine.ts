@@ -1,4 +1,4 @@
-/** The operations of a database, on arguments that have been checked and copied. */
+/** Implements the operations of a B-link database. Callers have already validated and copied the arguments. */
 import { setU48 } from "../storage/u48.ts";
 import type { CommitRecord } from "../../checkers/storage/record.ts";
 import type { Channel, Timer } from "../../sim/host.ts";
@@ -18,17 +18,22 @@ import { Subscribers } from "./subscribers.ts";
 import { at, type Place, Traversal } from "./traversal.ts";
 import type { SwapResult } from "./types.ts";
 
-/** The tree that maps the names of the others to their roots. */
+/** The root page id of the catalogue, the tree that maps the names of other trees to their roots. */
 export const CATALOGUE = 1;
 export const DEFAULT_TREE = 2;
-/** One sync reserves twice as many ids as the last, up to this number. */
+/**
+ * Maximum number of generated ids that one sync reserves. Each reservation is twice as large as the last, up to this.
+ */
 const LEASE_MAX = 65_536;
-/** A value that the caller keeps holds on to at most this much memory. */
+/** Size of the slabs that returned values are copied into, and so the most memory that a small retained value pins. */
 const RESULT_BYTES = 8_192;
 
 export type Space = { readonly name: string; readonly root: number };
 
-/** A delta on its way to a leaf. `stamp` is the version of the leaf that covered its key, or 0. */
+/**
+ * A delta record waiting to be added to a leaf. `stamp` is the version of the leaf that was found to cover its key, or
+ * 0 if no leaf has been found yet.
+ */
 export type Update = { readonly space: Space; readonly delta: Uint8Array; stamp: number };
 
 export class Engine {
@@ -41,7 +46,7 @@ export class Engine {
   readonly #results = new Slab(RESULT_BYTES);
   #flushTimer: Timer | null = null;
   #nextId: number;
-  /** The ids below this are durably reserved. */
+  /** Generated ids below this limit are durably reserved, and can be returned without a sync. */
   #leasedIds: number;
   #lease = 1;
 
@@ -60,7 +65,10 @@ export class Engine {
     this.cleaner = new Cleaner(this.pages, this.#traversal, snapshotAddress, snapshotBytes);
   }
 
-  /** Returns at once if the cache has the leaf, and that needs no consolidation. The key need not be a copy. */
+  /**
+   * Looks up a key. Returns synchronously if the leaf is cached and needs no consolidation. The key is copied if
+   * needed.
+   */
   get(tree: number, key: Uint8Array): Uint8Array | undefined | Promise<Uint8Array | undefined> {
     const id = this.#traversal.route(tree, key);
     const leaf = this.#traversal.isFull(id) ? undefined : this.pages.peek(id);
@@ -69,7 +77,9 @@ export class Engine {
     return this.readLeaf(tree, at(copy), id).then((page) => this.#resultOf(page.lookUp(copy)));
   }
 
-  /** Finds a leaf for a reader, who consolidates it if that saves later reads some work. */
+  /**
+   * Finds the leaf for a read, and consolidates it if that makes later reads cheaper. `hint` is a page id to try first.
+   */
   async readLeaf(tree: number, place: Place, hint: number = 0): Promise<Page> {
     const leaf = await this.#traversal.findLeaf(tree, place, hint);
     if (!this.#traversal.isUntidy(leaf) || this.pages.log.failure !== null) return leaf;
@@ -78,13 +88,16 @@ export class Engine {
       await this.#traversal.reshape(leaf, false);
       if (this.cleaner.isDue) await this.cleaner.makeRoom();
     } catch (error) {
-      // The reader has its page. The error belongs to the operations that need what has failed.
+      // The read itself has succeeded, so ignore a storage error. Operations that need the failed part will report it.
       if (!(error instanceof StorageError)) throw error;
     }
     return leaf;
   }
 
-  /** Finds the leaves of all updates, and commits in a step in which each of them still covers its key. */
+  /**
+   * Writes a batch atomically. Finds each update's leaf, and retries until all leaves cover their keys at the same
+   * moment.
+   */
   async write(updates: readonly Update[]): Promise<void> {
     const { pages } = this;
     pages.log.check();
@@ -95,7 +108,7 @@ export class Engine {
         if (isAimed(update)) continue;
         if (update.stamp !== 0) this.context.reached("stale-target");
         const key = keyOf(update.delta);
-        // A delta is added blindly: its leaf is not read.
+        // A blind write: find the leaf's id, but do not read the leaf unless its delta chain is full.
         let id = this.#traversal.route(update.space.root, key);
         update.stamp = pages.table.head[id]!;
         if (update.stamp === 0 || this.#traversal.isFull(id))
@@ -124,7 +137,7 @@ export class Engine {
     }
   }
 
-  /** The root of the tree with this name, which is created if there is none. */
+  /** Returns the root page id of the named tree, and creates the tree if it does not exist. */
   async openTree(name: Uint8Array): Promise<number> {
     const { pages } = this;
     const known = await this.get(CATALOGUE, name);
@@ -158,7 +171,7 @@ export class Engine {
     return this.#nextId++;
   }
 
-  /** No operation may be running. */
+  /** Takes a final checkpoint and closes the log. The caller must first wait for all running operations. */
   async close(): Promise<void> {
     this.#flushTimer?.cancel();
     this.subscribers.end();
@@ -174,7 +187,7 @@ export class Engine {
     return snapshot === undefined ? [this.pages.cacheBuffer] : [this.pages.cacheBuffer, snapshot];
   }
 
-  /** A version of the key's leaf with room for another delta. */
+  /** Returns the leaf that covers the key, after consolidating it if its delta chain has no room for another delta. */
   async #writableLeaf(tree: number, key: Uint8Array, hint: number): Promise<Page> {
     for (let id = hint; ; ) {
       const leaf = await this.#traversal.findLeaf(tree, at(key), id);
@@ -204,7 +217,7 @@ export class Engine {
     if (this.#flushTimer !== null || settings.flushEveryMs === 0) return;
     this.#flushTimer = host.timers.after(1000 * settings.flushEveryMs, () => {
       this.#flushTimer = null;
-      // A failure stops the log, so the next write reports it.
+      // The error can be ignored here: it stops the log, so the next write reports it.
       return this.pages.log.sync().catch(() => undefined);
     });
   }

@@ -1,4 +1,7 @@
-/** File operations and their errors. Unlike those of the kit, they do not wait for a full disk. */
+/**
+ * File helpers and error constructors for the B-link tree. Unlike the helpers in systems/kit, these fail on a full disk
+ * instead of waiting for space.
+ */
 import { DiskError, type File } from "../../sim/host.ts";
 import { concatenate } from "../kit/bytes.ts";
 import { StorageError } from "../storage/store.ts";
@@ -8,12 +11,12 @@ export function corruption(message: string): StorageError {
   return new StorageError("CORRUPTION", message);
 }
 
-/** Wraps an error of the disk, and passes on any other. */
+/** Wraps a DiskError in a StorageError with the code IO_ERROR. Returns any other error unchanged. */
 export function storageErrorOf(error: unknown): unknown {
   return error instanceof DiskError ? new StorageError("IO_ERROR", error.message, { cause: error }) : error;
 }
 
-/** Returns fewer bytes only at the end of the file. */
+/** Reads `length` bytes, retrying after short reads. Returns fewer bytes only at the end of the file. */
 export async function readRange(file: File, offset: number, length: number): Promise<Uint8Array> {
   const first = await file.read({ offset, length });
   if (first.length === length) return first;
@@ -23,7 +26,7 @@ export async function readRange(file: File, offset: number, length: number): Pro
   return concatenate(parts);
 }
 
-/** Opens a file for the duration of the work. */
+/** Runs `work` on the file that `opening` resolves to, and then closes the file. */
 export async function withFile<T>(opening: Promise<File>, work: (file: File) => Promise<T>): Promise<T> {
   const file = await opening;
   try {

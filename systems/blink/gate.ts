@@ -6,7 +6,7 @@ import { LIMITS } from "./options.ts";
 export class Gate {
   #running = 0;
   #bytes = 0;
-  /** Set when closing has begun. */
+  /** Resolves the promise of `close` when no operation is running. Null until closing has begun. */
   #onIdle: (() => void) | null = null;
 
   check(): void {
@@ -35,7 +35,7 @@ export class Gate {
     }
   }
 
-  /** Refuses new operations, and resolves when the running ones have ended. */
+  /** Rejects new operations from now on, and resolves when the running ones have ended. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#onIdle = resolve;

@@ -1,6 +1,7 @@
 /**
- * The log: one sequence of records, cut into segment files between atomic groups. An address is an offset in that
- * sequence, and a segment is named by its first address. Appending is synchronous; the bytes are written behind it.
+ * The B-link tree's log: one sequence of records, split into segment files at the boundaries of atomic groups. An
+ * address is an offset in that sequence, and a segment is named after its first address. Appending is synchronous and
+ * only buffers the record, which is written to disk in the background.
  */
 import type { File } from "../../sim/host.ts";
 import { assertInvariant } from "../storage/invariant.ts";
@@ -9,13 +10,13 @@ import { corruption, readRange, storageErrorOf } from "./files.ts";
 import { finish, isIntact, newRecord, SEAL } from "./record.ts";
 import type { Watermark } from "./watermark.ts";
 
-/** 0 means no record. */
+/** The address of the first record in a log. Address 0 is reserved to mean "no record". */
 export const FIRST_ADDRESS = 1;
-/** Segments grow with the log, which bounds the number of open files. */
+/** Segments grow to the log's size divided by this number, which bounds the number of open files. */
 const SEGMENTS_PER_LOG = 64;
 const SPARES_MAX = 4;
 
-/** The file is created by the first write. */
+/** A log segment that begins at address `start`. `file` is null until the first write creates it. */
 export type Segment = { readonly start: number; file: File | null };
 
 /** Consecutive records of one segment that have not been written yet. */
@@ -26,20 +27,23 @@ export function segmentName(start: number): string {
 }
 
 export class Log {
-  /** The address of the next record. */
+  /** The end of the log: the address that the next record will get. */
   end: number;
-  /** Invariant: durable <= #written <= end. No snapshot is ahead of it, and only segments below it are deleted. */
+  /**
+   * The log is durable below this address. Invariant: durable <= #written <= end. No stored snapshot is ahead of this
+   * address, and only segments below it are deleted.
+   */
   durable = 0;
-  /** The error that has stopped all writing. */
+  /** The error that has stopped all writing, or null. */
   failure: unknown = null;
   readonly #context: Context;
   readonly #watermark: Watermark;
   readonly #segments: Segment[];
-  /** Invariant: they hold exactly the addresses from `#written` up to `end`, in order. */
+  /** The write buffers. Invariant: they hold exactly the addresses from `#written` up to `end`, in order. */
   readonly #chunks: Chunk[] = [];
-  /** The last chunk, while it takes more records. */
+  /** The last chunk while it still accepts records; otherwise null. */
   #open: Chunk | null = null;
-  /** Buffers of written chunks. They live too long to be cheap as garbage. */
+  /** Buffers of written chunks, kept for reuse. They live too long to be garbage-collected cheaply. */
   readonly #spares: Uint8Array[] = [];
   #written: number;
   readonly #unsynced: Set<File> = new Set();
@@ -55,7 +59,7 @@ export class Log {
     this.#written = end;
   }
 
-  /** The length of all segments, once everything is written. */
+  /** The total size in bytes of all segments, including records that are still buffered. */
   get size(): number {
     return this.end - (this.#segments[0]?.start ?? this.end);
   }
@@ -64,7 +68,10 @@ export class Log {
     return this.#chunks.length > 2;
   }
 
-  /** Stops all writing. After a failed sync, a later one could succeed without the data. */
+  /**
+   * Stops all writing for good, and returns the first error. Retrying is unsafe: after a failed sync, a later sync
+   * could succeed without having written the data.
+   */
   fail(error: unknown): unknown {
     this.failure ??= storageErrorOf(error);
     return this.failure;
@@ -74,7 +81,7 @@ export class Log {
     if (this.failure !== null) throw this.failure;
   }
 
-  /** Stops all writing unless the claim holds. */
+  /** Checks an invariant. If it is violated, stops all writing and throws. */
   assert(holds: boolean, claim: string): void {
     try {
       assertInvariant(this.#context.host, holds, claim);
@@ -83,7 +90,7 @@ export class Log {
     }
   }
 
-  /** Called before each atomic group. */
+  /** Must be called before each atomic group of records. Starts a new segment if the current one is full. */
   beginGroup(): void {
     this.check();
     const last = this.#segments.at(-1);
@@ -93,7 +100,7 @@ export class Log {
     this.#open = null;
   }
 
-  /** Returns the address of the record. */
+  /** Buffers a record and returns its address. `isLast` marks the last record of an atomic group. */
   append(record: Uint8Array, isLast: boolean): number {
     const address = this.end;
     finish(this.#context, record, address, isLast);
@@ -102,7 +109,7 @@ export class Log {
     chunk.buffer.set(record, chunk.length);
     chunk.length += record.length;
     this.end += record.length;
-    // A failure is kept in `failure`, and reported by the next write.
+    // Write the full chunks in the background. An error is kept in `failure`, and reported by the next write.
     if (isLast && this.#chunks.length > 1 && this.#writing === null) this.writeUpTo(chunk.start).catch(() => undefined);
     return address;
   }
@@ -141,7 +148,7 @@ export class Log {
     }
   }
 
-  /** Deletes the segments that end at or before a durable address. */
+  /** Deletes the segments that end at or before `address`, which must be durable. The last segment is always kept. */
   async deleteBefore(address: number): Promise<void> {
     this.assert(address <= this.durable, "only segments below the durable address are deleted");
     while (this.#segments.length > 1 && this.#segments[1]!.start <= address) {

@@ -1,4 +1,4 @@
-/** Describes records of the log for monitors. */
+/** Converts log records into the observations that monitors receive. */
 import type { PageChange } from "../../checkers/blink/record.ts";
 import type { Change } from "../../checkers/storage/record.ts";
 import { bytesOfArray } from "../kit/byte-string.ts";

@@ -2,23 +2,28 @@
 import { invalid } from "../storage/arguments.ts";
 
 export type BlinkOptions = {
-  /** Memory for pages and recent deltas. Default: 32 MiB. */
+  /** Size in bytes of the cache for pages and recent deltas. Default: 32 MiB. */
   readonly cacheBytes?: number;
   /** A page splits above this size, and merges with a neighbour below a quarter of it. Default: 4 KiB. */
   readonly pageBytes?: number;
   /** A page with this many deltas is consolidated before it gets another. Default: 16. */
   readonly deltasMax?: number;
-  /** The size of a log file, and the least distance between two checkpoints. Default: 4 MiB. */
+  /** The size of a log segment file, and the minimum number of log bytes between two checkpoints. Default: 4 MiB. */
   readonly segmentBytes?: number;
-  /** The log is written in pieces of this size. Writers wait while two of them are queued. Default: 256 KiB. */
+  /** The size of each buffered write to the log. Writers wait while two full buffers are queued. Default: 256 KiB. */
   readonly bufferBytes?: number;
   /** The cleaner keeps the log at this percentage of the size of all base pages. Default: 130. */
   readonly spacePercent?: number;
-  /** A write without `sync` is flushed after this time; 0 turns that off. Default: 500. */
+  /** A write without `sync` is flushed after this many milliseconds; 0 disables the automatic flush. Default: 500. */
   readonly flushEveryMs?: number;
-  /** A write resolves only when the operating system has it, so it survives the end of the process. Default: false. */
+  /**
+   * If true, a write resolves only after it has been passed to the operating system, so it survives a crash of the
+   * process. Default: false.
+   */
   readonly writeThrough?: boolean;
-  /** For tests: the probability that a page access or a step of a split or merge sleeps briefly. Default: 0. */
+  /**
+   * For tests: the chance, per million, that a page access or a step of a split or merge sleeps briefly. Default: 0.
+   */
   readonly yieldPerMillion?: number;
 };
 
@@ -28,13 +33,13 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export type Limits = {
-  /** Of a key, and of the name of a tree. */
+  /** Maximum size in bytes of a key, and of a tree's name. */
   readonly keyBytes: number;
   readonly valueBytes: number;
   readonly batchWrites: number;
-  /** The keys and values of one batch. */
+  /** Maximum total size of the keys and values in one batch. */
   readonly batchBytes: number;
-  /** All writes that have been called and have not resolved. */
+  /** Maximum total size of all writes that have been called but have not resolved yet. */
   readonly waitingBytes: number;
   readonly subscribers: number;
 };

@@ -1,4 +1,4 @@
-/** Makes BASE records out of the entries of other pages. Pages never change in place. */
+/** Builds BASE records (whole pages) from the entries of other pages. Pages never change in place. */
 import { compareRanges } from "../storage/compare.ts";
 import { setU32 } from "../kit/bytes.ts";
 import type { Context } from "./context.ts";
@@ -7,7 +7,7 @@ import { BASE, ENTRY_AT, KEY_AT, keyEndOf, kindOf, newRecord, PUT, setU16 } from
 
 export type Shape = Pick<Page, "id" | "tree" | "level" | "low" | "high" | "right">;
 
-/** Consecutive entries of a page, or the entry of a PUT record. */
+/** An input for a new page: the entries [from, to) of an existing page, or a PUT record with one entry. */
 export type Part = { readonly page: Page; readonly from: number; readonly to: number } | Uint8Array;
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
@@ -67,7 +67,10 @@ function compareDeltas(a: Uint8Array, b: Uint8Array): number {
   return compareRanges(a, KEY_AT, keyEndOf(a), b, KEY_AT, keyEndOf(b));
 }
 
-/** Applies deltas, given from the newest to the oldest. Sorts the array. */
+/**
+ * Returns a new BASE record: the page with `deltas` applied. They must be ordered newest first, and are sorted in
+ * place.
+ */
 export function applyDeltas(context: Context, page: Page, deltas: Uint8Array[]): Uint8Array {
   // The sort is stable, so the newest delta of each key comes first.
   deltas.sort(compareDeltas);
@@ -86,12 +89,12 @@ export function applyDeltas(context: Context, page: Page, deltas: Uint8Array[]):
   return buildPage(context, page, parts);
 }
 
-/** The indexes at which to cut a page that is too large, into pieces that fill about three quarters of a page. */
+/** Returns the entry indexes at which to split a page into pieces about three quarters full. Empty if the page fits. */
 export function cutsOf(page: Page, pageBytes: number): number[] {
   const cuts: number[] = [];
   if (page.size <= pageBytes) return cuts;
   const target = page.size / Math.ceil(page.size / (0.75 * pageBytes));
-  // With two children for each index page, every level is narrower than the one below.
+  // Give each index page at least two children, so that every level has fewer pages than the level below.
   const countMin = page.level === 0 ? 1 : 2;
   for (let from = 0, i = countMin; i <= page.count - countMin; i++) {
     if (i - from < countMin || page.sizeOf(from, i) + page.sizeOf(i, i + 1) / 2 <= target) continue;
@@ -101,7 +104,10 @@ export function cutsOf(page: Page, pageBytes: number): number[] {
   return cuts;
 }
 
-/** The low key of the piece that begins at this entry. In a leaf, it is the shortest key that separates the two. */
+/**
+ * Returns the low key of the new page that starts at entry `index` after a split. For a leaf, that is the shortest key
+ * that separates this entry from the previous one.
+ */
 export function separatorAt(page: Page, index: number): Uint8Array {
   const key = page.key(index);
   if (page.level > 0) return key;

@@ -26,11 +26,11 @@ export function compareKeys(a: Uint8Array, b: Uint8Array): number {
 
 export class Page {
   readonly id: number;
-  /** The address of the page's newest record when it was read. Addresses never repeat. */
+  /** The page's version: the log address of its newest record when it was read. Addresses never repeat. */
   readonly stamp: number;
   readonly bytes: Uint8Array;
   readonly count: number;
-  /** How many records had to be read from the log. */
+  /** The number of records that had to be read from the log, rather than the cache, to load this page. */
   readonly reads: number;
   readonly #highAt: number;
   readonly #offsetsAt: number;
@@ -53,7 +53,7 @@ export class Page {
     return getU32(this.bytes, TREE_AT);
   }
 
-  /** 0 for none. */
+  /** The page id of the right sibling, or 0 if there is none. */
   get right(): number {
     return getU32(this.bytes, RIGHT_AT);
   }
@@ -66,7 +66,7 @@ export class Page {
     return this.bytes.subarray(this.#highAt, this.#offsetsAt);
   }
 
-  /** The bytes that the entries and their offsets take. */
+  /** The size in bytes of the page's entries and their offsets. */
   get size(): number {
     return this.sizeOf(0, this.count);
   }
@@ -75,7 +75,7 @@ export class Page {
     return this.offset(to) - this.offset(from) + 4 * (to - from);
   }
 
-  /** Where an entry begins; for `count`, where the last one ends. */
+  /** Returns the byte offset at which an entry begins. For `index === count`, returns the end of the last entry. */
   offset(index: number): number {
     return getU32(this.bytes, this.#offsetsAt + 4 * index);
   }
@@ -94,7 +94,10 @@ export class Page {
     return getU32(this.bytes, this.offset(index + 1) - 4);
   }
 
-  /** The index of key[start, end). If it is absent, the complement (~) of the index that it would get. */
+  /**
+   * Returns the index of the entry whose key is key[start, end), or the complement (~) of its insertion point if
+   * absent.
+   */
   search(key: Uint8Array, start: number = 0, end: number = key.length): number {
     const { bytes } = this;
     let from = 0;
@@ -110,13 +113,13 @@ export class Page {
     return ~from;
   }
 
-  /** The index of the last entry at or below the key; -1 for none. */
+  /** Returns the index of the last entry whose key is at most `key`, or -1 if there is none. */
   floor(key: Uint8Array): number {
     const index = this.search(key);
     return index >= 0 ? index : ~index - 1;
   }
 
-  /** The number of entries below the key. */
+  /** Returns the number of entries whose key is less than `key`. */
   rank(key: Uint8Array): number {
     const index = this.search(key);
     return index >= 0 ? index : ~index;
@@ -139,7 +142,7 @@ export class Page {
     return this.right === 0 || compareRanges(bytes, start, end, bytes, this.#highAt, this.#offsetsAt) < 0;
   }
 
-  /** Entries that share one new buffer. */
+  /** Returns copies of the entries [from, to). All copies share one new buffer. */
   copyEntries(from: number, to: number): Entry[] {
     const entries: Entry[] = [];
     const start = this.offset(from);
@@ -153,7 +156,7 @@ export class Page {
     return entries;
   }
 
-  /** The value of the key, as a view of the page. */
+  /** Returns the key's value as a view into the page (not a copy), or undefined if the key is absent. */
   lookUp(key: Uint8Array): Uint8Array | undefined {
     const index = this.search(key);
     return index < 0 ? undefined : this.value(index);

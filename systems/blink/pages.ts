@@ -20,12 +20,15 @@ import type { Table } from "./table.ts";
 export class Pages {
   readonly context: Context;
   readonly log: Log;
-  /** Invariant: a chain ends in a base, whose keys ascend within its range. A free page gets only a base. */
+  /**
+   * The page table. Invariants: each page's delta chain ends in a base record, whose keys ascend within the page's
+   * range. The first record written to a free page is a base record.
+   */
   readonly table: Table;
   /** The number of commits since the database was opened. */
   changes = 0;
   readonly #cache: Cache;
-  /** Invariant: these pages have no record. */
+  /** Page ids that can be reused. Invariant: the page table has no record for any of them. */
   readonly #free: number[] = [];
   readonly #steps: Channel<StepRecord>;
 
@@ -47,7 +50,7 @@ export class Pages {
     return this.table.head[page.id] === page.stamp;
   }
 
-  /** Whether the page still covers the keys that it covered at this stamp. */
+  /** True if the page's key range has not changed since the version `stamp`. */
   hasSameRange(id: number, stamp: number): boolean {
     return this.table.reshaped[id]! <= stamp;
   }
@@ -56,7 +59,10 @@ export class Pages {
     return this.table.isUnlinked[id] === 1;
   }
 
-  /** An id for a page that is committed in the same step. Whoever still holds it from earlier finds another page. */
+  /**
+   * Returns an unused page id, which the caller must commit in the same synchronous step. A freed id is reused at once,
+   * so a traversal that still holds it will find a different page.
+   */
   allocate(): number {
     const id = this.#free.pop();
     this.log.assert(id === undefined || this.table.head[id] === 0, "a page that is allocated is free");
@@ -65,7 +71,10 @@ export class Pages {
     return id ?? this.table.size - 1;
   }
 
-  /** The current version, if the cache has all of it. It is valid only until the next call on the page store. */
+  /**
+   * Returns the page's current version if it is fully cached. The result is valid only until the next call on this
+   * store.
+   */
   peek(id: number): Page | undefined {
     const cache = this.#cache;
     const { head, cached } = this.table;
@@ -81,7 +90,10 @@ export class Pages {
     return isDelta(chain.at(-1)!) ? undefined : this.#assemble(id, head[id]!, chain, 0, true);
   }
 
-  /** A version that was current during the call, and stays valid; undefined if the page is free. */
+  /**
+   * Loads a version of the page that was current at some time during the call, or undefined if the page is free. Unlike
+   * the result of `peek`, it stays valid.
+   */
   async load(id: number, shouldCache: boolean = true): Promise<Page | undefined> {
     const { context, table } = this;
     for (;;) {
@@ -99,7 +111,7 @@ export class Pages {
         }
       } catch (error) {
         if (table.base[id] === base) throw storageErrorOf(error);
-        // The page has been rewritten meanwhile, so its old segments may have been deleted.
+        // The page was rewritten during the read, so its old segments may have been deleted. Read it again.
         context.reached("read-overtaken");
         continue;
       }
@@ -113,7 +125,10 @@ export class Pages {
     }
   }
 
-  /** Appends an atomic group and makes it visible. Only consolidation keeps the range of a base page. */
+  /**
+   * Appends an atomic group of records to the log, and applies it to the page table and cache. A new base record counts
+   * as a change of the page's key range, except in a `consolidate` step.
+   */
   commit(step: Step, records: readonly Uint8Array[], shouldCache: boolean = true): void {
     const { log, table } = this;
     const keepsRanges = step === "consolidate";
@@ -136,19 +151,21 @@ export class Pages {
     if (this.#steps.hasSubscribers) this.#steps.publish({ step, end: log.end, changes: records.map(describeRecord) });
   }
 
-  /** Runs before any record of its group is appended. */
+  /** Checks the invariants for one record. Called for the whole group before any of its records is appended. */
   #check(record: Uint8Array): void {
     const { log, table, context } = this;
     const id = pageOf(record);
     const kind = kindOf(record);
     if (kind === FREE || isDelta(record))
       log.assert(table.head[id]! > 0, "only a page that exists is changed or freed");
-    // Its keys come from the disk, so this may also be damage that the checksums have missed.
+    // The keys were read from disk, so report corruption: this may be damage that the checksums missed.
     else if (kind === BASE && !new Page(id, 0, record).hasOrderedKeys())
       throw log.fail(corruption(`Page ${id} in ${context.directory} has keys out of order or outside its range.`));
   }
 
-  /** Views of the page's records in the cache, from the newest back to a whole page or to the first that is missing. */
+  /**
+   * Returns views of the page's cached records, newest first, up to its base or the first record that is not cached.
+   */
   #cachedChain(id: number): Uint8Array[] {
     const cache = this.#cache;
     const chain: Uint8Array[] = [];

@@ -13,15 +13,15 @@ import type { Context } from "./context.ts";
 export const BASE = 1;
 export const PUT = 2;
 export const REMOVE = 3;
-/** The page's right sibling has got, or lost, its entry in the level above. */
+/** Record kinds: the page's right sibling has gained (LINKED) or lacks (UNLINKED) its entry in the level above. */
 export const LINKED = 4;
 export const UNLINKED = 5;
 export const FREE = 6;
-/** Ids below this number may have been handed out. */
+/** Record kind that reserves generated ids: all ids below the record's u48 may have been returned to callers. */
 export const IDS = 7;
-/** The end of the bytes that one sync covers. */
+/** Record kind that marks the end of the bytes that one sync covers. */
 export const SEAL = 8;
-/** Added to the kind of every record of an atomic group but the last. */
+/** A flag in the kind byte, set on every record of an atomic group except the last. */
 const CONTINUES = 0x80;
 
 export const HEADER_BYTES = 13;
@@ -49,7 +49,7 @@ export function newRecord(context: Context, kind: number, page: number, length: 
   return record;
 }
 
-/** A null value removes the key. */
+/** Creates a PUT delta record, or a REMOVE record if `value` is null. */
 export function newDelta(context: Context, page: number, key: Uint8Array, value: Uint8Array | null): Uint8Array {
   const record = newRecord(context, value === null ? REMOVE : PUT, page, KEY_AT + key.length + (value?.length ?? 0));
   setU16(record, ENTRY_AT, key.length);
@@ -108,7 +108,7 @@ export function newValueOf(delta: Uint8Array): Uint8Array {
   return delta.subarray(keyEndOf(delta));
 }
 
-/** Completes a record for its place in the log. */
+/** Sets a record's end-of-group flag and its checksum, which is seeded with the record's log address. */
 export function finish(context: Context, record: Uint8Array, address: number, isLast: boolean): void {
   record[KIND_AT] = kindOf(record) | (isLast ? 0 : CONTINUES);
   setU32(record, 0, context.checksum(record, address >>> 0));

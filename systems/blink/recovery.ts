@@ -1,4 +1,7 @@
-/** Opens a directory: reads the snapshot, replays the whole groups behind it, and makes the result durable. */
+/**
+ * Recovers a B-link database: reads the page table's snapshot, replays the complete atomic groups that follow it in the
+ * log, and makes the result durable.
+ */
 import { makeDirectory } from "../storage/make-directory.ts";
 import type { OpenRecord } from "../../checkers/blink/record.ts";
 import type { File } from "../../sim/host.ts";
@@ -42,7 +45,7 @@ async function recoverWith(context: Context, open: (name: string) => Promise<Fil
   const storedBytes = snapshotBytes(table);
   const watermark = new Watermark(context, await open(WATERMARK));
   const synced = await watermark.read();
-  // A crash can bring back deleted segments, with gaps between them.
+  // Keep only the segments that are still needed. A crash can bring back older, deleted ones, with gaps between them.
   const oldest = table.oldest(snapshot.address);
   const needed = starts.filter((_, i) => i === starts.length - 1 || starts[i + 1]! > oldest);
   if (oldest < (needed[0] ?? snapshot.address)) throw corruption(`${context.directory} lacks a segment.`);
@@ -55,7 +58,7 @@ async function recoverWith(context: Context, open: (name: string) => Promise<Fil
   if (durable === undefined || end < durable)
     throw corruption(`The log in ${context.directory} is damaged at address ${end}, which had been synced.`);
 
-  // Records behind the end must be gone for good before their addresses are used again.
+  // Durably delete the segments beyond the recovered end, before new records reuse their addresses.
   while (segments.length > 0 && segments.at(-1)!.start > end) await segments.pop()!.file.close();
   for (const start of starts)
     if (!segments.some((segment) => segment.start === start)) await disk.unlink(context.pathOf(segmentName(start)));
@@ -63,7 +66,8 @@ async function recoverWith(context: Context, open: (name: string) => Promise<Fil
   for (const [i, { start, file }] of segments.entries()) {
     const stop = segments[i + 1]?.start ?? end;
     if (stop === end) await file.truncate(end - start);
-    // After a failed sync, bytes can be readable although no later sync would store them. So they are written again.
+    // Rewrite the bytes above the watermark. After a failed sync they may be readable, yet no later sync would store
+    // them.
     const from = Math.max(start, durable);
     if (from < stop) await file.write(from - start, await readRange(file, from - start, stop - from));
     if (from < stop || stop === end) await file.sync();
@@ -90,7 +94,7 @@ async function prepare(context: Context): Promise<number[]> {
   }
   if (starts.length > 0) throw corruption(`${context.pathOf(SNAPSHOT)} is missing.`);
   if (names.includes(WATERMARK)) {
-    // A creation that was interrupted has not advanced it.
+    // An interrupted creation leaves the watermark at its initial address. A higher one means that files were lost.
     const { address } = await withFile(disk.open(context.pathOf(WATERMARK)), (file) =>
       new Watermark(context, file).read(),
     );
@@ -102,7 +106,10 @@ async function prepare(context: Context): Promise<number[]> {
   return starts;
 }
 
-/** Applies the log to the snapshot's table. Returns the end of the last whole group, and the ends of the seals. */
+/**
+ * Applies the log to the snapshot's page table. Returns the end address of the last complete group, and that of each
+ * SEAL record.
+ */
 async function replay(
   context: Context,
   { table, address }: Snapshot,

@@ -12,7 +12,7 @@ import { ROW_BYTES, Table } from "./table.ts";
 
 export const SNAPSHOT = "snapshot";
 const MAGIC = 0x424c4e4b;
-/** Of all files in the directory. */
+/** The format version of all files in a database's directory. */
 export const FORMAT_VERSION = 1;
 const ROWS_AT = 24;
 
@@ -22,7 +22,9 @@ export function snapshotBytes(table: Table): number {
   return ROWS_AT + table.size * ROW_BYTES;
 }
 
-/** Uses the buffer of `spare`, an earlier result, if that is large enough. */
+/**
+ * Encodes the page table as a snapshot file. Reuses the buffer of `spare`, an earlier result, if it is large enough.
+ */
 export function encodeSnapshot(context: Context, { table, address }: Snapshot, spare?: Uint8Array): Uint8Array {
   const length = snapshotBytes(table);
   const buffer = spare !== undefined && spare.buffer.byteLength >= length ? spare.buffer : new ArrayBuffer(2 * length);

@@ -1,9 +1,9 @@
 /**
- * The atomic steps that change the structure of a tree; tla/specs/blink specifies them. Each checks that what it has
- * read is still true, and returns whether it took place.
+ * The atomic steps that change the structure of a tree; tla/specs/blink specifies them. Each step checks that the page
+ * versions passed to it are still valid, and returns whether it took effect.
  *
- * A split cuts a page (`rewrite`), and later gives the new sibling its entry in the parent (`link`). A merge does the
- * reverse: `unlink`, then `absorb`. Between the two steps of either, the left page is marked as unlinked. The root
+ * A split divides a page (`rewrite`), and later gives the new sibling its entry in the parent (`link`). A merge does
+ * the reverse: `unlink`, then `absorb`. Between the two steps of either, the left page is marked as unlinked. The root
  * keeps its id: it grows by moving its entries to new pages, and shrinks by taking those of its only child.
  */
 import { setU32 } from "../kit/bytes.ts";
@@ -12,7 +12,7 @@ import type { Page } from "./page.ts";
 import type { Pages } from "./pages.ts";
 import { FREE, LINKED, newDelta, newRecord, UNLINKED } from "./record.ts";
 
-/** An entry whose value is the id of a page. */
+/** Creates a delta for `page` that maps `key` to the page id `target`. */
 export function newPointer({ context }: Pages, page: number, key: Uint8Array, target: number): Uint8Array {
   const value = new Uint8Array(4);
   setU32(value, 0, target);
@@ -20,8 +20,8 @@ export function newPointer({ context }: Pages, page: number, key: Uint8Array, ta
 }
 
 /**
- * Replaces a page and its deltas by one base, or by several if it is too large. Returns the pages whose right siblings
- * are new, or undefined if the page has changed.
+ * Replaces a page and its deltas with one base record, or splits it into several pages if it is too large. Returns the
+ * ids of the pages whose new right sibling still needs a parent entry, or undefined if `page` is out of date.
  */
 export function rewrite(pages: Pages, page: Page, shouldCache: boolean): number[] | undefined {
   const { context } = pages;
@@ -44,7 +44,7 @@ export function rewrite(pages: Pages, page: Page, shouldCache: boolean): number[
     return buildPage(context, shape, [{ page, from: bounds[i]!, to: bounds[i + 1]! }]);
   });
   const lefts = ids.slice(0, -1);
-  // The last piece inherits the old right sibling, and whether that is unlinked.
+  // The last piece inherits the old right sibling, so it is also marked as unlinked if the original page was.
   for (const id of pages.isUnlinked(page.id) ? ids : lefts) records.push(newRecord(context, UNLINKED, id));
   if (isRoot)
     records.push(buildPage(context, rootShape(tree, level + 1), [newPointer(pages, tree, NO_BYTES, ids[0]!)]));
@@ -54,12 +54,14 @@ export function rewrite(pages: Pages, page: Page, shouldCache: boolean): number[
   return lefts;
 }
 
-/** Whether the right sibling that this version names still lacks its entry. */
+/** True if the right sibling of this version of `left` still lacks its entry in the level above. */
 export function needsLink(pages: Pages, left: Page): boolean {
   return pages.isUnlinked(left.id) && pages.hasSameRange(left.id, left.stamp);
 }
 
-/** Enters the right sibling of `left` in the page of the level above that covers its low key. */
+/**
+ * Completes a split: adds an entry for the right sibling of `left` to `parent`, which must cover the sibling's low key.
+ */
 export function link(pages: Pages, left: Page, parent: Page): boolean {
   if (!needsLink(pages, left) || !pages.hasSameRange(parent.id, parent.stamp)) return false;
   pages.commit("link", [
@@ -69,7 +71,10 @@ export function link(pages: Pages, left: Page, parent: Page): boolean {
   return true;
 }
 
-/** Removes the entry at this index, which is not the first, so that its page is reached through its left sibling. */
+/**
+ * Begins a merge: removes the parent's entry at `index` (never 0), so that the child is reachable only through its left
+ * sibling.
+ */
 export function unlink(pages: Pages, parent: Page, index: number): boolean {
   const { context } = pages;
   const left = parent.child(index - 1);
@@ -79,7 +84,7 @@ export function unlink(pages: Pages, parent: Page, index: number): boolean {
   return true;
 }
 
-/** Moves the entries of an unlinked page into its left sibling, and frees it. */
+/** Completes a merge: moves the entries of `right`, which has no parent entry, into `left`, and frees `right`. */
 export function absorb(pages: Pages, left: Page, right: Page): boolean {
   const { context } = pages;
   if (!pages.isCurrent(left) || !pages.isCurrent(right)) return false;

@@ -1,4 +1,4 @@
-/** The queues of subscribers. A slow one never delays a write: it is cut off. */
+/** The event queues of subscribers. A slow subscriber never delays a write: it ends with an overflow error instead. */
 import { invalid } from "../storage/arguments.ts";
 import { checkInteger, LIMITS } from "./options.ts";
 import { keyOf, kindOf, PUT, newValueOf } from "./record.ts";
@@ -6,7 +6,7 @@ import type { SubscribeOptions, Subscriber, TreeEvent } from "./types.ts";
 
 const QUEUE_BYTES = 4 * 1024 * 1024;
 const QUEUE_BYTES_MAX = 1024 * 1024 * 1024;
-/** What an event counts, besides its key and value. */
+/** Bytes that each queued event counts towards the queue's limit, in addition to its key and value. */
 const EVENT_BYTES = 128;
 
 export class SubscriberOverflow extends Error {
@@ -25,7 +25,7 @@ class Queue implements Subscriber {
   readonly #tree: number;
   readonly #prefix: Uint8Array;
   readonly #bytesMax: number;
-  /** A queue as two stacks. */
+  /** The queued events, as two stacks: push onto `#incoming`, and pop from `#outgoing`. */
   #incoming: TreeEvent[] = [];
   #outgoing: TreeEvent[] = [];
   #bytes = 0;
@@ -50,7 +50,7 @@ class Queue implements Subscriber {
     this.#waiting.shift()?.();
   }
 
-  /** Takes no more events. The queued ones can still be read. */
+  /** Stops accepting events. Events that are already queued can still be read. */
   end(): void {
     this.#all.delete(this);
     for (const wake of this.#waiting.splice(0)) wake();

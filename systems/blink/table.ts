@@ -1,4 +1,4 @@
-/** The page table: for each page id, where its records are in the log. It is a function of the log. */
+/** The page table: for each page id, where the page's records are in the log. Replaying the log reproduces it. */
 import { getU48, setU48 } from "../storage/u48.ts";
 import { getU32, setU32 } from "../kit/bytes.ts";
 import { BASE, FREE, HEADER_BYTES, IDS, kindOf, LINKED, PUT, pageOf, REMOVE, UNLINKED } from "./record.ts";
@@ -12,23 +12,25 @@ function grown<Column extends Float64Array | Uint32Array | Uint8Array>(column: C
 }
 
 export class Table {
-  /** The address and length of the newest record. The address is 0 for a free page. */
+  /** The log address of each page's newest record, or 0 for a free page. `headBytes` has that record's length. */
   head: Float64Array = new Float64Array(0);
   headBytes: Uint32Array = new Uint32Array(0);
-  /** The address and length of the oldest record, the base. */
+  /** The log address of each page's base record, the oldest in its chain. `baseBytes` has that record's length. */
   base: Float64Array = new Float64Array(0);
   baseBytes: Uint32Array = new Uint32Array(0);
   deltas: Uint32Array = new Uint32Array(0);
   deltaBytes: Uint32Array = new Uint32Array(0);
-  /** 1 if the right sibling has no entry in the level above: the page covers less than its parent says. */
+  /**
+   * 1 if the page's right sibling has no entry in the level above, so the page covers fewer keys than its parent says.
+   */
   isUnlinked: Uint8Array = new Uint8Array(0);
-  /** Not stored: the position of the newest record in the cache. */
+  /** The cache position of each page's newest record. Not persisted. */
   cached: Float64Array = new Float64Array(0);
-  /** Not stored: the address at which the page last got another range of keys, or was freed. */
+  /** The log address at which each page's key range last changed, or the page was freed. Not persisted. */
   reshaped: Float64Array = new Float64Array(0);
-  /** All ids are below this. Id 0 means no page. */
+  /** One more than the highest page id. Id 0 means no page. */
   size = 0;
-  /** The sum of `baseBytes`. */
+  /** The total size of all pages' base records. */
   liveBytes = 0;
   idLimit = 0;
 
@@ -51,7 +53,7 @@ export class Table {
     this.reshaped = grown(this.reshaped, length);
   }
 
-  /** Applies a record of the log, when it is written and again in recovery. */
+  /** Updates the table for one log record. Called when the record is appended, and again when recovery replays it. */
   apply(record: Uint8Array, address: number): void {
     const id = pageOf(record);
     this.extend(id + 1);
@@ -82,14 +84,14 @@ export class Table {
     }
   }
 
-  /** The address of the oldest record that a page needs, or `end`. */
+  /** Returns the address of the oldest record that any page still needs, or `end` if there is no page. */
   oldest(end: number): number {
     let oldest = end;
     for (let id = 1; id < this.size; id++) if (this.head[id] !== 0) oldest = Math.min(oldest, this.base[id]!);
     return oldest;
   }
 
-  /** Writes `size` rows. */
+  /** Encodes one row for each page id into `bytes`, beginning at offset `start`. */
   encode(bytes: Uint8Array, start: number): void {
     for (let id = 0, at = start; id < this.size; id++, at += ROW_BYTES) {
       setU48(bytes, at, this.head[id]!);

@@ -1,8 +1,8 @@
 /**
- * Finds pages, and takes the steps of splits and merges. Any of its awaits lets other operations change the tree.
+ * Finds pages, and performs the steps of splits and merges. Other operations may change the tree at any await.
  *
- * A traversal that meets an unlinked page adds its sibling to the parent, also after a crash. A freed id is reused at
- * once, because a traversal checks the tree, level and low key of every page.
+ * A traversal that encounters an unlinked page adds that page's right sibling to the parent, even after a crash. A
+ * freed id can be reused at once, because a traversal checks the tree, level and low key of every page.
  */
 import type { Context } from "./context.ts";
 import { corruption } from "./files.ts";
@@ -10,7 +10,7 @@ import { compareKeys, Page } from "./page.ts";
 import type { Pages } from "./pages.ts";
 import { absorb, link, needsLink, rewrite, shrink, unlink } from "./steps.ts";
 
-/** A position among the keys: at a key, or just below it. Just below no key is the end. */
+/** A search position: at a key, or just below it. A null key with `isBelow` means the position after all keys. */
 export type Place =
   | { readonly key: Uint8Array; readonly isBelow: false }
   | { readonly key: Uint8Array | null; readonly isBelow: true };
@@ -41,8 +41,8 @@ export class Traversal {
   }
 
   /**
-   * The leaf that covers the key now, found without reading it; 0 if that needs an index page that is not cached, or
-   * meets an incomplete split.
+   * Returns the id of the leaf that covers the key, using only cached index pages. Returns 0 if a page on the path is
+   * not cached, or has an incomplete split.
    */
   route(tree: number, key: Uint8Array): number {
     const pages = this.#pages;
@@ -73,7 +73,7 @@ export class Traversal {
     return page.reads >= READS_MAX || this.isFull(page.id) || (this.#isSmall(page) && page.id !== page.tree);
   }
 
-  /** Consolidates a page, and splits or merges it as its size demands. Does nothing if it has changed. */
+  /** Consolidates a page, and splits or merges it if its size requires that. Does nothing if `page` is out of date. */
   async reshape(page: Page, shouldCache: boolean = true): Promise<void> {
     const lefts = rewrite(this.#pages, page, shouldCache);
     if (lefts === undefined) return;
@@ -81,7 +81,10 @@ export class Traversal {
     if (lefts.length === 0 && this.#isSmall(page)) await this.#merge(page);
   }
 
-  /** A version of the page at this level that covers the place; undefined if the tree is not as high. */
+  /**
+   * Returns the page at `level` that covers `place`, searching from page `start`. Undefined if the tree has no such
+   * level.
+   */
   async #find(tree: number, place: Place, level: number, start: number): Promise<Page | undefined> {
     const pages = this.#pages;
     let restartedAt = -1;
@@ -89,7 +92,8 @@ export class Traversal {
       const view = pages.peek(id);
       let page = view ?? (await pages.load(id));
       if (page !== undefined && id === tree && page.level < level) return undefined;
-      // The id may have been freed and reused since it was read. Any page at or left of the place is a valid way on.
+      // The id may have been freed and reused since it was read. The search can continue from any page of this tree
+      // that starts at or before `place` and is high enough. Otherwise it restarts from the root.
       if (page === undefined || page.tree !== tree || page.level < level || !isAtOrAfter(place, page.low)) {
         if (restartedAt === pages.changes) throw corruption(`Page ${id} in ${this.#context.directory} is misplaced.`);
         this.#context.reached("restart");
@@ -114,7 +118,9 @@ export class Traversal {
     if (left !== undefined) await this.#completeSplit(left);
   }
 
-  /** Returns whether this call has linked the right sibling. */
+  /**
+   * Adds the right sibling of `left` to the level above, if that is still needed. Returns true if this call added it.
+   */
   async #completeSplit(left: Page): Promise<boolean> {
     const pages = this.#pages;
     while (needsLink(pages, left)) {
@@ -137,7 +143,7 @@ export class Traversal {
     return page.size < this.#context.settings.pageBytes / 4 || (page.level > 0 && page.count === 1);
   }
 
-  /** One attempt to merge a small page with a sibling of the same parent, or to shrink a small root. */
+  /** Makes one attempt to merge a small page with a sibling under the same parent, or to shrink a small root. */
   async #merge(page: Page): Promise<void> {
     const pages = this.#pages;
     if (page.id === page.tree) return await this.#shrink(page.tree);
@@ -155,7 +161,9 @@ export class Traversal {
     await this.#completeSplitOf(left.id, true);
   }
 
-  /** A page without keys, or with one child, always finds room. */
+  /**
+   * True if two siblings may merge: they fit in one page, or one is an empty leaf or an index page with a single child.
+   */
   #fitTogether(left: Page, right: Page): boolean {
     const countMin = Math.min(left.count, right.count);
     return countMin === Math.min(left.level, 1) || left.size + right.size <= this.#context.settings.pageBytes;

@@ -1,4 +1,6 @@
-/** One named tree: checks and copies the arguments of its callers. */
+/**
+ * The public handle of one named tree. It validates and copies the caller's arguments, and passes them to the engine.
+ */
 import { asksForSync, checkFields, invalid } from "../storage/arguments.ts";
 import type { Cursor, Data, KeyRange, WriteOptions } from "../storage/store.ts";
 import { bytesOf } from "./arguments.ts";
@@ -9,7 +11,7 @@ import { LIMITS } from "./options.ts";
 import { KEY_AT, newDelta } from "./record.ts";
 import type { SubscribeOptions, Subscriber, SwapResult, Tree, TreeWrite } from "./types.ts";
 
-/** What a waiting call counts, besides its deltas. */
+/** Bytes that each pending write counts towards `LIMITS.waitingBytes`, in addition to its deltas. */
 const CALL_BYTES = 512;
 const WRITE_FIELDS = ["key", "value", "tree"];
 

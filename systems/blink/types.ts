@@ -1,4 +1,4 @@
-/** The interface of a database. */
+/** The public types of the B-link database. */
 import type { Cursor, Data, KeyRange, Store, Write, WriteOptions } from "../storage/store.ts";
 
 export type SwapResult =
@@ -9,11 +9,17 @@ export type SwapResult =
 /** A committed write. A null value is a removal, whether or not the key existed. */
 export type TreeEvent = { readonly key: Uint8Array; readonly value: Uint8Array | null };
 
-/** The writes to a prefix, in commit order. It ends when it or the database is closed, or a loop over it is left. */
+/**
+ * An async iterator over the writes to a key prefix, in commit order. It ends when the subscriber or the database is
+ * closed, or when a `for await` loop over it exits.
+ */
 export type Subscriber = AsyncIterableIterator<TreeEvent> & { close(): void };
 
 export type SubscribeOptions = {
-  /** With more unread bytes, the subscriber gets the events that fit and then a SubscriberOverflow. Default: 4 MiB. */
+  /**
+   * Maximum size of the unread events. Beyond it, the subscriber receives the events that fit, and then a
+   * SubscriberOverflow. Default: 4 MiB.
+   */
   readonly queueBytes?: number;
 };
 
@@ -23,7 +29,9 @@ export type Tree = {
   get(key: Data): Promise<Uint8Array | undefined>;
   insert(key: Data, value: Data, options?: WriteOptions): Promise<void>;
   remove(key: Data, options?: WriteOptions): Promise<void>;
-  /** Writes `value` if the key holds `expected`. Null or undefined stands for an absent key, in both. */
+  /**
+   * Writes `value` if the key holds `expected`. For either argument, null or undefined means that the key is absent.
+   */
   compareAndSwap(
     key: Data,
     expected: Data | null | undefined,
@@ -32,33 +40,41 @@ export type Tree = {
   ): Promise<SwapResult>;
   /** Applies all writes, in order, or none. */
   write(batch: readonly TreeWrite[], options?: WriteOptions): Promise<void>;
-  /** Not a snapshot: it returns each key once and in order, with a value that the key had after the cursor was made. */
+  /**
+   * Returns a cursor over a key range. The cursor is not a snapshot: it returns each key once and in order, with a
+   * value that the key had at some time after the cursor was created.
+   */
   iterator(range?: KeyRange): Cursor;
   subscribe(prefix?: Data, options?: SubscribeOptions): Subscriber;
 };
 
-/** A write goes to the tree whose `write` is called, unless it names another of the same database. */
+/**
+ * One write in a batch. It applies to `tree`, which must be in the same database; by default, to the tree being called.
+ */
 export type TreeWrite = Write & { readonly tree?: Tree | undefined };
 
 export type Statistics = {
   readonly pages: number;
-  /** The size of all base pages. */
+  /** The total size in bytes of all pages' base records, excluding deltas. */
   readonly liveBytes: number;
-  /** All bytes that were ever appended to the log. */
+  /** The total number of bytes ever appended to the log. */
   readonly writtenBytes: number;
 };
 
-/** A database is also its tree "default". */
+/** An open B-link database. Its own `Tree` methods operate on the tree named "default". */
 export type Blink = Tree &
   Omit<Store, keyof Tree> & {
-    /** Creates the tree if it does not exist. Like any write, the creation is durable after the next sync. */
+    /** Opens a named tree, and creates it if needed. Like any write, the creation is durable after the next sync. */
     openTree(name: string): Promise<Tree>;
     treeNames(): Promise<string[]>;
-    /** An integer above all that this directory has returned before, even across crashes. */
+    /** Returns an integer greater than every id that this database has returned before, even across crashes. */
     generateId(): Promise<number>;
     /** Rewrites every page, so that the space of removed and overwritten values is released. */
     compact(): Promise<void>;
-    /** Reads every page of every tree, and rejects with CORRUPTION unless the trees are well formed. Run it alone. */
+    /**
+     * Reads every page of every tree, and rejects with CORRUPTION unless the trees are well formed. No other operation
+     * may run at the same time.
+     */
     verify(): Promise<void>;
     statistics(): Statistics;
   };

@@ -21,7 +21,9 @@ function damage({ context }: Pages, id: number, problem: string): Error {
   return corruption(`Page ${id} in ${context.directory} ${problem}.`);
 }
 
-/** For the catalogue, returns its entries. */
+/**
+ * Checks one tree, and marks its pages in `seen`. Returns the roots that it lists if it is the catalogue, or else [].
+ */
 async function verifyTree(pages: Pages, tree: number, seen: Uint8Array): Promise<Pointer[]> {
   let pointers: Pointer[] = [{ key: NO_BYTES, id: tree }];
   for (let level = (await pages.load(tree, false))?.level ?? 0; level >= 0; level--) {

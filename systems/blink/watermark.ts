@@ -1,6 +1,7 @@
 /**
- * The file `watermark`: the address up to which the log has been synced. It lets recovery tell damage, which is an
- * error, from a write that a crash cut short. Two slots (u32 CRC-32, u48 address) are written in turn, so one survives.
+ * The file `watermark` stores the address up to which the log has been synced. It lets recovery distinguish damage,
+ * which is an error, from a write that a crash cut short. Two slots (u32 CRC-32, u48 address) are written alternately,
+ * so that a crash always leaves one intact.
  */
 import { getU48, setU48 } from "../storage/u48.ts";
 import type { File } from "../../sim/host.ts";
@@ -10,7 +11,7 @@ import { corruption, readRange, replaceFile } from "./files.ts";
 
 export const WATERMARK = "watermark";
 const SLOT_BYTES = 10;
-/** The slots are in different sectors. */
+/** The distance in bytes between the two slots, which puts them in different disk sectors. */
 const SLOT_DISTANCE = 4096;
 export const WATERMARK_BYTES: number = SLOT_DISTANCE + SLOT_BYTES;
 
@@ -37,9 +38,12 @@ export class Watermark {
     this.#file = file;
   }
 
-  /** If a slot is torn, the next sync of the log after `address` has completed too. */
+  /**
+   * Returns the highest address in an intact slot. `isTorn` means that the other slot is damaged. Slots are written
+   * after the log's sync, so recovery then assumes that the next sync after `address` also completed.
+   */
   async read(): Promise<{ readonly address: number; readonly isTorn: boolean }> {
-    // The slot that is not written next must be durable.
+    // Sync first: the newer slot must be durable before the older slot is overwritten.
     await this.#file.sync();
     const addresses: number[] = [];
     for (const at of [0, SLOT_DISTANCE]) {

@@ -1,10 +1,10 @@
-/** Requests and answers over datagrams for the lessons: one attempt, a timeout, and never a second answer. */
+/** Request and reply over datagrams, for the lessons. A request is sent once, and gets one reply or times out. */
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
 import { jsonCodec } from "../kit/json-codec.ts";
 
 export type Message = {
   readonly type: string;
-  /** Set by ask; an answer repeats it. */
+  /** The request's id, which `ask` assigns. The reply carries the same id, negated. */
   readonly id: number;
   readonly value?: string | null;
   readonly version?: number;
@@ -13,17 +13,17 @@ export type Message = {
   readonly items?: readonly string[];
 };
 
-/** What an asker gives: everything but the id. */
+/** A message without its id, which the socket fills in. */
 export type Question = Omit<Message, "id">;
 
 export type Handler = (message: Message, from: Address, answer: (message: Question) => void) => void | Promise<void>;
 
 export type Asker = {
-  /** The answer, or null after the timeout. */
+  /** Sends a request, and resolves to the reply, or to null after the timeout. */
   ask(to: Address, question: Question, timeoutUs: number): Promise<Message | null>;
 };
 
-/** Opens a socket that asks, and hands what is not an answer to `handle`. */
+/** Opens a socket for sending requests. Incoming requests are passed to `handle`. */
 export function openAsker(host: Host, port: number, handle: Handler = () => {}): Asker {
   const waiting = new Map<number, (answer: Message | null) => void>();
   let nextId = 1;

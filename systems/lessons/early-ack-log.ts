@@ -1,8 +1,8 @@
 /**
- * Wrong on purpose. A log server appends each entry to a file, answers, and syncs the file now and then. What was
- * acknowledged between two syncs is gone after a power loss.
+ * Wrong on purpose. A log server appends each entry to a file and replies at once, but syncs the file only
+ * periodically. A power loss destroys the entries that were acknowledged since the last sync.
  *
- * The lesson: an acknowledgement promises durability, so the sync comes first. Group commit makes it cheap.
+ * The lesson: an acknowledgement promises durability, so the sync must come first. Group commit makes that cheap.
  */
 import type { File, Host, Program } from "../../sim/host.ts";
 import { openAsker } from "./ask.ts";

@@ -1,9 +1,9 @@
 /**
- * Wrong on purpose. A register with a primary that copies each write to all replicas and waits for a majority of them,
- * but a read is answered by any one replica from its own memory: a replica that missed the write answers with the old
- * value.
+ * Wrong on purpose. A register has a primary that copies each write to all replicas, and acknowledges it if a majority
+ * has stored it. But any single replica serves a read from its own memory, so a replica that missed the write returns
+ * the old value.
  *
- * The lesson: a majority on the write side alone is not enough; a read has to meet it.
+ * The lesson: writing to a majority is not enough. Every read must also overlap that majority.
  */
 import type { Host, Program } from "../../sim/host.ts";
 import { type Asker, openAsker } from "./ask.ts";

@@ -1,11 +1,11 @@
 /**
- * Wrong on purpose. Workers add to a counter in a storage under a lock of an etcd store: take the lock, read, work,
- * write. The lock's lease is kept alive, but not by a process that stands still: while a worker pauses its lease ends,
- * another gets the lock, and when the first one goes on it writes what it had read before.
+ * Wrong on purpose. Workers increment a counter on a storage server under an etcd lock: take the lock, read, work,
+ * write. A paused worker cannot renew the lock's lease, so the lease expires and another worker gets the lock. When the
+ * first worker resumes, it writes a value based on its stale read.
  *
- * The lesson: no lock can prevent this, what it guards has to. With `hasFencing` every access to the storage carries a
- * token, the create revision of the lock's key, which grows from holder to holder; the storage refuses whoever comes with
- * a smaller one than it has seen (Kleppmann, "How to do distributed locking", 2016).
+ * The lesson: no lock can prevent this; the protected resource must. With `hasFencing`, every access to the storage
+ * carries a token, the create revision of the lock's key, which grows from holder to holder. The storage rejects any
+ * token below the highest that it has seen (Kleppmann, "How to do distributed locking", 2016).
  */
 import type { Address, Host, Program } from "../../sim/host.ts";
 import { EtcdClient } from "../etcd/client.ts";
@@ -19,15 +19,15 @@ const STORAGE_PORT = 7002;
 const WORKER_PORT = 7003;
 const CLIENT_PORT = 7004;
 
-/** Seconds. */
+/** The time to live of the lock's lease, in seconds. */
 const TTL = 1;
 const KEEP_ALIVE_US = 250_000;
 const WORK_US_MAX = 400_000;
 const STORAGE_TIMEOUT_US = 200_000;
 const ATTEMPT_US = 300_000;
-/** Others may hold the lock for a while, and one of them may have died with it. */
+/** Maximum wait for the lock. It allows for several holders, and for one that died without releasing the lock. */
 const LOCK_US_MAX = 4_000_000;
-/** Longer than any pause: a client that gives up sees nothing of what went wrong. */
+/** The client's timeout is longer than any pause, because a client that gives up would not see the lost update. */
 const CLIENT_TIMEOUT_US = 8_000_000;
 
 /** The lock service: an etcd store of one member. */
@@ -54,7 +54,7 @@ export function lockService(host: string): Program {
   });
 }
 
-/** Holds the counter. Knows nothing of locks, but the highest token that it has seen. */
+/** The storage server, which holds the counter. With `hasFencing`, it rejects a token below the highest seen. */
 export function counterStorage(hasFencing: boolean): Program {
   return (host) => {
     let counter = 0;
@@ -72,7 +72,7 @@ export function counterStorage(hasFencing: boolean): Program {
   };
 }
 
-/** Adds to the counter when a client asks, under a lock for each. */
+/** A worker, which increments the counter for each client request, and takes the lock each time. */
 export function worker(lockHost: string, storageHost: string): Program {
   return (host) => {
     const storage = { host: storageHost, port: STORAGE_PORT };
@@ -85,7 +85,7 @@ export function worker(lockHost: string, storageHost: string): Program {
 
 type Failure = "no-lock" | "refused" | "unknown";
 
-/** Reads, works, and writes one more. */
+/** Reads the counter, waits a random time, and writes the counter plus one. Returns the new value or a failure. */
 async function add(host: Host, asker: Asker, storage: Address, token: number): Promise<number | Failure> {
   const read = await asker.ask(storage, { type: "read", token }, STORAGE_TIMEOUT_US);
   if (read?.type !== "done") return "refused";
@@ -95,7 +95,7 @@ async function add(host: Host, asker: Asker, storage: Address, token: number): P
   return written.type === "done" ? written.version! : "refused";
 }
 
-/** Runs `work` with the lock, whose lease is kept alive meanwhile. */
+/** Runs `work` while holding the lock, and renews the lock's lease meanwhile. */
 async function underLock(
   host: Host,
   lockHost: string,
@@ -124,7 +124,7 @@ async function underLock(
   return result;
 }
 
-/** The create revision of the key by which the lock is held; null: it is not. */
+/** Acquires the lock, and returns its fencing token (the create revision of its key), or null on failure. */
 async function lockToken(locks: EtcdClient, lease: string): Promise<number | null> {
   const locked = await locks.call("lock/lock", { name: "counter", lease });
   if (locked.kind !== "answered") return null;
@@ -132,7 +132,7 @@ async function lockToken(locks: EtcdClient, lease: string): Promise<number | nul
   return own.kind === "answered" ? (own.response.kvs[0]?.create_revision ?? null) : null;
 }
 
-/** The counter after the add of this client; null: nobody knows whether there was one. */
+/** A client whose `add` resolves to the new counter value, to "refused", or to null if the outcome is unknown. */
 export function counterClient(host: Host, workerHost: string): { add(): Promise<number | "refused" | null> } {
   const asker = openAsker(host, CLIENT_PORT);
   return {

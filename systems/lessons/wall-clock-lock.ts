@@ -1,9 +1,9 @@
 /**
- * Wrong on purpose. A lock server grants leases that end at a time on the wall clock; the holder compares that time
- * with the wall clock of its own machine. When the clocks disagree, or one steps, two clients hold the lock at once.
+ * Wrong on purpose. A lock server grants leases that expire at a wall-clock time, which the holder compares with its
+ * own wall clock. When the clocks disagree, or one of them jumps, two clients hold the lock at once.
  *
- * The lesson: a lease is measured on monotonic clocks with a margin for their drift, and what it protects checks a
- * fencing token.
+ * The lesson: measure a lease on monotonic clocks, with a margin for their drift, and make the protected resource check
+ * a fencing token.
  */
 import type { Host, Program } from "../../sim/host.ts";
 import { openAsker } from "./ask.ts";
@@ -35,7 +35,7 @@ export function wallClockLockServer(): Program {
 
 export type LockAnswer = "granted" | "taken" | "released" | "not-held" | null;
 
-/** A client that believes to hold the lock until its own wall clock has passed the end of the lease. */
+/** A client that believes that it holds the lock until its own wall clock passes the end of the lease. */
 export function wallClockLockClient(
   host: Host,
   server: string,

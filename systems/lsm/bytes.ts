@@ -3,21 +3,26 @@ import { compareRanges } from "../storage/compare.ts";
 import { copyRange } from "../storage/slab.ts";
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
-/** The size of the buffers from which small copies are cut. */
+/** The size of the pooled buffers (slabs) from which small copies are allocated. */
 export const POOL_BYTES = 8_192;
 
 export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return compareRanges(a, 0, a.length, b, 0, b.length);
 }
 
-/** The first four bytes as an integer. If those of two keys differ, they compare as the keys do. */
+/**
+ * Returns a key's first four bytes as an integer. If the results for two keys differ, they have the same order as the
+ * keys.
+ */
 export function prefixOf(bytes: Uint8Array, start: number, end: number): number {
   let prefix = 0;
   for (let at = start; at < start + 4; at++) prefix = (prefix << 8) | (at < end ? bytes[at]! : 0);
   return prefix ^ 0x80000000;
 }
 
-/** The number of leading items that satisfy a condition which is true up to some item, and false from there on. */
+/**
+ * Binary search: returns the number of leading items for which `holds` is true. It must be false for all later items.
+ */
 export function countLeading<T>(items: readonly T[], holds: (item: T) => boolean): number {
   let low = 0;
   for (let high = items.length; low < high; ) {
@@ -61,7 +66,7 @@ export class Growing {
     return compareRanges(this.bytes, 0, this.length, other, start, end) === 0;
   }
 
-  /** The contents, valid until the next change. */
+  /** Returns the contents without copying. The view is valid until the buffer next changes. */
   view(): Uint8Array {
     return this.bytes.subarray(0, this.length);
   }

@@ -6,10 +6,13 @@ import { writeManifest } from "./manifest.ts";
 import type { Table } from "./table/table.ts";
 import type { Tree } from "./tree.ts";
 
-/** Where a checkpoint goes. */
+/** The host and directory to which a checkpoint is written. `close` is called when the checkpoint ends or fails. */
 export type Destination = { readonly host: LsmHost; readonly directory: string; close(): Promise<unknown> };
 
-/** The manifest comes last, so a copy that was interrupted cannot be opened with some of its data missing. */
+/**
+ * Copies the database's tables to `destination`. The manifest is written last, so an interrupted copy cannot be opened
+ * with some of its data missing.
+ */
 export async function writeCheckpoint(tree: Tree, destination: Destination): Promise<void> {
   const { host, directory } = destination;
   const { manifest } = tree;
@@ -27,7 +30,7 @@ export async function writeCheckpoint(tree: Tree, destination: Destination): Pro
   }
 }
 
-/** Verifies what it copies. */
+/** Copies one table file, and verifies the checksums of its blocks and index on the way. */
 async function copyTable({ context, files }: Tree, table: Table, destination: Destination): Promise<void> {
   const { host, settings, checksum } = context;
   const { number, bytes, indexStart, indexChecksum } = table.info;

@@ -2,5 +2,5 @@
 export const PUT = 0;
 export const DELETE = 1;
 export const MERGE = 2;
-/** Only in logs. Memtables and the manifest keep range deletes apart from the other entries. */
+/** This kind of entry occurs only in logs. Memtables and the manifest store range deletes separately. */
 export const DELETE_RANGE = 3;

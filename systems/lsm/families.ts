@@ -1,10 +1,10 @@
-/** The column families of an open database. They share one tree, in which a family's number begins its keys. */
+/** The column families of an open database. All share one tree: each stored key begins with its family's number. */
 import { invalid } from "../storage/arguments.ts";
 import { type Settings, VALUE_BYTES_MAX } from "./options.ts";
 import type { FamilyOptions } from "./types.ts";
 
 export class Families {
-  /** By number. */
+  /** The families' names, indexed by family number. */
   readonly names: readonly string[];
   readonly options: readonly FamilyOptions[];
   readonly hasFilters: boolean;
@@ -28,7 +28,10 @@ export class Families {
       throw invalid(`The family "${this.names[family]}" has no merge operator.`);
   }
 
-  /** Folds operands, given newest first, into a value. The operator may keep or change the arrays. */
+  /**
+   * Applies the family's merge operator to `base` and `operands` (newest first). The operator may keep or change the
+   * arrays.
+   */
   merge(storedKey: Uint8Array, base: Uint8Array | undefined, operands: readonly Uint8Array[]): Uint8Array {
     const family = storedKey[0]!;
     this.checkMerges(family);
@@ -43,7 +46,7 @@ export class Families {
     return new Uint8Array(value!);
   }
 
-  /** What the family's compaction filter leaves of a value; null if it deletes it. */
+  /** Runs the family's compaction filter on a value. Returns the value to keep, or null if the filter deletes it. */
   filter(storedKey: Uint8Array, value: Uint8Array): Uint8Array | null {
     const family = storedKey[0]!;
     try {

@@ -1,4 +1,4 @@
-/** The files of a database: their names, reading them, and the errors that they cause. */
+/** File names, read helpers and error constructors for the LSM tree. */
 import { DiskError, type File, type Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import type { InvariantHost } from "../storage/invariant.ts";
@@ -17,7 +17,7 @@ export type Context = {
   readonly directory: string;
   readonly settings: Settings;
   readonly checksum: Checksum;
-  /** Replaces the limits on the size of a value, a batch and the queue. */
+  /** If set, overrides the size limits of a value, a batch and the write queue. */
   readonly bytesMax?: number | undefined;
 };
 
@@ -25,7 +25,10 @@ export const FORMAT_VERSION = 1;
 export const MANIFEST = "MANIFEST";
 const READ_ATTEMPTS_MAX = 3;
 
-/** A log is called "new" until its first sync, so the header of a "log" is known to be durable. */
+/**
+ * A file's extension. A write-ahead log has the extension "new" until its first sync, so the header of a "log" file is
+ * known to be durable.
+ */
 export type FileKind = "table" | "log" | "new" | "receipt";
 export type NumberedFile = { readonly number: number; readonly kind: FileKind };
 
@@ -37,7 +40,7 @@ export function numberedPath(directory: string, number: number, kind: FileKind):
   return pathOf(directory, `${String(number).padStart(6, "0")}.${kind}`);
 }
 
-/** The tables, logs and receipts among these names, by ascending number. */
+/** Parses the names of tables, logs and receipts, ignores other names, and returns the files by ascending number. */
 export function numberedFiles(names: readonly string[]): NumberedFile[] {
   const files = names.flatMap((name) => {
     const match = /^(\d{6}|[1-9]\d{6,14})\.(table|log|new|receipt)$/.exec(name);
@@ -59,7 +62,7 @@ export function closedError(): StorageError {
   return new StorageError("CLOSED", "The database is closed.");
 }
 
-/** The error that users get. Anything unexpected is a bug, and stays what it is. */
+/** Converts a disk or decoding error to a StorageError for users. Returns any other error unchanged. */
 export function publicError(error: unknown): unknown {
   if (error instanceof DiskError) return new StorageError("IO_ERROR", error.message, { cause: error });
   if (error instanceof DecodeError) return new StorageError("CORRUPTION", error.message, { cause: error });
@@ -70,7 +73,10 @@ export function hasCode(error: unknown, code: DiskError["code"]): boolean {
   return error instanceof DiskError && error.code === code;
 }
 
-/** Continues short reads, and repeats a read that fails with EIO. */
+/**
+ * Reads exactly `length` bytes. It continues after short reads, and retries a few times after EIO. Throws CORRUPTION if
+ * the file is too short.
+ */
 export async function readExactly(file: File, offset: number, length: number): Promise<Uint8Array> {
   let whole: Uint8Array | null = null;
   for (let at = 0, failures = 0; at < length; ) {
@@ -81,7 +87,7 @@ export async function readExactly(file: File, offset: number, length: number): P
       if (!hasCode(error, "EIO") || ++failures === READ_ATTEMPTS_MAX) throw error;
       continue;
     }
-    // The `slice` of a Buffer does not copy, so a subclass takes the path below.
+    // Return only a plain Uint8Array directly. A subclass is copied below, because `Buffer.slice` does not copy.
     if (part.length === length && part.constructor === Uint8Array) return part;
     if (part.length === 0) throw corruption(file.path, `it ends before byte ${offset + length}`);
     whole ??= new Uint8Array(length);
@@ -91,7 +97,7 @@ export async function readExactly(file: File, offset: number, length: number): P
   return whole ?? new Uint8Array(0);
 }
 
-/** For a file that is synced, only read, or abandoned: a failure to close it loses nothing. */
+/** Closes a file and ignores errors. Use it only for a file that is synced, read-only or abandoned. */
 export function closeQuietly(file: File): Promise<void> {
   return file.close().catch(() => undefined);
 }

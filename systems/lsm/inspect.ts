@@ -13,10 +13,13 @@ import { Tree } from "./tree.ts";
 
 export type FileCopy = { readonly path: string; readonly bytes: Uint8Array };
 
-/** The entries from `start` up to `end`, which is excluded, in order. */
+/** Returns a family's entries from `start` (inclusive) to `end` (exclusive), in key order. */
 export type ReadSpan = (start: Bytes, end: Bytes, family?: string) => Map<Bytes, Uint8Array>;
 
-/** It and its result throw StorageError or DecodeError if a file is missing or damaged. */
+/**
+ * Loads the database in `directory` from file copies, and returns a function that reads key ranges. Both calls throw
+ * StorageError or DecodeError if a file is missing or damaged.
+ */
 export function inspectLsm(all: readonly FileCopy[], directory: string): ReadSpan {
   const files = all.filter(({ path }) => path.startsWith(`${directory}/`));
   const contents = new Map<string, Uint8Array>();
@@ -28,7 +31,7 @@ export function inspectLsm(all: readonly FileCopy[], directory: string): ReadSpa
   };
   const readSync: LsmHost["disk"]["readSync"] = (path, { offset, length }) =>
     read(path).subarray(offset, offset + length);
-  // Blocking reads use nothing else of a host.
+  // A partial host is enough, because synchronous reads use only `disk.readSync`.
   const host = { disk: { readSync } } as LsmHost;
   const context = { host, directory, checksum, settings: settingsOf({ cacheBytes: 0, memtableBytes: 4_096 }) };
   const manifest = decodeManifest(directory, read(pathOf(directory, MANIFEST)));

@@ -1,11 +1,11 @@
-/** Users' keys and values as bytes. A stored key is the number of its family, in one byte, and then the user's key. */
+/** Converts users' keys and values to bytes. A stored key is one byte with the family's number, then the user's key. */
 import { invalid } from "../storage/arguments.ts";
 import type { Data } from "../storage/store.ts";
 import { Growing } from "./bytes.ts";
 import { KEY_BYTES_MAX } from "./options.ts";
 
 const ENCODER = new TextEncoder();
-/** Shorter ASCII text is copied faster by a loop than by the encoder. */
+/** ASCII text up to this length is copied with a loop, which is faster than TextEncoder for short strings. */
 const LOOP_LENGTH_MAX = 64;
 
 /** Appends the bytes of `data`. Throws INVALID_ARGUMENT for another type, or for more than `bytesMax` bytes. */
@@ -45,7 +45,7 @@ export function storedKey(family: number, key: Data): Uint8Array {
   return stored.bytes.slice(0, stored.length);
 }
 
-/** The smallest key that is greater. */
+/** Returns the smallest key greater than `key`: the key with a zero byte appended. */
 export function successorOf(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);

@@ -14,17 +14,17 @@ import type { Tree } from "./tree.ts";
 import type { Lsm } from "./types.ts";
 import { bytesOf } from "./version.ts";
 
-/** What the Node layer replaces. */
+/** Optional overrides for embedding the LSM tree, such as those that the Node.js entry point supplies. */
 export type Platform = {
   /** A faster implementation of CRC-32. */
   readonly checksum?: Checksum;
-  /** By default, a checkpoint goes to the same host. */
+  /** Opens the directory to which a checkpoint is written. By default, that is a directory on the same host. */
   readonly openDestination?: (directory: string) => Promise<Destination>;
-  /** Changes no file of an existing database, and refuses all writes. */
+  /** If true, opening changes no file of an existing database, and all writes are rejected. */
   readonly isReadOnly?: boolean;
 } & Pick<Context, "bytesMax">;
 
-/** A database, with what a system that is built on it needs beyond its interface. */
+/** An open database plus internal parts that are not in its public interface, for systems built on top of it. */
 export type LsmParts = {
   readonly db: Lsm;
   readonly tree: Tree;
@@ -32,7 +32,10 @@ export type LsmParts = {
   flushMemtables(): Promise<void>;
 };
 
-/** Opens the database in a directory of the host's disk, or creates it. It takes no lock: open it only once. */
+/**
+ * Opens or creates the database in a directory of the host's disk. It takes no lock, so the caller must ensure that the
+ * directory is not already open.
+ */
 export async function openLsm(
   host: LsmHost,
   directory: string,
@@ -96,7 +99,8 @@ function partsOf(tree: Tree, openDestination: (directory: string) => Promise<Des
     familyNames: () => [...tree.families.names],
     snapshot() {
       tree.checkOpen();
-      // A filter that is running could delete what this snapshot sees, so the snapshot keeps the current tables.
+      // A running compaction filter could delete values that this snapshot sees, so the snapshot pins the current
+      // tables.
       const view = background.isFiltering ? tree.view : null;
       return tree.snapshots.create({ sequence: tree.memtable.lastSequence, view }, () => background.wake());
     },

@@ -12,13 +12,13 @@ import { LEVELS } from "./options.ts";
 import type { RangeDelete } from "./range-deletes.ts";
 import type { TableInfo } from "./table/table.ts";
 
-/** "SLSM". */
+/** The magic number of a manifest: "SLSM" in ASCII. */
 const MAGIC = 0x534c534d;
 
 export type Manifest = {
-  /** The tables and range deletes contain all changes up to this one. */
+  /** The tables and range deletes contain all changes up to this sequence number. */
   readonly flushedSequence: number;
-  /** Logs with lower numbers are obsolete. */
+  /** The number of the oldest write-ahead log that is still needed. Logs with lower numbers are obsolete. */
   readonly logNumber: number;
   readonly families: readonly string[];
   readonly levels: readonly (readonly TableInfo[])[];

@@ -6,36 +6,40 @@ import { CHANGE_HEADER, FRAME_HEADER, keyEndOf, valueEndOf } from "./log/batch.t
 import type { Settings } from "./options.ts";
 import { RangeDeletes } from "./range-deletes.ts";
 
-/** A node is an offset into `#nodes`, where these fields are. It has a NEXT for each level of its height. */
+/** The offsets of a node's fields. A node is an index into `#nodes`, and has one NEXT field for each of its levels. */
 const PREFIX = 0;
 const CHANGE = 1;
 const SEQUENCE = 2;
 const PREVIOUS = 3;
 const NEXT = 4;
 const HEIGHT_MAX = 12;
-/** A search starts from the path of the previous one if its key is within a step on one of these lowest levels. */
+/** A search resumes from the previous search's path if its key is within one step on any of this many lowest levels. */
 const NEAR_LEVELS = 3;
-/** The head of the list, which also stands for its end. */
+/** The index of the list's head node, which also marks the end of the list. */
 export const NO_NODE = 0;
 
 export class Memtable {
   readonly logNumber: number;
   readonly rangeDeletes: RangeDeletes = new RangeDeletes();
-  /** It holds the changes after this one, up to `lastSequence`. */
+  /** The memtable holds the changes after this sequence number, up to `lastSequence`. */
   readonly baseSequence: number;
-  /** Invariant: while no group is being committed, it is the last sequence number in the log `logNumber`. */
+  /**
+   * The sequence number of the newest change. Invariant: except during a commit, the memtable's log also ends there.
+   */
   lastSequence: number;
-  /** The cursors and snapshots that may read it after it is flushed. */
+  /**
+   * The number of cursors and snapshots that hold this memtable. Its memory is reused only if this is 0 at its flush.
+   */
   readers = 0;
   readonly #settings: Settings;
   readonly #changes = new Growing(0);
   #nodes: Int32Array = new Int32Array(NEXT + HEIGHT_MAX);
   #nodesEnd = NEXT + HEIGHT_MAX;
   #height = 1;
-  /** For each level, the last node before the key of the latest search, or up to the node inserted since. */
+  /** For each level, the last node before the most recently searched key, or the node that was just inserted there. */
   readonly #path = new Int32Array(HEIGHT_MAX);
 
-  /** It takes over the memory of `unused`, which the garbage collector would free too late. */
+  /** Reuses the arrays of `unused`, a flushed memtable, because the garbage collector would free them too late. */
   constructor(settings: Settings, logNumber: number, lastSequence: number, unused: Memtable | null) {
     if (unused !== null && unused.bytes.length === capacityOf(settings)) {
       this.#changes.bytes = unused.bytes;
@@ -56,7 +60,7 @@ export class Memtable {
     return this.#changes.length >= memtableBytes || this.rangeDeletes.all.length >= rangeDeletes;
   }
 
-  /** The array that `changeOf` points into. */
+  /** The buffer of encoded changes, into which the offsets from `changeOf` point. */
   get bytes(): Uint8Array {
     return this.#changes.bytes;
   }
@@ -78,7 +82,7 @@ export class Memtable {
     }
   }
 
-  /** The last node with a smaller key, or NO_NODE. */
+  /** Returns the last node whose key is less than key[start, end), or NO_NODE. */
   before(key: Uint8Array, start: number, end: number): number {
     const nodes = this.#nodes;
     const path = this.#path;
@@ -110,7 +114,7 @@ export class Memtable {
     return this.#nodes[node + PREVIOUS]!;
   }
 
-  /** Where the node's change starts in `bytes`. */
+  /** Returns the offset in `bytes` at which the node's encoded change starts. */
   changeOf(node: number): number {
     return this.#nodes[node + CHANGE]!;
   }
@@ -148,12 +152,18 @@ export class Memtable {
   }
 }
 
-/** Usually enough for the last group of batches. The system commits the pages only when they are written. */
+/**
+ * Returns a memtable's buffer size, with a quarter extra for the last group of batches. The operating system allocates
+ * the memory only when it is written.
+ */
 function capacityOf({ memtableBytes }: Settings): number {
   return memtableBytes + (memtableBytes >>> 2);
 }
 
-/** Each level has a quarter of the nodes of the one below, chosen by a hash of their number. */
+/**
+ * Returns the height of the `count`-th node, from a hash, so that each level has a quarter of the nodes of the one
+ * below.
+ */
 function heightOf(count: number): number {
   const mixed = Math.imul(count, 0x9e3779b1);
   return Math.min(HEIGHT_MAX, 1 + (Math.clz32(Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b)) >>> 1));

@@ -8,10 +8,13 @@ const MIB = 1_048_576;
 export const KEY_BYTES_MAX: number = 8 * KIB;
 export const VALUE_BYTES_MAX: number = 16 * MIB;
 export const BATCH_BYTES_MAX: number = 64 * MIB;
-/** Of the batches that wait for the log. */
+/** Maximum total size of the batches that are queued for the log. */
 export const QUEUE_BYTES_MAX: number = 256 * MIB;
 export const QUEUE_BATCHES_MAX = 1_000_000;
-/** Range deletes that are not yet applied to all tables. A snapshot holds back those that are newer than it. */
+/**
+ * Maximum number of range deletes not yet applied to all tables. A range delete cannot be applied while an older
+ * snapshot is open.
+ */
 export const RANGE_DELETES_MAX = 4_096;
 export const FAMILIES_MAX = 255;
 export const FAMILY_NAME_LENGTH_MAX = 255;
@@ -19,27 +22,27 @@ export const LEVELS = 7;
 export const DEFAULT_FAMILY = "default";
 
 export type Tuning = {
-  /** The block cache. Default: 32 MiB. */
+  /** Size in bytes of the block cache. Default: 32 MiB. */
   readonly cacheBytes: number;
-  /** Indexes and Bloom filters in memory. Default: 32 MiB, enough for about 11 million entries of 120 bytes. */
+  /** Memory for table indexes and Bloom filters. Default: 32 MiB, enough for about 11 million entries of 120 bytes. */
   readonly indexBytes: number;
-  /** Table files that stay open. Default: 500. */
+  /** Maximum number of table files that stay open. Default: 500. */
   readonly openTables: number;
-  /** A memtable is flushed at this size. There are at most three. Default: 8 MiB. */
+  /** A memtable is flushed when it reaches this size. At most three memtables exist at a time. Default: 8 MiB. */
   readonly memtableBytes: number;
-  /** Default: 2 KiB. */
+  /** The target size of a data block in a table. Default: 2 KiB. */
   readonly blockBytes: number;
   /** A compaction starts a new table at this size. Default: 4 MiB. */
   readonly tableBytes: number;
-  /** 0 writes no Bloom filters. Default: 10. */
+  /** Bits per key in each table's Bloom filter; 0 disables the filters. Default: 10. */
   readonly bloomBitsPerKey: number;
   /** Level 0 is compacted at this many tables, and writes stall at three times as many. Default: 4. */
   readonly level0Tables: number;
   /** The target size of level 1. Default: 16 MiB. */
   readonly level1Bytes: number;
-  /** Each further level is this many times larger. Default: 10. */
+  /** The ratio of each level's target size to that of the level above, from level 2 on. Default: 10. */
   readonly levelRatio: number;
-  /** With more pending range deletes, tables are rewritten to apply them. Default: 128. */
+  /** When more range deletes than this are pending, tables are rewritten to apply them. Default: 128. */
   readonly rangeDeletes: number;
   /** Flushes and compactions yield to the event loop after this much input. Default: 128 KiB. */
   readonly sliceBytes: number;
@@ -49,8 +52,8 @@ export type LsmOptions = Partial<Tuning> & {
   /** Column families by name, including "default". Those that do not exist are created. */
   readonly families?: { readonly [name: string]: FamilyOptions };
   /**
-   * Syncs the log twice for each synced write, so that media damage to the last synced write cannot pass for a write
-   * that a power loss interrupted. Default: false.
+   * If true, each synced write syncs the log twice, so that recovery cannot mistake media damage to the last synced
+   * write for a write that a power loss interrupted. Default: false.
    */
   readonly paranoid?: boolean;
 };

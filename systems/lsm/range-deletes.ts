@@ -2,14 +2,17 @@
 import { compareRanges } from "../storage/compare.ts";
 import { compareKeys, countLeading } from "./bytes.ts";
 
-/** Hides the entries from `start` up to `end`, which is excluded, that have a lower sequence number. */
+/** A range tombstone: hides the entries from `start` (inclusive) to `end` (exclusive) with lower sequence numbers. */
 export type RangeDelete = { readonly start: Uint8Array; readonly end: Uint8Array; readonly sequence: number };
 
-/** From `start` up to the next fragment, the same range deletes apply. Their sequence numbers ascend. */
+/**
+ * A key range, from `start` to the next fragment's start, with the ascending sequence numbers of the deletes covering
+ * it.
+ */
 type Fragment = { readonly start: Uint8Array; readonly sequences: number[] };
 
 export class RangeDeletes {
-  /** Oldest first. */
+  /** All range deletes, oldest first. */
   readonly all: RangeDelete[] = [];
   readonly #fragments: Fragment[] = [];
 
@@ -17,7 +20,7 @@ export class RangeDeletes {
     for (const each of all) this.add(each);
   }
 
-  /** It must be newer than all others. */
+  /** Adds a range delete, which must be newer than all those added before. */
   add(range: RangeDelete): void {
     this.all.push(range);
     const first = this.#split(range.start);
@@ -38,7 +41,7 @@ export class RangeDeletes {
     return count === 0 ? 0 : (this.#fragments[count - 1]!.sequences.findLast((each) => each <= sequenceMax) ?? 0);
   }
 
-  /** Makes a fragment start at the key, and returns its position. */
+  /** Ensures that a fragment starts at `key`, splitting one if necessary, and returns its index. */
   #split(key: Uint8Array): number {
     const fragments = this.#fragments;
     const at = countLeading(fragments, ({ start }) => compareKeys(start, key) < 0);

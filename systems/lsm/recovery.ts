@@ -1,4 +1,7 @@
-/** Opens a directory. When it returns, everything that reads can see is durable in tables, and no log is left. */
+/**
+ * Recovers an LSM tree from its directory. Afterwards all visible data is durable in tables, and no log is left, unless
+ * the database is opened read-only.
+ */
 import { makeDirectory } from "../storage/make-directory.ts";
 import { invalid } from "../storage/arguments.ts";
 import { flush } from "./compaction/rewrite.ts";
@@ -57,7 +60,7 @@ export async function recover(context: Context, isReadOnly: boolean = false): Pr
   if (isReadOnly)
     return Object.assign(tree, { isReadOnly, failure: invalid("The database is open for reading only.") });
 
-  // Nothing was changed up to here. The previous process may have ended before it synced the manifest's name.
+  // Before changing any file, make the manifest's rename durable: the previous process may have ended before its sync.
   await host.disk.syncDir(directory);
   if (names.includes(`${MANIFEST}.tmp`)) await host.disk.unlink(`${path}.tmp`);
   const obsolete = files.filter((file) =>
@@ -68,8 +71,9 @@ export async function recover(context: Context, isReadOnly: boolean = false): Pr
   for (const { number, kind } of obsolete) await host.disk.unlink(numberedPath(directory, number, kind));
   if (stored === EMPTY) await writeManifest(host, directory, tree.manifest);
   else if (logs.length > 0 || families.length > stored.families.length) {
-    // A log is never continued: after a failed sync, its data may be readable although it will never be durable.
-    // A new family raises `logNumber` too, so that the receipt below excludes a manifest without its name.
+    // Flush to a table instead of continuing a log: after a failed sync, the log's data may be readable but never
+    // durable. Adding a family also raises `logNumber`, so that the receipt below detects an older manifest that lacks
+    // the family.
     if (logs.length > 0) host.mark("lsm.logs-replayed");
     tree.freeze();
     await flush(tree, memtable);

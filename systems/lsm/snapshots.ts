@@ -1,13 +1,15 @@
-/** The snapshots that have not been released. */
+/** Tracks the LSM tree's snapshots that have not been released. */
 import { invalid } from "../storage/arguments.ts";
 import type { Snapshot } from "./types.ts";
 import type { View } from "./view.ts";
 
-/** `view` is set if the snapshot reads the tables of its own moment instead of the current ones. */
+/**
+ * A snapshot's state. `view` pins the tables from its creation; if it is null, the snapshot reads the current tables.
+ */
 export type SnapshotState = { readonly sequence: number; readonly view: View | null };
 
 export class Snapshots {
-  /** Oldest first. */
+  /** The unreleased snapshots, oldest first. */
   readonly #live = new Map<Snapshot, SnapshotState>();
 
   create(state: SnapshotState, onRelease: () => void): Snapshot {
@@ -29,12 +31,12 @@ export class Snapshots {
     return state;
   }
 
-  /** Ascending. */
+  /** Returns the sequence numbers of the unreleased snapshots, ascending. */
   sequences(): number[] {
     return [...this.#live.values()].map(({ sequence }) => sequence);
   }
 
-  /** Infinity if there is none. */
+  /** Returns the sequence number of the oldest unreleased snapshot, or Infinity if there is none. */
   oldestSequence(): number {
     return this.#live.values().next().value?.sequence ?? Number.POSITIVE_INFINITY;
   }

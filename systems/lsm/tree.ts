@@ -1,4 +1,4 @@
-/** The state of an open database, and the one way in which its tables change: `install`. */
+/** The state of an open LSM tree. Its set of tables changes only through `install`. */
 import { assertInvariant } from "../storage/invariant.ts";
 import { Slab } from "../storage/slab.ts";
 import { compareKeys, POOL_BYTES } from "./bytes.ts";
@@ -15,7 +15,10 @@ import { affectedBy, type Levels, runsOf, Version } from "./version.ts";
 import { View } from "./view.ts";
 import { Mutex, Signal } from "./waiting.ts";
 
-/** Tables leave the tree, and others enter one level. `flushed` is the oldest memtable, if they replace it. */
+/**
+ * A change to the set of tables: `removed` leave the tree, and `added` enter `level`. For a flush, `flushed` is the
+ * memtable that they replace.
+ */
 export type Edit = {
   readonly removed: readonly Table[];
   readonly added: readonly Table[];
@@ -28,33 +31,39 @@ export class Tree {
   readonly families: Families;
   readonly files: TableFiles;
   readonly snapshots: Snapshots = new Snapshots();
-  /** Notified when the view changes, a task ends, a snapshot is released or the tree fails. */
+  /** Notified when an edit is installed, a task ends, the tree fails or closing begins. */
   readonly changes: Signal = new Signal();
-  /** For results, and for searches that do not wait. */
+  /** An allocator for the keys and values that reads return. `blockReader` is shared by all lookups, between awaits. */
   readonly pool: Slab = new Slab(POOL_BYTES);
   readonly blockReader: BlockReader = new BlockReader();
-  /** Invariant: each memtable continues the sequence numbers of the next older one, and the oldest those of `manifest`. */
+  /**
+   * The current memtables and tables. Invariant: each memtable continues the sequence numbers of the next older one,
+   * and the oldest continues those of `manifest`.
+   */
   view: View;
   /**
-   * The latest durable one. It describes `view.version`.
-   * Invariant: its tables exist, and hold no change after `flushedSequence`. Below level 0, those of a level are disjoint.
+   * The latest durable manifest, which describes `view.version`. Invariants: its tables exist, and hold no change after
+   * `flushedSequence`. In each level except 0, the tables do not overlap.
    */
   manifest: Manifest;
-  /** The error that stopped all writes. */
+  /** The error that stopped all writes, or null. */
   failure: unknown = null;
   isClosed = false;
-  /** Then `failure` is set from the start. */
+  /** True if the database was opened read-only. `failure` is then set from the start, which rejects all writes. */
   isReadOnly = false;
-  /** Of the tables in any version. */
+  /** The total size of all table files, including those that only an older version still holds. */
   tableBytes = 0;
   #nextNumber: number;
-  /** Flushed memtables that have no reader. */
+  /** Flushed memtables without readers, whose memory new memtables can reuse. */
   readonly #unused: Memtable[] = [];
   #tasks = 0;
   #hasEnded = false;
   readonly #installs = new Mutex();
 
-  /** `nextNumber` must be above those of all files, and not below the manifest's `logNumber`. */
+  /**
+   * `nextNumber` is the first file number to use. It must exceed all existing ones, and be at least
+   * `manifest.logNumber`.
+   */
   constructor(context: Context, manifest: Manifest, nextNumber: number) {
     this.context = context;
     this.manifest = manifest;
@@ -66,7 +75,7 @@ export class Tree {
     this.view = new View([memtable], this.#newVersion(levels, new RangeDeletes(manifest.rangeDeletes)));
   }
 
-  /** The one that takes writes. Its last sequence number is what reads see. */
+  /** The active memtable, which takes writes. Reads see all changes up to its last sequence number. */
   get memtable(): Memtable {
     return this.view.memtables[0]!;
   }
@@ -98,7 +107,7 @@ export class Tree {
     this.changes.notify();
   }
 
-  /** Runs work that `end` has to wait for. */
+  /** Runs `work` as a task that `end` waits for before it closes the tables. */
   async track<T>(work: () => Promise<T>): Promise<T> {
     this.#tasks += 1;
     try {
@@ -109,12 +118,12 @@ export class Tree {
     }
   }
 
-  /** The same in the background. An error stops all writes. */
+  /** Runs `work` in the background as a task that `end` waits for. An error stops all writes. */
   start(work: () => Promise<void>): void {
     void this.track(() => work().catch((error: unknown) => this.fail(error)));
   }
 
-  /** Starts a new memtable. */
+  /** Makes the active memtable immutable, to be flushed later, and starts a new one. */
   freeze(): void {
     const memtable = new Memtable(
       this.context.settings,
@@ -126,7 +135,10 @@ export class Tree {
     this.context.host.mark("lsm.memtable-frozen");
   }
 
-  /** Makes an edit durable, and then visible. The added tables must be durable, with their names. */
+  /**
+   * Writes a manifest with the edit, and then makes the edit visible. The added tables, and their directory entries,
+   * must already be durable.
+   */
   install(edit: Edit): Promise<void> {
     return this.#installs.run(async () => {
       this.checkHealthy();
@@ -145,7 +157,7 @@ export class Tree {
         rangeDeletes,
       };
       this.#assertFollows(edit, manifest);
-      // The next install must not start before the failure is recorded.
+      // Record a failure while holding the mutex, so that the next install cannot start before it is known.
       await writeManifest(host, directory, manifest).catch((error: unknown) => {
         this.fail(error);
         throw error;
@@ -161,7 +173,10 @@ export class Tree {
     });
   }
 
-  /** Waits for all tasks, and closes the tables. The next open removes tables that only an open cursor still holds. */
+  /**
+   * Waits for all tasks, and closes the tables. Obsolete tables that an open cursor still pins are left for the next
+   * recovery to delete.
+   */
   async end(): Promise<void> {
     await this.changes.until(() => (this.#hasEnded = !this.isBusy));
     await this.files.closeAll();

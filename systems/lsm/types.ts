@@ -17,7 +17,10 @@ export type LsmWrite = { readonly family?: string } & (
   | { readonly type: "delete-range"; readonly key: Data; readonly end?: Data | undefined }
 );
 
-/** The state of all families at one moment. Release it, because compactions keep everything that it sees. */
+/**
+ * A consistent view of all families at one moment. Release it when done, because compactions keep all data that it
+ * sees.
+ */
 export type Snapshot = { release(): void };
 
 export type ReadOptions = { readonly snapshot?: Snapshot | undefined };
@@ -28,7 +31,7 @@ export type Family = {
   get(key: Data, options?: ReadOptions): Promise<Uint8Array | undefined>;
   /** Like `get`, but synchronous. Returns null if it would have to read the disk. */
   getCached(key: Data, options?: ReadOptions): Uint8Array | undefined | null;
-  /** The cursor sees the state at this call, or that of the snapshot. */
+  /** Returns a cursor over a key range. It sees the state at the time of this call, or that of `options.snapshot`. */
   iterator(range?: KeyRange, options?: ReadOptions): Cursor;
   /** Applies all changes, in order, or none. They may belong to several families. */
   write(batch: readonly LsmWrite[], options?: WriteOptions): Promise<void>;
@@ -40,10 +43,10 @@ export type Family = {
 };
 
 export type LsmStatistics = {
-  /** From level 0 down. */
+  /** The number and total size of the tables in each level, starting with level 0. */
   readonly levels: readonly { readonly tables: number; readonly bytes: number }[];
   readonly memtables: number;
-  /** Range deletes that reads still have to consult. */
+  /** The number of range deletes that are not yet applied to all tables, so that reads must still check them. */
   readonly rangeDeletes: number;
   readonly openTables: number;
   /** Memory that the indexes and Bloom filters of the open tables occupy. */
@@ -54,10 +57,10 @@ export type LsmStatistics = {
   readonly hasStopped: boolean;
 };
 
-/** A database. Its own reads and writes go to the family "default". */
+/** An open LSM database. Its own `Family` methods operate on the column family "default". */
 export type Lsm = Family &
   Omit<Store, keyof Family> & {
-    /** Throws INVALID_ARGUMENT for a family that was never declared in the option `families`. */
+    /** Returns the named column family. Throws INVALID_ARGUMENT if it was never declared in the option `families`. */
     family(name: string): Family;
     familyNames(): string[];
     snapshot(): Snapshot;

@@ -3,18 +3,20 @@ import { compareKeys, countLeading } from "./bytes.ts";
 import type { RangeDelete, RangeDeletes } from "./range-deletes.ts";
 import type { Table } from "./table/table.ts";
 
-/** Level 0 is ordered newest first, and its tables may overlap. In each other level, keys ascend. */
+/**
+ * The tables of each level. Level 0 is ordered newest first, and may overlap; other levels are in ascending key order.
+ */
 export type Levels = readonly (readonly Table[])[];
 
 export class Version {
   readonly levels: Levels;
-  /** Lists of tables that do not overlap, newest first: each table of level 0, then each level that is not empty. */
+  /** The sorted runs, newest first: each table of level 0 on its own, then each deeper level that is not empty. */
   readonly runs: Levels;
   readonly rangeDeletes: RangeDeletes;
   readonly #onUnused: (table: Table) => void;
   #users = 1;
 
-  /** The creator holds the first reference. `onUnused` gets each table that is left in no version. */
+  /** The creator holds the first reference. `onUnused` is called for each table that no version contains any more. */
   constructor(levels: Levels, rangeDeletes: RangeDeletes, onUnused: (table: Table) => void) {
     this.levels = levels;
     this.runs = runsOf(levels);
@@ -52,7 +54,7 @@ export function overlapping(run: readonly Table[], { start, end }: Pick<RangeDel
   return run.slice(firstReaching(run, start), count);
 }
 
-/** The tables that may have entries which a range delete hides. Without any, it can be forgotten. */
+/** Returns the tables that may hold entries hidden by this range delete. If there are none, it can be discarded. */
 export function affectedBy(runs: Levels, range: RangeDelete): Table[] {
   return runs
     .flatMap((run) => overlapping(run, range))

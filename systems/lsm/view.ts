@@ -1,9 +1,11 @@
-/** A view: everything that a read consults. Only its newest memtable changes, by gaining newer entries. */
+/**
+ * A view: the memtables and tables that a read consults. Only its newest memtable changes, by gaining newer entries.
+ */
 import type { Memtable } from "./memtable.ts";
 import type { Version } from "./version.ts";
 
 export class View {
-  /** Newest first. The first one takes writes, and the others wait to be flushed. */
+  /** The memtables, newest first. The first takes writes, and the others wait to be flushed. */
   readonly memtables: readonly Memtable[];
   readonly version: Version;
 
@@ -12,7 +14,7 @@ export class View {
     this.version = version;
   }
 
-  /** Keeps its memtables and tables until `release`. */
+  /** Pins the view's memtables and tables until `release` is called. */
   retain(): void {
     this.version.retain();
     for (const memtable of this.memtables) memtable.readers += 1;

@@ -1,4 +1,4 @@
-/** Two ways for tasks to wait for each other. */
+/** A mutex and a condition variable for asynchronous tasks. */
 
 /** Runs tasks one at a time, in the order of the calls. */
 export class Mutex {

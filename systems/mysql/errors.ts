@@ -1,6 +1,9 @@
 /**
- * `refused`: nothing has changed. `stalled`: the operation is stored, and cannot go on yet. `superseded`: another
- * manager has taken the operation over or ended it. `corrupt`: the stored topology cannot be read.
+ * Why a manager's call failed:
+ * - `refused`: the request was rejected, and nothing has changed.
+ * - `stalled`: the operation is stored, but cannot continue yet.
+ * - `superseded`: another manager has taken over the operation or ended it.
+ * - `corrupt`: the stored topology cannot be read.
  */
 export type ManagerErrorCode = "refused" | "stalled" | "superseded" | "corrupt";
 

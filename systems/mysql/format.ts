@@ -75,7 +75,9 @@ const topologyShape = (position: Shape<Position>): Shape<Topology> =>
     operations: listOf(operationShape(position)),
   });
 
-/** Format 1 has MariaDB's positions, and format 2 MySQL's. A topology without any has format 1. */
+/**
+ * The codecs of formats 1 (MariaDB's positions) and 2 (MySQL's). A topology without positions is stored in format 1.
+ */
 const FORMATS = [topologyShape(listOf(GTID)), topologyShape(listOf(INTERVAL))];
 
 function formatOf({ pools, operations }: Topology): number {
@@ -103,7 +105,7 @@ export function encodeTopology(topology: Topology): Uint8Array {
   return frame(concatenate([Uint8Array.of(format), body]));
 }
 
-/** Throws ManagerError with the code `corrupt`. */
+/** Decodes a stored topology. Throws ManagerError with the code `corrupt` if it is damaged or has an unknown format. */
 export function decodeTopology(bytes: Uint8Array): Topology {
   const corrupt = (why: string): ManagerError => new ManagerError("corrupt", `The stored topology ${why}`);
   const { payloads, isWhole } = readFrames(bytes);

@@ -1,4 +1,4 @@
-/** One manager's turn at a stored operation. */
+/** A job is one manager's attempt to execute a stored operation, until it ends or another manager takes it over. */
 import type { Host } from "../../sim/host.ts";
 import { type Driver, ServerError, type ServerStatus, type Target } from "./driver.ts";
 import { ManagerError, stall } from "./errors.ts";
@@ -21,14 +21,17 @@ export type Edit = (topology: Topology, operation: Operation) => void;
 
 export type Step = {
   readonly text: string;
-  /** The step is skipped once another operation has taken this pool. */
+  /** The pool that the step changes. The step is skipped if another operation has taken over this pool. */
   readonly pool?: string;
-  /** It runs again after an interruption. Its edit is stored atomically with its completion. */
+  /**
+   * Performs the step, and must be safe to repeat after an interruption. A returned edit of the topology is stored
+   * atomically with the step's completion.
+   */
   // biome-ignore lint/suspicious/noConfusingVoidType: most steps return nothing
   run(job: Job): Promise<Edit | void>;
 };
 
-/** Null if the server fails or does not answer. Being fenced is still an error. */
+/** Returns the result of a server call, or null if the server fails or is unreachable. Rethrows a `fenced` error. */
 export async function attempt<T>(work: Promise<T>): Promise<T | null> {
   try {
     return await work;
@@ -41,7 +44,7 @@ export async function attempt<T>(work: Promise<T>): Promise<T | null> {
 export class Job {
   readonly tools: Tools;
   readonly driver: Driver;
-  /** As of this job's last change. */
+  /** The topology as of this job's last stored change. */
   topology: Topology;
   operation: Operation;
 
@@ -60,7 +63,10 @@ export class Job {
     return poolOf(this.topology, name);
   }
 
-  /** Stores an edit if this job still owns the operation, and the operation still owns `pool`. */
+  /**
+   * Stores an edit of the topology. Throws `superseded` if this job no longer owns the operation, or the operation no
+   * longer owns `pool`.
+   */
   async change(edit: Edit, pool?: string): Promise<void> {
     [this.topology, this.operation] = await this.tools.ledger.change((topology) => {
       const operation = topology.operations.find(({ epoch }) => epoch === this.operation.epoch);
@@ -80,7 +86,10 @@ export class Job {
     }, pool);
   }
 
-  /** Polls until the server has applied `position`, or cannot, or time is up. Returns its last status. */
+  /**
+   * Polls until the server has applied `position`, its replication has stopped, or `catchUpUs` has passed. Returns the
+   * server's last status.
+   */
   async poll(server: string, position: Position): Promise<ServerStatus> {
     const { host, pollUs, catchUpUs } = this.tools;
     const endUs = host.clock.monotonicUs() + catchUpUs;

@@ -1,11 +1,14 @@
-/** The first topology, and the rules for names. */
+/** Builds and validates the initial topology, and checks the names of pools and servers. */
 import type { IdRange } from "./driver.ts";
 import { refuse } from "./errors.ts";
 import { type Role, serversOf, type Topology } from "./topology.ts";
 
 export type Layout = {
   readonly isSemiSync: boolean;
-  /** Their ranges cover every id from 0 once. The servers of a pool hold the same data, or replicate it already. */
+  /**
+   * The shards, whose ranges must cover every id from 0 exactly once. The servers of each pool must already hold the
+   * same data, or be replicating it.
+   */
   readonly pools: readonly {
     readonly name: string;
     readonly range: IdRange;
@@ -21,7 +24,7 @@ export function checkName(name: string): void {
   if (!NAME.test(name)) refuse(`${JSON.stringify(name)} is not a name: use 1 to 255 ASCII characters without spaces.`);
 }
 
-/** Each pool and each server is listed once. */
+/** Throws `refused` unless every pool and server has a valid name, and is listed only once. */
 export function checkNames({ pools, spares, retired }: Topology): void {
   for (const names of [pools.map(({ name }) => name), [...pools.flatMap(serversOf), ...spares, ...retired]]) {
     const seen = new Set<string>();

@@ -26,7 +26,7 @@ export class Ledger {
     return { version, topology: decodeTopology(bytes) };
   }
 
-  /** Applies `edit` to the newest topology, again if another manager was faster. */
+  /** Applies `edit` to the latest topology, and stores the result. Retries if another manager changed it in between. */
   async change<T>(edit: (topology: Topology) => T): Promise<T> {
     for (let attempt = 0; attempt < SWAPS_MAX; attempt++) {
       const { version, topology } = await this.read();
@@ -38,7 +38,7 @@ export class Ledger {
     return stall(`Other managers changed the topology ${SWAPS_MAX} times in a row.`);
   }
 
-  /** Publishes the routing configuration, unless it is the one that was published last. */
+  /** Publishes the routing configuration, unless its shards equal those that this manager published last. */
   async announce(version: number, topology: Topology): Promise<void> {
     if (this.#publish === undefined) return;
     const shards = shardsOf(topology);

@@ -1,4 +1,6 @@
-/** Runs operations step by step, and stores each step's completion. */
+/**
+ * The MySQL manager: runs operations step by step, and stores each step's completion so that any manager can resume.
+ */
 import type { Driver, TopologyStore } from "./driver.ts";
 import { checkRequest } from "./format.ts";
 import { Job, type ManagerHost, type Tools } from "./job.ts";
@@ -11,13 +13,13 @@ import { childrenOf, type Loss, type Operation, poolOf, type Request, type Topol
 export type ManagerOptions = {
   readonly driver: Driver;
   readonly store: TopologyStore;
-  /** Hands the routing configuration to the application. Calls of several managers may arrive out of order. */
+  /** Passes the routing configuration to the application. Calls from several managers may arrive out of order. */
   readonly publish?: (routing: Routing) => Promise<void>;
   /** Called before each step. `index` counts from 0. */
   readonly onStep?: (text: string, index: number, count: number) => void;
-  /** Rows that are copied or deleted at once. Default: 2,000. */
+  /** Number of rows that are copied or deleted in one batch. Default: 2,000. */
   readonly chunkRows?: number;
-  /** The pause between two questions to a replica that catches up. Default: 10 ms. */
+  /** The interval between status polls of a replica that is catching up. Default: 10 ms. */
   readonly pollUs?: number;
   /** How long a replica may take to catch up. Default: 60 s. */
   readonly catchUpUs?: number;
@@ -25,23 +27,28 @@ export type ManagerOptions = {
 
 export type Report = {
   readonly request: Request;
-  /** The pool's primary after a promotion, a failover or reopening. */
+  /** The pool's primary after `promote`, `failover` or `reopen`. Null for other requests. */
   readonly primary: string | null;
-  /** Null unless this failover may have lost acknowledged writes. */
+  /** Describes the acknowledged writes that this failover may have lost. Null if none can have been lost. */
   readonly loss: Loss | null;
-  /** Replicas of the operation's pools that need `rejoin`. */
+  /** The replicas in the operation's pools that are not attached afterwards, and so need a `rejoin` request. */
   readonly notAttached: readonly string[];
 };
 
-/** Methods fail with ManagerError, ServerError, or an error of the store or of `publish`. */
+/**
+ * Manages sharded MySQL servers. Methods reject with ManagerError, ServerError, or an error of the store or `publish`.
+ */
 export type Manager = {
-  /** Stores the first topology, sets up replication and opens the primaries. */
+  /** Stores the initial topology, sets up replication, and makes the primaries writable. */
   init(layout: Layout): Promise<readonly Report[]>;
-  /** Makes the checks of `run`, and describes its steps. It changes nothing. */
+  /** A dry run: validates the request as `run` would, and returns a description of each step. It changes nothing. */
   plan(request: Request): Promise<readonly string[]>;
-  /** If a step fails, the operation stays stored. */
+  /** Executes a request. If a step fails, the operation stays stored, and `resume` can continue it. */
   run(request: Request): Promise<Report>;
-  /** Takes over and completes the unfinished operations, or those of one pool. Throws the first failure at the end. */
+  /**
+   * Takes over and completes all unfinished operations, or those of one pool. If some fail, it still tries the rest,
+   * and then throws the first error.
+   */
   resume(pool?: string): Promise<readonly Report[]>;
   topology(): Promise<Topology>;
   routing(): Promise<Routing>;
@@ -111,7 +118,7 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
   const resume = async (pool?: string): Promise<readonly Report[]> => {
     const { version, topology } = await ledger.read();
     if (pool !== undefined) poolOf(topology, pool);
-    // A manager may have been killed between its last change and the publication.
+    // Publish first: a manager may have been killed after storing a change but before publishing its routing.
     await ledger.announce(version, topology);
     const reports: Report[] = [];
     const failures: unknown[] = [];

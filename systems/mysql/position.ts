@@ -1,8 +1,8 @@
 /** Global transaction ids, and positions in a binary log. */
 
 /**
- * In MariaDB, the last transaction of a domain. In MySQL, the transactions `first` to `sequence` of the server `uuid`,
- * which may end in a tag; `domain` and `server` are then 0.
+ * A global transaction id. In MariaDB, it names the last transaction of a domain. In MySQL, it is the interval `first`
+ * to `sequence` of the transactions of the server `uuid`, which may end in a tag; `domain` and `server` are then 0.
  */
 export type Gtid = {
   readonly domain: number;
@@ -12,7 +12,9 @@ export type Gtid = {
   readonly first?: number;
 };
 
-/** The last transaction of each domain, or a set of MySQL's transactions as intervals that do not touch. */
+/**
+ * A replication position. In MariaDB, the last transaction of each domain; in MySQL, a GTID set of disjoint intervals.
+ */
 export type Position = readonly Gtid[];
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}(?=:)/i;
@@ -69,7 +71,9 @@ export function formatPosition(position: Position): string {
   return texts.join(",");
 }
 
-/** Whether `position` is at least as far as `target`. For MariaDB, this compares positions of one history only. */
+/**
+ * True if `position` is at or after `target`. On MariaDB, the result is meaningful only if the two have not diverged.
+ */
 export function hasReached(position: Position, target: Position): boolean {
   const covers = (at: Gtid, goal: Gtid): boolean =>
     at.domain === goal.domain &&
@@ -79,7 +83,7 @@ export function hasReached(position: Position, target: Position): boolean {
   return target.every((goal) => position.some((at) => covers(at, goal)));
 }
 
-/** Whether a server with this history has seen the transactions at which `position` ends. */
+/** True if a server whose GTID state is `history` has logged the last transactions of `position`. */
 export function isInHistory(position: Position, history: readonly Gtid[]): boolean {
   return position.every((last) =>
     hasReached(

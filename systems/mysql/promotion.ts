@@ -6,16 +6,21 @@ import { hasReached, type Position } from "./position.ts";
 import { confirmStep, follow, isReceivingFrom, openStep } from "./replicas.ts";
 import { type Choice, isFollower, type Pool, poolOf, type Replica, replicaOf } from "./topology.ts";
 
-/** A null status: no answer. */
+/** A replica with the status that it reported. `status` is null if the replica did not reply. */
 type Seen = Replica & { readonly status: ServerStatus | null };
 
-/** With semi-synchronous replication, an acknowledged write may be only in a relay log. */
+/**
+ * Returns the furthest position that a replica has applied or received. With semi-synchronous replication, an
+ * acknowledged write may exist only in a relay log.
+ */
 function newestOf({ applied, replication }: ServerStatus): Position {
   const received = replication?.received ?? applied;
   return hasReached(applied, received) ? applied : received;
 }
 
-/** The replicas that may be replicating. Standbys are first, so that they win ties. */
+/**
+ * Gets the status of each replica that may be replicating. Standbys come first, so that they win ties for promotion.
+ */
 function survey(pool: Pool, ask: (server: string) => Promise<ServerStatus>): Promise<readonly Seen[]> {
   const replicas = ["standby", "active", "backup"]
     .flatMap((role) => pool.replicas.filter((replica) => replica.role === role))
@@ -30,7 +35,9 @@ function doubtsOf({ server, role, state, status }: Seen): readonly string[] {
   return (status.replication?.received ?? null) === null ? [`${server} has restarted, and lost its relay log`] : [];
 }
 
-/** The replica that has received the most, if there is one. */
+/**
+ * Chooses the non-backup replica that has received the most as the new primary. Returns null if there is no candidate.
+ */
 function chooseAmong(seen: readonly Seen[], isSemiSync: boolean): Choice | null {
   const followers = seen.flatMap((one) =>
     isFollower(one) && one.status !== null ? [{ ...one, position: newestOf(one.status) }] : [],
@@ -50,7 +57,7 @@ function accept(choice: Choice | null, pool: Pool, acceptsLoss: boolean, fail: (
   return choice;
 }
 
-/** Refuses a failover that would stop the replicas and then stall. */
+/** Refuses a failover up front if it would stop the replicas and then stall, for lack of a safe replacement. */
 export async function checkFailover(
   driver: Driver,
   pool: Pool,
@@ -64,7 +71,7 @@ export async function checkFailover(
   if (primary === null) accept(chooseAmong(seen, isSemiSync), pool, acceptsLoss, refuse);
 }
 
-/** The replica that a planned promotion promotes. */
+/** Returns the replica to promote: `to` if given, or else preferably a standby. Refuses if it is not eligible. */
 export function candidateOf(pool: Pool, to: string | null): string {
   const fit = pool.replicas.filter(({ role, state }) => role !== "backup" && state === "attached");
   const wanted = to === null ? (fit.find(({ role }) => role === "standby") ?? fit[0]) : replicaOf(pool, to);
@@ -73,7 +80,7 @@ export function candidateOf(pool: Pool, to: string | null): string {
   return wanted.server;
 }
 
-/** Ends writes, and only then reads where they ended. */
+/** Makes the pool's primary read-only, and only then reads its final position, which `successor` must reach. */
 export async function closePrimary(job: Job, name: string, successor: string): Promise<Choice> {
   const { primary, replicas } = job.pool(name);
   await job.driver.closeForWrites(job.at(primary));
@@ -97,7 +104,7 @@ function switchStep(name: string): Step {
   return {
     text: `wait until the chosen server has applied every transaction, and record it as the primary of ${name}`,
     run: async (job) => {
-      const { server, position, isClosed, behind, doubts } = job.operation.choice!; // the step before stored it
+      const { server, position, isClosed, behind, doubts } = job.operation.choice!; // Set by the previous step.
       const old = job.pool(name).primary;
       if (!isClosed) await job.waitFor(server, position);
       else if (server !== old) await catchUp(job, name, server, position);
@@ -116,7 +123,7 @@ function switchStep(name: string): Step {
   };
 }
 
-/** With `successor` equal to `primary`, it reopens the pool. */
+/** Returns the steps of a planned promotion. If `successor` is the current primary, the steps just reopen the pool. */
 export function promoteSteps(name: string, primary: string, successor: string): readonly Step[] {
   const prepare: Step = {
     text: `wait until ${successor} has caught up with ${primary}`,
@@ -137,7 +144,8 @@ export function failoverSteps(name: string, primary: string, acceptsLoss: boolea
       const pool = job.pool(name);
       const closed = await attempt(closePrimary(job, name, primary));
       const seen = await survey(pool, async (server) => {
-        // Without acknowledgements, a primary that is only cut off from the manager commits nothing more.
+        // Stop the replicas from acknowledging, so that a primary that is alive but unreachable can commit nothing
+        // more.
         if (closed === null) await driver.stopReceiving(job.at(server));
         return driver.status(server);
       });

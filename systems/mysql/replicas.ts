@@ -7,7 +7,7 @@ import { isFollower, mustAcknowledge, type Pool, poolOf, replicaOf } from "./top
 
 const EVERY_ID = { min: 0, max: null };
 
-/** A replica that serves no reads, if there is one. */
+/** Returns the server to copy a pool from: an attached replica that serves no reads, or else the primary. */
 export function copySourceOf({ primary, replicas }: Pool): string {
   const idle = replicas.find(({ role, state }) => role !== "active" && state === "attached");
   return idle?.server ?? primary;
@@ -19,7 +19,7 @@ export async function erase(job: Job, server: string, schema: readonly string[])
   await job.driver.reset(job.at(server), schema);
 }
 
-/** Replaces the server's data with a snapshot of `source`. It holds two chunks at a time. */
+/** Replaces the server's data with a snapshot of `source`, and verifies the copy. At most two chunks are in memory. */
 export async function copy(job: Job, server: string, source: string): Promise<void> {
   const { driver, chunkRows, host } = job.tools;
   const snapshot = await driver.snapshot(source);
@@ -57,7 +57,10 @@ function checkCopy(server: string, source: string, expected: readonly Checksum[]
   }
 }
 
-/** Starts replication from the pool's primary. This discards the relay log, which a failover must know. */
+/**
+ * Starts replication from the pool's primary. This discards the replica's relay log, so it first stores the state
+ * `joining`, from which a later failover learns that acknowledged writes may be missing.
+ */
 export async function follow(job: Job, name: string, server: string): Promise<void> {
   await job.setState(name, server, "joining");
   const pool = job.pool(name);
@@ -69,13 +72,17 @@ export async function isReceivingFrom(job: Job, server: string, source: string):
   return replication?.source === source && replication.isReceiving;
 }
 
-/** Waits for a joining replica. It becomes `attached`, or `detached` if it cannot follow, or stays `joining`. */
+/**
+ * Waits for a joining replica to catch up. It becomes `attached` if it does, `detached` if it has diverged or its
+ * replication has failed, and otherwise stays `joining`.
+ */
 async function confirm(job: Job, name: string, server: string): Promise<void> {
   const { primary } = job.pool(name);
   const goal = (await job.driver.status(primary)).applied;
   const acknowledges = mustAcknowledge(job.pool(name), server);
   let status = await job.poll(server, goal);
-  // If `follow` failed, the replica may still follow this primary as it did before, as in the child of a split.
+  // Retry `follow` if the replica has the wrong acknowledgement mode. After a failed `follow`, it may still replicate
+  // from this primary with its earlier settings, as in the child of a split.
   if (status.replication?.source === primary && status.replication.acknowledges === !acknowledges) {
     await follow(job, name, server);
     status = await job.poll(server, goal);
@@ -90,7 +97,9 @@ async function confirm(job: Job, name: string, server: string): Promise<void> {
   } else if (replication.isReceiving && isInHistory(goal, history)) await job.setState(name, server, "attached");
 }
 
-/** Points the followers at the pool's primary and opens it. A follower that fails holds nothing up. */
+/**
+ * Returns the step that points the replicas at the pool's primary and makes it writable. It ignores failing replicas.
+ */
 export function openStep(name: string): Step {
   return {
     text: `point the replicas of ${name} at its primary, and open it for writes`,
@@ -169,7 +178,7 @@ export function rejoinSteps(name: string, server: string): readonly Step[] {
   return [compare, attachStep(name, server)];
 }
 
-/** Waits until the attached replicas have all that the primary has now. */
+/** Waits until the attached replicas have applied every transaction that the primary has now. */
 export async function waitForReplicas(job: Job, name: string): Promise<void> {
   const { primary, replicas } = job.pool(name);
   const { applied } = await job.driver.status(primary);

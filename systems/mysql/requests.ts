@@ -22,12 +22,12 @@ import {
 
 type PoolRequest = Exclude<Request, { readonly kind: "add-spare" }>;
 
-/** Ends the pool's unfinished operation. Children that do not take writes yet become spares again. */
+/** Abandons the pool's unfinished operation. The servers of an unfinished split's child pools become spares again. */
 function supersede(topology: Topology, name: string): void {
   topology.operations = topology.operations.filter((operation) => {
     const { request, pools } = operation;
     if (!pools.includes(name)) return true;
-    // The other children of a split must still be opened.
+    // If this pool is one child of a split, keep the operation: it must still make the other children writable.
     operation.pools =
       request.kind === "split-writes" && request.pool !== name ? pools.filter((one) => one !== name) : [];
     return operation.pools.length > 0;
@@ -48,7 +48,9 @@ function addChild(topology: Topology, parent: Pool, name: string, range: IdRange
   return groupOf(child);
 }
 
-/** Checks the request against the pool, and claims the spares that it needs. */
+/**
+ * Validates the request against the pool, claims the spares that it needs, and returns the servers that it works on.
+ */
 function groupsOf(topology: Topology, request: PoolRequest, pool: Pool): readonly Group[] {
   const { name, primary, range } = pool;
   const children = childrenOf(topology, name);
@@ -92,7 +94,9 @@ function groupsOf(topology: Topology, request: PoolRequest, pool: Pool): readonl
   }
 }
 
-/** Adds the operation to the topology, or refuses it. */
+/**
+ * Adds an operation for the request to the topology, and returns it. Throws `refused` if the request is not valid now.
+ */
 export function begin(topology: Topology, request: Request): Operation {
   let groups: readonly Group[] = [];
   let pools: readonly string[] = [];
@@ -121,7 +125,7 @@ export function begin(topology: Topology, request: Request): Operation {
   return operation;
 }
 
-/** The checks that ask servers. They change nothing. */
+/** Makes those checks of a request that need to query servers. It changes nothing. */
 export async function checkServers(driver: Driver, topology: Topology, request: Request): Promise<void> {
   if (request.kind === "failover")
     await checkFailover(driver, poolOf(topology, request.pool), topology.isSemiSync, request.acceptsLoss);
@@ -132,14 +136,14 @@ export async function checkServers(driver: Driver, topology: Topology, request: 
     await checkEmpty(driver, request.server);
 }
 
-/** A spare is erased when it is claimed. */
+/** Refuses a new spare that has rows, because a spare is erased when it is used. */
 export async function checkEmpty(driver: Driver, server: string): Promise<void> {
   checkName(server);
   const count = await driver.countRows(server, { min: 0, max: null });
   if (count > 0) refuse(`${server} has ${count} rows. A new spare must be empty.`);
 }
 
-/** The same for each manager that runs the operation. */
+/** Returns an operation's steps. They depend only on the stored operation, so every manager derives the same list. */
 export function stepsOf({ request, groups }: Operation): readonly Step[] {
   const [primary = "", server = ""] = groups[0]?.servers ?? [];
   switch (request.kind) {

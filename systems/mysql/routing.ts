@@ -1,11 +1,14 @@
-/** The application's routing configuration, which is a function of the topology. */
+/** Derives the application's routing configuration from the topology. */
 import type { IdRange } from "./driver.ts";
 import { childrenOf, type Pool, type Topology } from "./topology.ts";
 
-/** `readers` may lag behind `writer`. */
+/** One shard of a routing configuration: its ids, the server for writes, and the servers for reads, which may lag. */
 export type Shard = IdRange & { readonly pool: string; readonly writer: string; readonly readers: readonly string[] };
 
-/** The shards are sorted, and cover every id from 0 once. Ignore a version that is lower than the one in use. */
+/**
+ * A routing configuration. Its shards are sorted, and cover every id from 0 exactly once. Applications must ignore a
+ * version lower than the one that they use.
+ */
 export type Routing = { readonly version: number; readonly shards: readonly Shard[] };
 
 function readersOf({ primary, replicas }: Pool): readonly string[] {
@@ -31,7 +34,7 @@ export function isInRange({ min, max }: IdRange, id: number): boolean {
   return id >= min && (max === null || id <= max);
 }
 
-/** Throws RangeError unless the id is an integer from 0. */
+/** Returns the shard that holds a row id. Throws RangeError unless the id is a non-negative integer. */
 export function shardFor({ shards }: Routing, id: number): Shard {
   const shard = Number.isSafeInteger(id) ? shards.find((one) => isInRange(one, id)) : undefined;
   if (shard === undefined) throw new RangeError(`No shard has the id ${id}.`);

@@ -1,4 +1,6 @@
-/** The four steps of an online split, and the cutover of the last shard. */
+/**
+ * The four steps of an online shard split, and the cutover, which caps the last shard and starts a new one after it.
+ */
 import type { Driver, IdRange } from "./driver.ts";
 import { refuse, stall } from "./errors.ts";
 import type { Edit, Job, Step } from "./job.ts";
@@ -6,7 +8,9 @@ import { closePrimary, deciding } from "./promotion.ts";
 import { confirmStep, copy, copySourceOf, erase, isReceivingFrom, openStep, waitForReplicas } from "./replicas.ts";
 import { type Child, childrenOf, type Group, type Pool, type PoolState, poolOf, serversOf } from "./topology.ts";
 
-/** The children's ranges, which cover the parent's. */
+/**
+ * Returns the id ranges of a split's child shards. Refuses the request unless they exactly cover the parent's range.
+ */
 export function rangesOf({ name, range }: Pool, children: readonly Child[]): readonly IdRange[] {
   if (children.length < 2 || children[0]?.min !== range.min)
     refuse(`A split of ${name} needs two or more children, of which the first starts at ${range.min}.`);
@@ -27,7 +31,10 @@ function moving(parent: string, state: PoolState): Edit {
   };
 }
 
-/** A child's primary follows the parent's primary, and its replicas follow it. None acknowledges commits. */
+/**
+ * Waits until the child shards have caught up with the parent. Each child's primary replicates from the parent's
+ * primary, and the child's replicas from their own primary. None of them acknowledges commits.
+ */
 async function catchUp(job: Job, parent: string, groups: readonly Group[]): Promise<void> {
   const { primary } = job.pool(parent);
   const { applied } = await job.driver.status(primary);
@@ -71,7 +78,7 @@ export function splitWritesSteps(parent: string, groups: readonly Group[]): read
   const move: Step = {
     text: `wait until ${names.join(" and ")} have applied every transaction, and route writes to them`,
     run: async (job) => {
-      const { position } = job.operation.choice!; // the step before stored it
+      const { position } = job.operation.choice!; // Set by the previous step.
       const { primary } = job.pool(parent);
       for (const server of names.map((name) => job.pool(name).primary)) {
         if (!(await isReceivingFrom(job, server, primary))) await job.driver.replicate(job.at(server), primary, false);
@@ -116,7 +123,7 @@ export function splitCleanupSteps(parent: string, groups: readonly Group[]): rea
   return [...prunes, retire];
 }
 
-/** The new shard starts empty, so rows from `min` on would be out of reach. */
+/** Calls `fail` if the pool has rows with ids from `min` on. A cutover would route those ids to an empty shard. */
 export async function checkUnused(
   driver: Driver,
   pool: Pool,

@@ -1,4 +1,6 @@
-/** Checks the objects that callers pass to a store. A misspelt option must not pass for an absent one. */
+/**
+ * Validates the objects that callers pass to a store. Unknown fields are errors, so a misspelt option is not ignored.
+ */
 import { type KeyRange, StorageError, type WriteOptions } from "./store.ts";
 
 const WRITE_OPTIONS = ["sync"];
@@ -8,7 +10,10 @@ export function invalid(message: string, options?: ErrorOptions): StorageError {
   return new StorageError("INVALID_ARGUMENT", message, options);
 }
 
-/** `what` is the subject of the message. A field that is undefined counts as absent. */
+/**
+ * Throws INVALID_ARGUMENT if `object` has a field that is not in `known`, unless its value is undefined. `what` names
+ * the object in the message.
+ */
 export function checkFields(object: object, known: readonly string[], what: string): void {
   if (typeof object !== "object" || object === null) throw invalid(`${what} must be an object.`);
   for (const name in object)

@@ -1,4 +1,4 @@
-/** The order of keys. */
+/** Bytewise comparison, which defines the order of keys. */
 
 /** Compares a[aStart, aEnd) with b[bStart, bEnd). */
 export function compareRanges(

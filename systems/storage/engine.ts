@@ -1,42 +1,45 @@
 /** A storage engine: an ordered map of byte strings that changes by atomic batches. */
 
-/** One character for each byte, so that the order of strings is the order of bytes. */
+/** A key as a string with one character for each byte, so that string order equals byte order. */
 export type EngineKey = string;
 
-/** `bytes` is the length of the whole value, if `value` is an outline. */
+/** A key and its value. If `value` is abridged (see `isOutline`), `bytes` is the length of the full value. */
 export type EngineEntry = { readonly key: EngineKey; readonly value: Uint8Array; readonly bytes?: number };
 
-/** Null removes the key. `bytes` is the length of the value that it removes, which saves an engine on disk a read. */
+/** One write; a null value removes the key. `bytes` is the removed value's length, which saves a disk engine a read. */
 export type EngineWrite = { readonly key: EngineKey; readonly value: Uint8Array | null; readonly bytes?: number };
 
 export type EngineRange = {
-  /** Inclusive. */
+  /** The lower bound of the keys, inclusive. */
   readonly from: EngineKey;
-  /** Exclusive. */
+  /** The upper bound of the keys, exclusive. */
   readonly to: EngineKey;
   readonly limit: number;
-  /** An engine on disk may end after this many bytes of values, between two revisions of the etcd store. */
+  /**
+   * Allows a disk engine to stop after this many bytes of values, at a boundary between two revisions of the etcd
+   * store.
+   */
   readonly bytesMax?: number;
-  /** An engine on disk may leave out the values within the etcd store's events. */
+  /** If true, a disk engine may abridge the etcd store's events by leaving out the user values within them. */
   readonly isOutline?: boolean;
 };
 
-/** An engine that returns at once. */
+/** A storage engine whose methods are synchronous. */
 export type InstantEngine = {
   get(key: EngineKey): Uint8Array | null;
-  /** In the order of the keys. */
+  /** Returns the entries in a range, in key order. */
   range(range: EngineRange): readonly EngineEntry[];
-  /** All of it or nothing, in order. It is durable when it returns. */
+  /** Applies a batch atomically and in order. The batch is durable when the call returns. */
   write(batch: readonly EngineWrite[]): void;
-  /** Bytes that it takes up. */
+  /** Returns the size of the stored data in bytes. */
   size(): number;
-  /** Everything, in chunks that `restore` takes. */
+  /** Returns the engine's entire contents, in chunks that `restore` accepts. */
   checkpoint(): readonly Uint8Array[];
-  /** Replaces everything. Throws DecodeError for chunks that no checkpoint has made. */
+  /** Replaces the engine's entire contents. Throws DecodeError for chunks that `checkpoint` did not produce. */
   restore(chunks: readonly Uint8Array[]): void;
 };
 
-/** An engine that may wait for a disk. */
+/** The asynchronous form of `InstantEngine`, for an engine that may wait for a disk. */
 export type Engine = {
   readonly [O in keyof InstantEngine]: (
     ...given: Parameters<InstantEngine[O]>

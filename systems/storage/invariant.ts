@@ -1,9 +1,12 @@
-/** The assertions of the engines, which also run in production. */
+/** Assertions for the storage engines' invariants. They also run in production. */
 import type { Host } from "../../sim/host.ts";
 
 export type InvariantHost = Partial<Pick<Host, "always">>;
 
-/** A production host ends its boot, and so makes no further disk operation. With any host, the call throws. */
+/**
+ * Throws unless `holds` is true. It first reports the violation to the host; a production host then stops the program,
+ * so that no further disk operation occurs.
+ */
 export function assertInvariant(host: InvariantHost, holds: boolean, claim: string): asserts holds {
   if (holds) return;
   host.always?.(false, "storage-invariant", () => ({ claim }));

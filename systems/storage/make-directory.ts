@@ -1,6 +1,9 @@
 import { type Disk, DiskError } from "../../sim/host.ts";
 
-/** Creates a directory and its parents, durably. One that exists may come from a boot that ended before its sync. */
+/**
+ * Creates a directory and its parents, durably. It syncs even those that exist, which a crashed boot may not have
+ * synced.
+ */
 export async function makeDirectory(disk: Disk, directory: string): Promise<void> {
   let parent = "";
   for (const name of directory.split("/").filter((part) => part !== "")) {

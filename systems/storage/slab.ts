@@ -1,6 +1,8 @@
-/** Small byte arrays that share larger buffers, as in Node's `Buffer`, because allocating a buffer is slow. */
+/**
+ * Allocates small byte arrays from larger shared buffers, like Node's `Buffer` pool, because creating a buffer is slow.
+ */
 
-/** A loop copies fewer bytes faster than `set` with a subarray does. */
+/** Up to this many bytes, a loop copies faster than `set` with a subarray. */
 const LOOP_BYTES_MAX = 40;
 
 export function copyRange(from: Uint8Array, start: number, end: number, to: Uint8Array, at: number): void {
@@ -19,7 +21,7 @@ export class Slab {
     this.#blockBytes = blockBytes;
   }
 
-  /** Zeroed bytes that no other array covers. */
+  /** Returns `length` zeroed bytes, which overlap no other allocation. */
   allocate(length: number): Uint8Array {
     if (length > this.#blockBytes / 4) return new Uint8Array(length);
     if (this.#used + length >= this.#block.length) {

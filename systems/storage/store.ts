@@ -1,9 +1,9 @@
 /** What the LSM tree and the B-link tree have in common: an ordered map of bytes that changes by atomic batches. */
 
-/** A string stands for its UTF-8 bytes. */
+/** A key or value. A string is encoded as UTF-8. */
 export type Data = Uint8Array | string;
 
-/** A null value deletes the key. */
+/** One write in a batch. A null value deletes the key. */
 export type Write = { readonly key: Data; readonly value: Data | null };
 
 export type WriteOptions = {
@@ -11,7 +11,7 @@ export type WriteOptions = {
   readonly sync?: boolean;
 };
 
-/** Keys compare as bytes. `gte` takes precedence over `gt`, and `lte` over `lt`. */
+/** The bounds and direction of a scan. Keys compare bytewise. `gte` takes precedence over `gt`, and `lte` over `lt`. */
 export type KeyRange = {
   readonly gt?: Data | undefined;
   readonly gte?: Data | undefined;
@@ -20,19 +20,21 @@ export type KeyRange = {
   readonly reverse?: boolean | undefined;
 };
 
-/** The arrays belong to the caller. */
+/** A key and its value. The caller owns both arrays, and may change them. */
 export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 
-/** Reads a range in order. Leaving a `for await` loop closes it. */
+/** Reads a key range in order. Leaving a `for await` loop closes the cursor. */
 export type Cursor = AsyncIterable<Entry> & {
-  /** The next entries, at most `count`; none only at the end of the range. */
+  /** Returns the next entries, at most `count`. An empty result means the end of the range. */
   nextMany(count: number): Promise<Entry[]>;
   /** Continues at `key`, or at the next key in the direction of the cursor. It never leaves the range. */
   seek(key: Data): void;
   close(): void;
 };
 
-/** Arguments are copied before a call returns, and results belong to the caller. */
+/**
+ * The methods that both engines share. Arguments are copied before a call returns, and results belong to the caller.
+ */
 export type Store = {
   get(key: Data): Promise<Uint8Array | undefined>;
   /** Applies all writes, in order, or none. */

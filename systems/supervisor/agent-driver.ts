@@ -1,4 +1,4 @@
-/** The Driver for machines that run `etcdAgent`. A request for a member goes to its agent, and names its task. */
+/** The Driver for machines that run `etcdAgent`. Each request for a member is sent to its agent, and names its task. */
 import type { Address, Host } from "../../sim/host.ts";
 import type { Driver, Task } from "./driver.ts";
 import { AGENT_PORT, MANAGER_PORT, openCaller, peerUrlOf } from "./protocol.ts";
@@ -6,7 +6,7 @@ import { AGENT_PORT, MANAGER_PORT, openCaller, peerUrlOf } from "./protocol.ts";
 export type AgentDriverOptions = {
   /** The host of the resource manager. */
   readonly manager: string;
-  /** For each call. Default: 2 s. */
+  /** The timeout of each call to an agent or the resource manager. Default: 2 s. */
   readonly timeoutUs?: number;
 };
 

@@ -1,6 +1,7 @@
 /**
- * An agent runs the tasks of one machine. Its session is its boot: tasks end with it, and a launch names the session, so
- * a task that was stopped stays so without any record on the disk, also after the disk is lost.
+ * An agent runs the tasks (etcd members) of one machine. Its session number is its boot number. Tasks end with the
+ * session, and each launch names a session, so a stopped task can never start again. That needs no record on disk, and
+ * so holds even if the disk is lost.
  *
  * Observations: "supervisor.started" (checkers/supervisor/record.ts), and those of its nested hosts.
  */
@@ -17,9 +18,9 @@ import { AGENT_PORT, type Answer, MANAGER_PORT, type Request, supervisorCodec } 
 export type AgentOptions = {
   /** The host of the resource manager. */
   readonly manager: string;
-  /** Default: 0.5 s. */
+  /** The interval between the agent's reports to the resource manager. Default: 0.5 s. */
   readonly reportEveryUs?: number;
-  /** Of its members. Default: `productionSettings()`. */
+  /** The settings of the etcd members that this agent runs. Default: `productionSettings()`. */
   readonly settings?: EtcdServerSettings;
 };
 
@@ -38,7 +39,7 @@ export function etcdAgent({
         try {
           socket.send(from, { type: "answer", call: message.call, answer: await agent.answer(message) });
         } catch (error) {
-          // A log that cannot be read at the moment must not pass for a lost one.
+          // Send no reply after a disk error, so that a temporarily unreadable log is not reported as lost.
           if (!(error instanceof DiskError)) throw error;
           host.log("Cannot read or delete the data of a task.", () => ({ error: error.message }));
         }
@@ -55,7 +56,10 @@ class Agent {
   readonly #host: Host;
   readonly #settings: EtcdServerSettings;
   readonly #tasks: Map<number, MemberTask> = new Map();
-  /** No task up to this number may start: the scheduler places one only after all earlier ones have ended. */
+  /**
+   * The highest task number seen. No launch at or below it is accepted, because the scheduler places a task on an agent
+   * only after all earlier ones there have ended.
+   */
   #highest = 0;
 
   constructor(host: Host, settings: EtcdServerSettings) {

@@ -1,71 +1,86 @@
 /**
- * All that the scheduler can do to machines and members.
+ * The interface through which the scheduler controls machines and etcd members.
  *
  * A task runs at most once, in a data directory of its own, and its number is never used again. Every call may be lost,
  * repeated or delayed, so each one is idempotent. No call rejects, and each one settles within a few seconds.
  */
 
-/** One run of one member. */
+/** One execution of an etcd member on an agent. A task starts at most once, and is never restarted. */
 export type Task = {
-  /** 1, 2, … over the life of the supervisor. The member's name is `nameOf(task)`. */
+  /** The task's unique number, counting from 1 over the supervisor's lifetime. The member's name is `nameOf(task)`. */
   readonly number: number;
   readonly agent: string;
-  /** The agent's session in which it may start. */
+  /** The only session (boot) of the agent in which this task may start. */
   readonly session: number;
-  /** 1 for the first cluster, and one more for each reseed. */
+  /** The cluster that the task belongs to: 1 for the first cluster, and one more for each reseed. */
   readonly generation: number;
 };
 
 export type Start =
-  /** An empty cluster of one member. */
+  /** Starts a new, empty cluster of one member. */
   | { readonly kind: "found" }
-  /** A cluster of one member with the data of an ended task on the same agent, whose directory stays as it is. */
+  /**
+   * Starts a cluster of one member from the data of `from`, an ended task on the same agent, whose files are not
+   * changed.
+   */
   | { readonly kind: "reseed"; readonly from: Task; readonly isLossless?: boolean }
-  /** It was added as a learner. `peers` are the other members. */
+  /** Joins a cluster to which the task has already been added as a learner. `peers` are the other members. */
   | { readonly kind: "join"; readonly peers: readonly Task[] };
 
-/** What an agent has said at some time. */
+/** An agent's periodic report of its session and ended tasks. It may be out of date when it arrives. */
 export type AgentReport = {
   readonly agent: string;
-  /** Never decreases. A new session confirms that all tasks of earlier ones have ended, or will never start. */
+  /**
+   * The agent's session number, which never decreases. A new session confirms that all tasks of earlier sessions have
+   * ended, or will never start.
+   */
   readonly session: number;
-  /** Numbers of the tasks that have ended for good, until they are destroyed. */
+  /** The numbers of the agent's tasks that have ended permanently, and have not been destroyed yet. */
   readonly ended: readonly number[];
 };
 
-/** The last entry of a log. */
+/** The term and index of the last entry in a member's Raft log. */
 export type LogPosition = { readonly term: number; readonly index: number };
 
-/** What an ended task has left. `position` is null if no cluster can be founded from it. */
+/** The data that an ended task has left: the end of its log, or null if no cluster can be started from that data. */
 export type Remains = { readonly position: LogPosition | null };
 
-/** What a running member says without asking the others. */
+/** A running member's local view of the cluster, which it reports without contacting other members. */
 export type MemberStatus = {
   readonly hasLeader: boolean;
-  /** The ids of the voters as this member knows them; null if it cannot tell. */
+  /** The ids of the voters in this member's configuration, or null if they are not available. */
   readonly voters: readonly string[] | null;
-  /** The end of its log, committed or not; absent if it cannot tell. */
+  /** The last entry of the member's log, committed or not. Absent if it is not available. */
   readonly position?: LogPosition;
 };
 
 export type Member = { readonly id: string; readonly peerUrl: string; readonly isLearner: boolean };
 
-/** Null always means that there was no answer. */
+/** The scheduler's commands to agents and members. A null result always means that no reply arrived. */
 export type Driver = {
-  /** Differs between any two tasks that are not destroyed. */
+  /** Returns the task's Raft peer URL, which must be unique among the tasks that have not been destroyed. */
   peerUrlOf(task: Task): string;
   /** The resource manager's reports on agents that seem to be up. They may be old, repeated or missing. */
   survey(): Promise<readonly AgentReport[]>;
-  /** Does nothing if the task has started before, was stopped or destroyed, or belongs to another session. */
+  /** Starts a task. Does nothing if it has started before, was stopped or destroyed, or belongs to another session. */
   launch(task: Task, start: Start): Promise<void>;
-  /** Fences a task and keeps its data. An answer confirms that it does not run and never will, also if it never began. */
+  /**
+   * Stops a task and keeps its data. A non-null result confirms that it is not running and never will, even if it never
+   * started.
+   */
   stop(task: Task): Promise<Remains | null>;
-  /** Stops a task and deletes its data. True confirms both. */
+  /** Stops a task and deletes its data. Resolves to true only if both are confirmed. */
   destroy(task: Task): Promise<boolean>;
   status(task: Task): Promise<MemberStatus | null>;
-  /** The health check: the committed members, after a quorum has confirmed that `via` is current. */
+  /**
+   * The health check: lists the committed members through the task `via`, after a quorum has confirmed that it is up to
+   * date.
+   */
   members(via: Task): Promise<readonly Member[] | null>;
-  /** Changes must reach no other cluster than that of `via`. The next `members` shows their outcome. */
+  /**
+   * Adds a learner. This and the other membership changes must reach only the cluster of `via`. The next call to
+   * `members` shows their outcome.
+   */
   addLearner(via: Task, task: Task): Promise<void>;
   promote(via: Task, id: string): Promise<void>;
   remove(via: Task, id: string): Promise<void>;
@@ -75,12 +90,15 @@ export function nameOf({ number }: Pick<Task, "number">): string {
   return `member-${number}`;
 }
 
-/** More than a reseed can lose: a week of 1,500 writes a second, as in etcd's guide to disaster recovery. */
+/**
+ * The revision bump per reseed. It exceeds what a reseed can lose: a week of 1,500 writes a second, as in etcd's guide
+ * to disaster recovery.
+ */
 const REVISIONS_PER_GENERATION = 1_000_000_000;
 
 /**
- * What a seed adds to the revision of its source. Clients may also have seen the lost clusters between the two. A bump
- * compacts the history, so there is none unless writes may be lost.
+ * Returns how much a reseed raises the etcd revision: one bump per generation since its source, because clients may
+ * have seen revisions of the lost clusters in between. A bump compacts the history, so a lossless reseed has none.
  */
 export function revisionBumpOf(seed: Task, { from, isLossless }: Extract<Start, { kind: "reseed" }>): number {
   return isLossless === true ? 0 : REVISIONS_PER_GENERATION * (seed.generation - from.generation);

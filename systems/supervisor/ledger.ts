@@ -1,16 +1,16 @@
-/** The scheduler's state and the latest offers. Every change is durable before its promise resolves. */
+/** Holds the scheduler's state and the latest survey of agents. Every change is durable before its promise resolves. */
 import type { Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
 import { type AgentReport, nameOf, type Task } from "./driver.ts";
 import { type Role, type State, saveState, type TaskState } from "./state.ts";
 
-/** Including those whose data is kept. */
+/** Maximum number of tasks in the scheduler's state, including ended tasks whose data is still kept. */
 export const TASKS_MAX = 256;
 
 export class Ledger {
   state: State;
   readonly #host: Host;
-  /** The sessions of the agents in the latest survey. */
+  /** The session of each agent in the latest survey, by name. Only these "offered" agents can be given a task. */
   #offers: Map<string, number> = new Map();
 
   constructor(host: Host, state: State) {
@@ -26,7 +26,7 @@ export class Ledger {
     return this.tasks.filter(({ role }) => roles.includes(role));
   }
 
-  /** Ends the boot if the disk fails. */
+  /** Stores a change of the state durably, and then applies it. The program exits if the disk fails. */
   async save(change: Partial<State>): Promise<void> {
     const state = { ...this.state, ...change };
     this.#host.observe("supervisor.decided", () => state);
@@ -41,7 +41,10 @@ export class Ledger {
     this.#host.log("Records a change of tasks.", () => ({ tasks: tasks.map(nameOf), ...change }));
   }
 
-  /** An end is final, so an old or repeated report cannot mislead. An old offer leads to a task that never starts. */
+  /**
+   * Records the offered agents and the ended tasks from a survey. Stale or repeated reports are harmless: a task's end
+   * is final, and a stale offer only leads to a task that never starts.
+   */
   async takeReports(reports: readonly AgentReport[]): Promise<void> {
     this.#offers = new Map();
     for (const { agent, session } of reports) this.#offers.set(agent, Math.max(session, this.#offers.get(agent) ?? 0));
@@ -57,7 +60,7 @@ export class Ledger {
     return this.#offers.has(agent);
   }
 
-  /** Those that are offered, and certainly run no task. */
+  /** Returns the agents that are offered and certainly run no task. Returns none once there are `TASKS_MAX` tasks. */
   freeAgents(): readonly string[] {
     if (this.tasks.length >= TASKS_MAX) return [];
     return [...this.#offers.keys()].filter((agent) =>
@@ -65,7 +68,10 @@ export class Ledger {
     );
   }
 
-  /** Places a learner, or the first voter of the next generation, which retires all other tasks. `agent` is free. */
+  /**
+   * Records a new task on `agent`, which must be free. The task is a learner, or the first voter of the next
+   * generation, which retires all other tasks.
+   */
   async place(
     agent: string,
     role: "learner" | "voter",
@@ -75,7 +81,7 @@ export class Ledger {
     const isFirst = role === "voter";
     const number = this.state.lastNumber + 1;
     const generation = this.state.generation + (isFirst ? 1 : 0);
-    const session = this.#offers.get(agent)!; // it is offered
+    const session = this.#offers.get(agent)!; // A free agent is always offered.
     const task = {
       number,
       agent,

@@ -1,4 +1,7 @@
-/** The resource manager: it keeps the report that arrived last from each agent, in memory, and promises nothing. */
+/**
+ * The resource manager keeps the last report received from each agent, in memory. It guarantees neither that reports
+ * are fresh nor that they are complete.
+ */
 import type { Program } from "../../sim/host.ts";
 import type { AgentReport } from "./driver.ts";
 import { MANAGER_PORT, supervisorCodec } from "./protocol.ts";
@@ -6,7 +9,7 @@ import { MANAGER_PORT, supervisorCodec } from "./protocol.ts";
 const AGENTS_MAX = 64;
 
 export type ManagerOptions = {
-  /** An agent that has been silent for this long is not offered. Default: 3 s. */
+  /** An agent that has not reported for this long is left out of surveys. Default: 3 s. */
   readonly silenceUs?: number;
 };
 

@@ -13,7 +13,10 @@ function folderOf(task: Task): string {
   return `/tasks/${nameOf(task)}`;
 }
 
-/** Null if the data is damaged. Rejects with DiskError. */
+/**
+ * Runs `read` on a task's data folder. Returns null if the data is damaged, and rejects with DiskError if the disk
+ * fails.
+ */
 async function readFolder<T>(host: Host, task: Task, read: (host: Host) => Promise<T>): Promise<T | null> {
   const reader = nestHost(host, { label: `${nameOf(task)}.reader`, directory: folderOf(task) });
   try {
@@ -29,11 +32,11 @@ async function readFolder<T>(host: Host, task: Task, read: (host: Host) => Promi
 
 export class MemberTask {
   readonly task: Task;
-  /** Null until it serves, and after its end. */
+  /** The running etcd member. Null until it serves requests, and after it has ended. */
   member: RunningMember | null = null;
   readonly #host: Host;
   #nested: NestedHost | null = null;
-  /** Work on the folder, one at a time. */
+  /** Serializes all work on the task's data folder. */
   #queue: Promise<unknown> = Promise.resolve();
   #reading: Promise<Remains> | null = null;
   #destroying: Promise<void> | null = null;
@@ -43,7 +46,10 @@ export class MemberTask {
     this.task = task;
   }
 
-  /** Also true for a task that has not begun: an agent calls `launch` at once, or never. */
+  /**
+   * True unless the member is running. A task that has not started counts as ended: an agent launches it at once or
+   * never.
+   */
   get hasEnded(): boolean {
     return this.#nested?.isAlive !== true;
   }
@@ -62,7 +68,7 @@ export class MemberTask {
     );
   }
 
-  /** Rejects with DiskError, and may be repeated. */
+  /** Stops the member, and returns where its log ends. It may reject with DiskError, and is safe to repeat. */
   stop(): Promise<Remains> {
     const ended = this.#end("The scheduler has stopped it.");
     this.#reading ??= this.#inTurn(async () => {
@@ -75,7 +81,7 @@ export class MemberTask {
     return this.#reading;
   }
 
-  /** Rejects with DiskError, and may be repeated. */
+  /** Stops the member, and deletes its data. It may reject with DiskError, and is safe to repeat. */
   destroy(): Promise<void> {
     const ended = this.#end("The scheduler has discarded it.");
     this.#destroying ??= this.#inTurn(() => ended.then(() => removeTree(this.#host, folderOf(this.task)))).finally(

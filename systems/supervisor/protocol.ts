@@ -10,10 +10,10 @@ const FIRST_TASK_PORT = 10_000;
 const TASK_PORTS = 10_000;
 const FORMAT = 1;
 
-/** For each request, its fields and its answer. A request that fails is not answered. */
+/** For each type of request, its fields and the type of its reply. A request that fails gets no reply. */
 type Calls = {
   readonly survey: [object, readonly AgentReport[]];
-  /** For clients: the task that runs on an agent. */
+  /** Lets clients find the task that is running on an agent, if any. */
   readonly locate: [object, Task | null];
   readonly launch: [{ readonly task: Task; readonly start: Start }, null];
   readonly stop: [{ readonly task: Task }, Remains];
@@ -41,7 +41,7 @@ export function peerPortOf(number: number): number {
   return FIRST_TASK_PORT + 2 * (number % TASK_PORTS);
 }
 
-/** Where the member of a task serves `EtcdClient`. */
+/** Returns the address at which a task's member serves an `EtcdClient`. */
 export function clientAddressOf({ agent, number }: Task): Address {
   return { host: agent, port: peerPortOf(number) + 1 };
 }
@@ -83,7 +83,7 @@ export function supervisorCodec(): Codec<Message> {
   const json = jsonCodec<Message & { readonly format: number }>();
   return {
     typeOf: ({ type }) => type,
-    sizeOf: (message) => json.sizeOf!({ ...message, format: FORMAT }), // jsonCodec has it
+    sizeOf: (message) => json.sizeOf!({ ...message, format: FORMAT }), // jsonCodec always defines sizeOf.
     encode: (message) => json.encode({ ...message, format: FORMAT }),
     decode: (bytes) => {
       const { format, ...message } = json.decode(bytes);
@@ -93,7 +93,7 @@ export function supervisorCodec(): Codec<Message> {
   };
 }
 
-/** Sends a request once. Resolves with null if no answer comes in time. */
+/** Sends a request once. Resolves to the reply, or to null if none arrives in time. */
 export type Call = <R extends Request>(to: Address, request: R) => Promise<Answer<R["type"]> | null>;
 
 export function openCaller(host: Host, timeoutUs: number): Call {
@@ -108,7 +108,7 @@ export function openCaller(host: Host, timeoutUs: number): Call {
   });
   return (to, request) =>
     new Promise((resolve) => {
-      // An answer to an earlier boot must not pass for this one.
+      // Include the boot number in the call's id, so that a reply to an earlier boot cannot match this call.
       const call = `${host.boot.incarnation}.${++count}`;
       const settle = (answer: Answer): void => {
         timer.cancel();

@@ -1,4 +1,7 @@
-/** What the scheduler can conclude about the quorum, although it does not know the outcome of its last changes. */
+/**
+ * Decides whether the cluster has certainly lost its quorum, even if the outcome of recent membership changes is
+ * unknown.
+ */
 import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { MemberStatus } from "./driver.ts";
 import type { TaskState } from "./state.ts";
@@ -8,8 +11,9 @@ export function mayVote({ role }: TaskState): boolean {
 }
 
 /**
- * True if confirmed ends leave no majority, whichever changes have taken effect or still will. The best case for the
- * cluster counts every running task that may be a voter, and only those ended tasks that certainly are.
+ * True if so many tasks are confirmed to have ended that no majority is left, whichever membership changes take effect.
+ * It assumes the best case for the cluster: every running task that may be a voter is one, and an ended task counts as
+ * a voter only if that is certain.
  */
 export function isFenced(tasks: readonly TaskState[]): boolean {
   const running = tasks.filter((task) => mayVote(task) && !task.hasEnded);
@@ -17,7 +21,10 @@ export function isFenced(tasks: readonly TaskState[]): boolean {
   return running.length <= ended.length;
 }
 
-/** True if every running member has answered, and by its own list of voters none can be elected. */
+/**
+ * True if every running member that may vote has reported its status, and none could win an election under its own list
+ * of voters.
+ */
 export function isLostByOwnAccount(
   tasks: readonly TaskState[],
   statuses: ReadonlyMap<number, MemberStatus | null>,

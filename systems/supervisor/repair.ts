@@ -5,14 +5,14 @@ import type { Ledger } from "./ledger.ts";
 import type { TaskState } from "./state.ts";
 import { shareOf } from "./timeouts.ts";
 
-/** What one round has found. */
+/** The result of one round's successful health check. */
 export type Health = {
-  /** The member that has confirmed the quorum, and its list. */
+  /** The member through which a quorum was confirmed. `members` is the list that it returned. */
   readonly via: Task;
   readonly members: readonly Member[];
-  /** Whether a task has answered, and has a leader. */
+  /** True if the task has replied in this round, and reported that it has a leader. */
   readonly isWell: (task: Task) => boolean;
-  /** The time since the start of the round before. */
+  /** The time since the previous round started. */
   readonly stepUs: number;
 };
 
@@ -22,7 +22,7 @@ export class Repair {
   readonly #host: Host;
   readonly #ledger: Ledger;
   readonly #options: RepairOptions;
-  /** For how long each task has been unwell while the cluster was healthy. */
+  /** For each task number, how long the task has been silent or without a leader while the cluster was healthy. */
   #unwellUs: Map<number, number> = new Map();
 
   constructor(host: Host, ledger: Ledger, options: RepairOptions) {
@@ -31,7 +31,7 @@ export class Repair {
     this.#options = options;
   }
 
-  /** Returns what the cluster waits for; "" if it is complete. */
+  /** Takes one repair step. Returns a description of what the cluster is waiting for, or "" if it is complete. */
   async step(health: Health): Promise<string> {
     await this.#reconcile(health.members);
     await this.#giveUp(health);
@@ -42,7 +42,10 @@ export class Repair {
     return members.find(({ peerUrl }) => peerUrl === this.#options.driver.peerUrlOf(task));
   }
 
-  /** Records the outcome of earlier commands, also those of earlier boots. */
+  /**
+   * Updates the tasks' roles from the member list, which shows the outcome of earlier commands, even from earlier
+   * boots.
+   */
   async #reconcile(members: readonly Member[]): Promise<void> {
     const ledger = this.#ledger;
     if (!ledger.state.isFounded) await ledger.save({ isFounded: true });
@@ -55,7 +58,10 @@ export class Repair {
     }
   }
 
-  /** Gives up the tasks that have ended, or else one that has been unwell for too long. */
+  /**
+   * Marks for removal all tasks that have ended. If there are none, marks one task that has been unhealthy for too
+   * long.
+   */
   async #giveUp({ isWell, stepUs }: Health): Promise<void> {
     const ledger = this.#ledger;
     const wanted = ledger.withRole("learner", "promoting", "voter");
@@ -66,7 +72,8 @@ export class Repair {
     for (const task of ended) await this.#dismiss(task);
     const overdue = unwell.find(({ number }) => this.#unwellUs.get(number)! >= this.#options.replaceTimeoutUs);
     if (overdue === undefined || ended.length > 0 || ledger.withRole("leaving").length > 0) return;
-    // It may be alive and part of the quorum, so the others must do without it, and a successor must have a place.
+    // An unresponsive voter may still be part of the quorum. Remove it only if the other voters have a healthy
+    // majority, and an agent is free for its replacement.
     const others = ledger.withRole("voter").filter(({ number }) => number !== overdue.number);
     const isSpared = 2 * others.filter(isWell).length > others.length && ledger.freeAgents().length > 0;
     if (overdue.role === "voter" && !isSpared) return;
@@ -78,14 +85,17 @@ export class Repair {
     return this.#ledger.update([task], { role: task.role === "learner" ? "discarded" : "leaving" });
   }
 
-  /** Also removes a learner that a delayed command has added for a task that was given up. */
+  /**
+   * Removes one listed member that is not wanted, such as a learner that a delayed command added for an abandoned task.
+   * Returns what the cluster is waiting for, or null if there is nothing to remove.
+   */
   async #remove({ via, members }: Health): Promise<string | null> {
     const ledger = this.#ledger;
     const listingsOf = (tasks: readonly Task[]): unknown[] => tasks.map((task) => this.#listingOf(task, members));
     const wanted = listingsOf(ledger.withRole("learner", "promoting", "voter"));
     const running = listingsOf(ledger.withRole("leaving").filter(({ hasEnded }) => !hasEnded));
     const unwanted = members.filter((member) => !wanted.includes(member));
-    // The quorum may need a running one until the dead ones are gone.
+    // Remove dead members first, because until they are gone the quorum may need a running member that is leaving.
     const member = unwanted.find((each) => !running.includes(each)) ?? unwanted[0];
     if (member === undefined) return null;
     this.#host.mark("supervisor.removing");

@@ -1,8 +1,9 @@
 /**
- * Replaces a cluster that has lost its quorum: stops all members, then chooses the most recent log as the seed.
+ * Replaces a cluster that has lost its quorum: stops all members, then chooses the one with the most recent log as the
+ * seed from which a new cluster starts.
  *
- * If a change of the members is in doubt, a reseed begins only when every running member has confirmed that it cannot
- * be elected. If the seed is lost before the new cluster is complete, the scheduler reseeds again.
+ * If the outcome of a membership change is unknown, a reseed begins only when every running member has confirmed that
+ * it cannot be elected. If the seed is lost before the new cluster is complete, the scheduler reseeds again.
  */
 import type { Host } from "../../sim/host.ts";
 import { compareLogPositions } from "../etcd/open/offline-backup.ts";
@@ -16,13 +17,13 @@ type Candidate = Answer & { readonly position: LogPosition };
 
 type ReseedOptions = { readonly driver: Driver; readonly fenceTimeoutUs: number };
 
-/** One attempt, within one boot. A later boot asks again. */
+/** One attempt to reseed. Its state is only in memory, so a restarted scheduler queries the survivors again. */
 export class Reseed {
   readonly #host: Host;
   readonly #ledger: Ledger;
   readonly #options: ReseedOptions;
   readonly #answers: Map<number, Answer> = new Map();
-  /** Since the first round. */
+  /** The time that has counted towards the fence timeout since this attempt's first round. Null before that round. */
   #nowUs: number | null = null;
 
   constructor(host: Host, ledger: Ledger, options: ReseedOptions) {
@@ -31,13 +32,13 @@ export class Reseed {
     this.#options = options;
   }
 
-  /** Returns what it waits for. */
+  /** Takes one step of the reseed. Returns a description of what the reseed is waiting for. */
   async step(stepUs: number): Promise<string> {
     const ledger = this.#ledger;
     const { driver, fenceTimeoutUs } = this.#options;
     const nowUs = this.#nowUs === null ? 0 : this.#nowUs + shareOf(fenceTimeoutUs, stepUs);
     this.#nowUs = nowUs;
-    // Retired tasks count too: they are all that is left if a seed is lost.
+    // Include retired tasks: their data is all that is left if a new cluster's seed is lost.
     const tasks = ledger.tasks.filter(({ role }) => role !== "discarded");
     const ask = async (task: Task): Promise<void> => {
       const remains = await driver.stop(task);
@@ -48,7 +49,7 @@ export class Reseed {
     const stopped = tasks.filter(({ number, hasEnded }) => !hasEnded && this.#answers.has(number));
     await ledger.update(stopped, { hasEnded: true });
     if (!isFenced(ledger.tasks)) return "agents to confirm that the old cluster has no quorum";
-    // An agent that has gone away since its answer must not block the others.
+    // Expire old replies, so that an agent that has disappeared since replying cannot block the reseed.
     const answers = [...this.#answers.values()].filter(({ atUs }) => nowUs - atUs < fenceTimeoutUs);
     const isComplete = answers.length === tasks.length;
     if (!isComplete && nowUs < fenceTimeoutUs) return "the logs of all survivors";
@@ -61,7 +62,7 @@ export class Reseed {
     if (!ledger.freeAgents().includes(seed.task.agent)) return `an offer from ${seed.task.agent}`;
     this.#host.sometimes(!isComplete, "supervisor: a reseed goes ahead without an agent");
     this.#host.sometimes(seed.task.generation < ledger.state.generation, "supervisor: a lost seed is replaced");
-    // The most recent log among all voters has every committed entry, as after a reboot.
+    // If every possible voter still has its log, as after a reboot, the most recent log contains every committed entry.
     const hasLog = ({ number }: Task): boolean =>
       answers.some(({ task, position }) => task.number === number && position !== null);
     const isLossless = seed.task.generation === ledger.state.generation && tasks.filter(mayVote).every(hasLog);
@@ -71,7 +72,10 @@ export class Reseed {
   }
 }
 
-/** Places the only member of an empty cluster, once this many agents are free. Returns what it waits for. */
+/**
+ * Places the first member of an empty cluster, once `agentsMin` agents are free. Returns what the cluster is waiting
+ * for.
+ */
 export async function found(host: Host, ledger: Ledger, agentsMin: number): Promise<string> {
   const free = ledger.freeAgents();
   if (free.length < agentsMin) return "free agents";
@@ -79,7 +83,7 @@ export async function found(host: Host, ledger: Ledger, agentsMin: number): Prom
   return "the first member";
 }
 
-/** Raft's rule for elections, within the latest cluster. */
+/** Orders candidates by latest cluster, then by Raft's rule for the most up-to-date log, then by newest task. */
 function mostRecentFirst(a: Candidate, b: Candidate): number {
   return (
     b.task.generation - a.task.generation ||

@@ -1,7 +1,8 @@
 /**
- * The scheduler: in each round it reads the reports, asks every member, and takes one step of a repair or a reseed.
+ * The scheduler: in each round it reads the agents' reports, polls every member, and takes one step of a repair or a
+ * reseed.
  *
- * It acts only on its stored state and on the answers of the same round, so it may be killed at any point.
+ * It acts only on its stored state and on the replies of the same round, so it may be killed at any point.
  * Observations: "supervisor.decided" before each change of the state (checkers/supervisor/record.ts).
  */
 import type { Host } from "../../sim/host.ts";
@@ -21,30 +22,30 @@ export type SchedulerTiming = {
   readonly reseedTimeoutUs: number;
   /** How long a member of a healthy cluster may be silent or without a leader before it is replaced. Default: 60 s. */
   readonly replaceTimeoutUs: number;
-  /** How long a reseed waits for agents that do not answer. Default: 10 s. */
+  /** How long a reseed waits for agents that do not reply. Default: 10 s. */
   readonly fenceTimeoutUs: number;
 };
 
 export type SchedulerOptions = Partial<SchedulerTiming> & {
   readonly driver: Driver;
-  /** The number of members, from 1 to 7. A cluster that is larger stays so until members end. */
+  /** The desired number of members, from 1 to 7. A larger cluster is not shrunk, but ended members are not replaced. */
   readonly size: number;
 };
 
 export type SchedulerView = {
   readonly phase: "founding" | "repairing" | "complete" | "unhealthy" | "fencing";
   readonly generation: number;
-  /** Whether a quorum has answered in the last round. */
+  /** True if the last round's health check reached a quorum. */
   readonly isHealthy: boolean;
   /** The voters that are not known to have ended. */
   readonly members: readonly Task[];
-  /** In words; "" if the cluster is complete. */
+  /** A description of what the scheduler is waiting for, or "" if the cluster is complete. */
   readonly waitsFor: string;
 };
 
 export type Scheduler = {
   view(): SchedulerView;
-  /** Resolves when the current round is over. The members keep running. */
+  /** Stops the scheduler, and resolves when the current round is over. The members keep running. */
   stop(): Promise<void>;
 };
 
@@ -53,7 +54,10 @@ type Options = SchedulerOptions & SchedulerTiming;
 
 const SIZE_MAX = 7;
 
-/** Rejects with SupervisorError. Ends the boot if the disk fails. */
+/**
+ * Starts the scheduler's control loop. Rejects with SupervisorError for invalid options or stored state. The program
+ * exits if the disk fails.
+ */
 export async function startScheduler(host: Host, given: SchedulerOptions): Promise<Scheduler> {
   const options = withDefaults(given);
   const ledger = new Ledger(host, await orExit(host, () => loadState(host)));
@@ -108,7 +112,7 @@ class Rounds {
   readonly #options: Options;
   readonly #repair: Repair;
   #reseed: Reseed | null = null;
-  /** Since the first round without a quorum; null while there is one. */
+  /** How long the cluster has been without a quorum, as counted towards the reseed timeout. Null while it has one. */
   #unhealthyUs: number | null = null;
 
   constructor(host: Host, ledger: Ledger, options: Options) {
@@ -136,7 +140,7 @@ class Rounds {
     return { phase: "fencing", waitsFor: await this.#reseed.step(stepUs) };
   }
 
-  /** Stops former members as soon as their agents are back, and deletes the data that is not needed. */
+  /** Stops retired members as soon as their agents are reachable, and deletes the data of discarded tasks. */
   async #clear(): Promise<void> {
     const ledger = this.#ledger;
     const { driver } = this.#options;
@@ -161,7 +165,7 @@ class Rounds {
       await Promise.all(running.map(async (task) => [task.number, await driver.status(task)] as const)),
     );
     const isWell = ({ number }: Task): boolean => statuses.get(number)?.hasLeader === true;
-    // Real etcd refuses most requests at a learner.
+    // Do not use a possible learner for the health check, because real etcd rejects most requests at a learner.
     const askable = running.filter((task) => mayVote(task) && task.role !== "promoting" && isWell(task));
     const via = askable.length === 0 ? null : this.#host.random.pick(askable);
     const members = via === null ? null : await driver.members(via);

@@ -1,4 +1,6 @@
-/** What the scheduler remembers across its boots. The file is CRC-32 (4) | format (1) | JSON, and is replaced whole. */
+/**
+ * The scheduler's durable state. Its file is CRC-32 (4 bytes), format (1 byte) and JSON, and is replaced as a whole.
+ */
 import type { Host } from "../../sim/host.ts";
 import { ByteWriter } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../kit/checksum.ts";
@@ -6,44 +8,44 @@ import { DecodeError } from "../kit/decode-error.ts";
 import { type DiskHost, makeFolder, readFile, replaceFile } from "../kit/files.ts";
 import type { Task } from "./driver.ts";
 
-/** A task only moves down this list. Each role is stored before the command that it announces is sent. */
+/** A task's role, which only advances in the order listed. Each role is stored before the matching command is sent. */
 export type Role =
-  /** It is being added, and is certainly no voter. */
+  /** The task is being added to the cluster, and is certainly not a voter. */
   | "learner"
-  /** It may be a voter. */
+  /** The task's promotion has been requested, so it may already be a voter. */
   | "promoting"
-  /** It is certainly a voter. */
+  /** The task is certainly a voter. */
   | "voter"
-  /** It is being removed, and may still be a voter. */
+  /** The task is being removed from the cluster, and may still be a voter. */
   | "leaving"
-  /** It is no member. Its data is kept until the cluster has its full size. */
+  /** The task is no longer a member. Its data is kept until the cluster has its full size again. */
   | "retired"
-  /** It is being destroyed. */
+  /** The task is being stopped, and its data deleted. */
   | "discarded";
 
 export type TaskState = Task & {
   readonly role: Role;
-  /** Null until the cluster has listed it. */
+  /** The task's etcd member id. Null until the cluster's member list has included the task. */
   readonly id: string | null;
-  /** For a seed: the number of the task whose data it begins with. */
+  /** For the first task of a reseeded cluster, the number of the task whose data it starts from. Otherwise null. */
   readonly source: number | null;
-  /** For a seed: that data certainly has every committed write. */
+  /** True for the first task of a reseeded cluster if its source's data certainly has every committed write. */
   readonly isLossless?: boolean;
-  /** Its agent has confirmed that it does not run and never will. */
+  /** True once the task's agent has confirmed that the task is not running and never will. */
   readonly hasEnded: boolean;
 };
 
 export type State = {
   readonly generation: number;
   readonly lastNumber: number;
-  /** A cluster has been healthy, so an empty one must never take its place. */
+  /** True once any cluster has been healthy. From then on, an empty cluster must never replace it. */
   readonly isFounded: boolean;
-  /** The current cluster has been given up, and no seed is chosen yet. */
+  /** True while a reseed is stopping the current cluster's members, and has not yet chosen the seed of the next. */
   readonly isFencing: boolean;
   readonly tasks: readonly TaskState[];
 };
 
-/** The scheduler cannot start with its options or its state. The message is for the operator. */
+/** Thrown if the scheduler cannot start with its options or its stored state. The message is meant for the operator. */
 export class SupervisorError extends Error {
   override readonly name: string = "SupervisorError";
 }
@@ -51,7 +53,10 @@ export class SupervisorError extends Error {
 const PLACE = { folder: "/supervisor", name: "state" };
 const FORMAT = 1;
 
-/** Writes nothing. Rejects with SupervisorError or DiskError. */
+/**
+ * Reads the stored state without writing. A missing file yields an empty state if `mayBeMissing` is true. Rejects with
+ * SupervisorError or DiskError.
+ */
 export async function readState(host: DiskHost, mayBeMissing: boolean): Promise<State> {
   const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
   if (bytes === null && !mayBeMissing)
@@ -60,11 +65,11 @@ export async function readState(host: DiskHost, mayBeMissing: boolean): Promise<
   return bytes === null ? empty : decodeState(bytes);
 }
 
-/** Rejects as `readState` does. */
+/** Reads the stored state at startup, and makes it durable. Rejects with SupervisorError or DiskError. */
 export async function loadState(host: Host): Promise<State> {
   const state = await readState(host, host.boot.isClusterFirst);
   await makeFolder(host, PLACE.folder);
-  // The last boot may have ended before this version was durable.
+  // Save the state again, because the last boot may have ended before this version was durable.
   await saveState(host, state);
   return state;
 }

@@ -1,7 +1,7 @@
-/** A timeout takes at least this many rounds, so that the scheduler's own pause is not held against a member. */
+/** Minimum number of rounds that a timeout takes, so that a pause of the scheduler itself cannot time out a member. */
 const ROUNDS_MIN = 4;
 
-/** How much of a timeout one round uses up. */
+/** Returns how much of a round's duration, `stepUs`, counts towards a timeout: at most `timeoutUs / ROUNDS_MIN`. */
 export function shareOf(timeoutUs: number, stepUs: number): number {
   return Math.min(stepUs, timeoutUs / ROUNDS_MIN);
 }

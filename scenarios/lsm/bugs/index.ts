@@ -1,7 +1,10 @@
 /** Catalogued bugs of the LSM tree. */
 import type { Bug } from "../../bug.ts";
 
-/** The engine reports many losses itself, as corruption on a sound disk. */
+/**
+ * The checks that may detect a durability bug. The engine often notices the loss itself and reports corruption on an
+ * undamaged disk, which violates `errors-have-a-cause`.
+ */
 const DURABILITY: Bug["checks"] = [
   "synced-writes-survive",
   "recovers-a-prefix",

@@ -1,10 +1,13 @@
 /** Flushes the databases that are still open when a program runs out of work, so that a forgotten `close` loses nothing. */
 import type { Blink } from "../types.ts";
 
-/** Each with the bytes that it had written after its last flush from here. */
+/** The open databases, each with its `writtenBytes` when it was opened or last flushed by this module. */
 const OPEN: Map<Blink, number> = new Map();
 
-/** Node emits the event again after the flush, so only a database that has changed may be flushed. */
+/**
+ * Flushes each open database that has changed. Node emits `beforeExit` again after a flush, so flushing unchanged
+ * databases would loop forever.
+ */
 function flushAll(): void {
   for (const [database, flushedBytes] of OPEN) {
     if (database.statistics().writtenBytes === flushedBytes) continue;

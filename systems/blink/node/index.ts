@@ -29,7 +29,7 @@ export async function open(directory: string, options: BlinkOptions = {}): Promi
   return await openStore(directory, { name: "blink", version: FORMAT_VERSION }, async (opened) => {
     const release = (buffers: ArrayBuffer[]): Promise<unknown> => {
       forget(database);
-      // The new owners of the memory are young garbage, which is collected long before the database would be.
+      // Transfer the buffers to new, unreferenced objects, which are garbage-collected much sooner than the database.
       structuredClone(buffers, { transfer: buffers });
       return opened.close();
     };

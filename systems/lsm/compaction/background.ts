@@ -10,7 +10,10 @@ const MEMTABLES_MAX = 3;
 const STALL_FACTOR = 3;
 
 export class Background {
-  /** Whether a compaction that applies filters is in progress. It knows only the snapshots from before its start. */
+  /**
+   * True while a compaction that applies filters is running. It preserves data only for snapshots taken before it
+   * began.
+   */
   isFiltering = false;
   readonly #tree: Tree;
   readonly #logs: Logs;
@@ -23,7 +26,10 @@ export class Background {
     this.#logs = logs;
   }
 
-  /** Whether another frozen memtable has to wait. A database that is closing starts no compaction to wait for. */
+  /**
+   * True if writes must stall before freezing another memtable, because flushes or compactions lag. While the database
+   * is closing, no compaction starts, so only the number of memtables counts.
+   */
   isBehind(): boolean {
     const { view, context, snapshots, isClosed } = this.#tree;
     const { version, memtables } = view;
@@ -36,7 +42,7 @@ export class Background {
     );
   }
 
-  /** Starts the work that is due. */
+  /** Starts a flush and a compaction, each only if one is needed and none is running. */
   wake(): void {
     const tree = this.#tree;
     if (tree.failure !== null) return;
@@ -59,7 +65,7 @@ export class Background {
     }
   }
 
-  /** Pushes every level down to the deepest one in use, and rewrites that. */
+  /** Compacts every level into the deepest level in use, and rewrites all tables of that level. */
   compactAll(): Promise<void> {
     const tree = this.#tree;
     return this.#compactions.run(async () => {

@@ -1,4 +1,4 @@
-/** The tables that one flush or compaction writes. */
+/** Writes the output tables of one flush or compaction. */
 import type { File } from "../../../sim/host.ts";
 import { Growing } from "../bytes.ts";
 import { closeQuietly, numberedPath } from "../files.ts";
@@ -7,7 +7,7 @@ import { Table } from "../table/table.ts";
 import type { Tree } from "../tree.ts";
 
 export class Output {
-  /** Takes the entries of the current table. */
+  /** The builder of the table being written. It is replaced after each `endTable`. */
   builder: TableBuilder;
   readonly #tree: Tree;
   readonly #sweptSequence: number;
@@ -21,7 +21,7 @@ export class Output {
     this.builder = new TableBuilder(tree.context, this.#buffer);
   }
 
-  /** Writes the complete blocks. */
+  /** Writes the builder's complete blocks to the current table's file. */
   async write(): Promise<void> {
     if (this.builder.bytes === 0) return;
     const { file } = await this.#open();
@@ -41,7 +41,7 @@ export class Output {
     this.#tree.context.host.mark("lsm.table-written");
   }
 
-  /** Returns the tables once they are durable, with their names. */
+  /** Completes the last table, and returns all tables once their contents and directory entries are durable. */
   async finish(): Promise<Table[]> {
     const { host, directory } = this.#tree.context;
     await this.endTable();
@@ -49,7 +49,7 @@ export class Output {
     return this.#tables;
   }
 
-  /** A table that is incomplete stays on the disk until the next open. */
+  /** Closes the current table's file. An incomplete table stays on disk until the next recovery deletes it. */
   async close(): Promise<void> {
     if (this.#current !== null) await closeQuietly(this.#current.file);
     this.#current = null;

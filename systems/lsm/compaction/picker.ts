@@ -6,20 +6,20 @@ import type { Table } from "../table/table.ts";
 import { affectedBy, bytesOf, type Levels, overlapping, type Version } from "../version.ts";
 
 export type Compaction = {
-  /** `move` puts the input into the level as it is, and `drop` discards it. */
+  /** `rewrite` merges the input into new tables, `move` reassigns it to `level` unchanged, and `drop` discards it. */
   readonly action: "rewrite" | "move" | "drop";
-  /** The input, as lists of tables that do not overlap. */
+  /** The input tables, as sorted runs. The tables within one run do not overlap. */
   readonly runs: Levels;
-  /** Of the output. */
+  /** The level that receives the output tables. */
   readonly level: number;
 };
 
-/** Null if the tree is in shape. */
+/** Returns the next compaction to run, or null if none is needed. */
 export function pickCompaction(version: Version, tuning: Tuning, oldestSnapshot: number): Compaction | null {
   return pickDrop(version, oldestSnapshot) ?? pickSweep(version, tuning, oldestSnapshot) ?? pickBySize(version, tuning);
 }
 
-/** Tables whose entries a range delete hides from all readers. */
+/** Returns a compaction that drops the tables that a range delete hides completely from all readers, or null. */
 function pickDrop({ runs, rangeDeletes }: Version, oldestSnapshot: number): Compaction | null {
   for (const range of rangeDeletes.all) {
     if (range.sequence > oldestSnapshot) break;
@@ -34,7 +34,10 @@ function pickDrop({ runs, rangeDeletes }: Version, oldestSnapshot: number): Comp
   return null;
 }
 
-/** With too many range deletes, a table that the oldest one affects is rewritten in its level. */
+/**
+ * If too many range deletes are pending, returns a compaction that rewrites, in its own level, one table affected by
+ * the oldest. Returns null otherwise, or if a snapshot predates that range delete.
+ */
 export function pickSweep(version: Version, tuning: Tuning, oldestSnapshot: number): Compaction | null {
   const { all } = version.rangeDeletes;
   if (all.length <= tuning.rangeDeletes || all[0]!.sequence > oldestSnapshot) return null;
@@ -42,7 +45,10 @@ export function pickSweep(version: Version, tuning: Tuning, oldestSnapshot: numb
   return { action: "rewrite", runs: [[table]], level: version.levels.findIndex((level) => level.includes(table)) };
 }
 
-/** Pushes down from the level that exceeds its target the most. The last level has no target. */
+/**
+ * Returns a compaction from the level that is fullest relative to its target size, or null if all are below their
+ * targets. The last level has no target.
+ */
 function pickBySize({ levels }: Version, tuning: Tuning): Compaction | null {
   let fullest = 0;
   let fill = levels[0]!.length / tuning.level0Tables;
@@ -56,19 +62,19 @@ function pickBySize({ levels }: Version, tuning: Tuning): Compaction | null {
   return compaction.runs.flat().length === 1 ? { ...compaction, action: "move" } : compaction;
 }
 
-/** The table that makes a compaction rewrite the fewest bytes of the next level for each of its own. */
+/** Returns the table with the lowest ratio of overlapping bytes in the next level to its own size. */
 function cheapest(tables: readonly Table[], next: readonly Table[]): Table {
   const costs = tables.map((table) => bytesOf(below([table], next)) / table.info.bytes);
   return tables[costs.indexOf(costs.reduce((a, b) => Math.min(a, b)))]!;
 }
 
-/** Merges tables of a level into the next one. From level 0, they must be all of its tables. */
+/** Returns a compaction that merges `tables` into the next level. For level 0, `tables` must be the whole level. */
 export function pushDown(levels: Levels, level: number, tables: readonly Table[]): Compaction {
   const upper = level === 0 ? tables.map((table) => [table]) : [tables];
   return { action: "rewrite", runs: [...upper, below(tables, levels[level + 1]!)], level: level + 1 };
 }
 
-/** The tables of `next` between the smallest and the greatest key of `tables`. */
+/** Returns the tables of `next` that overlap the key range spanned by `tables`. */
 function below(tables: readonly Table[], next: readonly Table[]): Table[] {
   const start = tables.map(({ info }) => info.firstKey).sort(compareKeys)[0]!;
   const last = tables.map(({ info }) => info.lastKey).sort(compareKeys)[tables.length - 1]!;

@@ -13,9 +13,9 @@ import type { Output } from "./output.ts";
 
 export type Rules = {
   readonly families: Families;
-  /** Their sequence numbers, ascending. */
+  /** The sequence numbers of the live snapshots, ascending. */
   readonly snapshots: readonly number[];
-  /** Only those that are durable when the output is installed. */
+  /** The range deletes to apply. It may contain only range deletes that are durable once the output is installed. */
   readonly rangeDeletes: RangeDeletes;
   readonly appliesFilters: boolean;
   /** Whether a table outside the input may have older entries of this key. */
@@ -27,7 +27,7 @@ type Operand = { readonly sequence: number; readonly value: Uint8Array };
 export class Reducer {
   /** The key whose entries are being added. */
   readonly key: Growing = new Growing();
-  /** How often each rare case occurred. */
+  /** Counts of rare cases in this flush or compaction, which are reported as `host.sometimes` conditions. */
   readonly counts: Record<"keptForSnapshot" | "droppedDeletes" | "hidden" | "merged" | "filtered", number> = {
     keptForSnapshot: 0,
     droppedDeletes: 0,
@@ -37,11 +37,11 @@ export class Reducer {
   };
   readonly #rules: Rules;
   readonly #output: Output;
-  /** Of the previous entry: the number of snapshots that do not see it. -1 before the first entry of a key. */
+  /** The previous entry's stripe: the number of snapshots too old to see it. -1 before the first entry of a key. */
   #stripe = -1;
-  /** Whether the rest of that stripe is obsolete. */
+  /** True if the remaining, older entries in the current snapshot stripe are shadowed and can be dropped. */
   #isStripeDone = false;
-  /** The merge operands of that stripe so far, newest first. */
+  /** The merge operands collected in the current snapshot stripe, newest first. */
   #operands: Operand[] = [];
 
   constructor(rules: Rules, output: Output) {
@@ -49,7 +49,7 @@ export class Reducer {
     this.#output = output;
   }
 
-  /** Takes the run's current entry, which must belong to `key`. */
+  /** Processes the run's current entry, which must belong to `key`. Entries must be added newest first. */
   add(run: Run): void {
     const { snapshots, rangeDeletes } = this.#rules;
     const { sequence, kind } = run;
@@ -77,14 +77,17 @@ export class Reducer {
     else this.#put(sequence, run.values, run.valueStart, run.valueEnd);
   }
 
-  /** Call this after the last entry of `key`. */
+  /** Writes out any pending merge operands. Must be called after the last entry of each key. */
   endKey(): void {
     if (this.#operands.length > 0 && !this.#rules.hasOlder(this.key)) this.#merge(undefined);
     this.#keepOperands();
     this.#stripe = -1;
   }
 
-  /** Writes the merged value. If the operator is missing or fails, it keeps the operands, and reads report the error. */
+  /**
+   * Folds the pending operands into `base`, and writes the result. If the merge operator is missing or throws, it
+   * writes the operands unmerged and returns false; reads of the key will report the error.
+   */
   #merge(base: Uint8Array | undefined): boolean {
     const operands = this.#operands;
     let value: Uint8Array;
@@ -123,7 +126,7 @@ export class Reducer {
     }
   }
 
-  /** A delete is needed for as long as an older entry may exist: for a snapshot, or in another table. */
+  /** Writes a tombstone, unless no older entry of the key can exist, either for a snapshot or in another table. */
   #delete(sequence: number): void {
     if (this.#stripe === 0 && !this.#rules.hasOlder(this.key)) this.counts.droppedDeletes += 1;
     else this.#output.builder.add(this.key, sequence, DELETE, NO_BYTES, 0, 0);

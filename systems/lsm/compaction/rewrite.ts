@@ -12,13 +12,15 @@ import { Output } from "./output.ts";
 import type { Compaction } from "./picker.ts";
 import { Reducer, type Rules } from "./reducer.ts";
 
-/** What an entry costs besides its key and value, in bytes of a slice. */
+/**
+ * The fixed cost of an entry, in addition to its key and value, that counts towards `sliceBytes` between two yields.
+ */
 const ENTRY_COST = 16;
 
 type Job = Pick<Rules, "rangeDeletes" | "appliesFilters" | "hasOlder"> & {
   readonly sources: readonly Source[];
   readonly level: number;
-  /** Each range delete up to this one is in `rangeDeletes`, or hides nothing in the sources. */
+  /** Every range delete up to this sequence number is either in `rangeDeletes`, or hides nothing in the sources. */
   readonly knownSequence: number;
 };
 
@@ -35,7 +37,7 @@ export async function flush(tree: Tree, memtable: Memtable): Promise<void> {
   await tree.install({ removed: [], added, level: 0, flushed: memtable });
 }
 
-/** Only one compaction may run at a time, so its input stays in the tree until it ends. */
+/** Runs one compaction, and installs its result. Only one may run at a time, so that its input stays in the tree. */
 export async function compact(tree: Tree, { action, runs, level }: Compaction): Promise<void> {
   const { host } = tree.context;
   const { version } = tree.view;
@@ -73,7 +75,7 @@ async function rewrite(tree: Tree, job: Job): Promise<Table[]> {
   const snapshots = tree.snapshots.sequences();
   const output = new Output(tree, Math.min(job.knownSequence, tree.snapshots.oldestSequence()));
   const reducer = new Reducer({ families: tree.families, snapshots, rangeDeletes, appliesFilters, hasOlder }, output);
-  // Level 0 is ordered by age, so what is rewritten there stays one table.
+  // Level 0 is ordered by age, so output to that level is never split into several tables.
   const tableBytes = job.level === 0 ? Number.POSITIVE_INFINITY : settings.tableBytes;
   const merger = await Merger.open(job.sources, false);
   const slice = { bytesLeft: settings.sliceBytes, tableBytes };
@@ -102,7 +104,10 @@ async function rewrite(tree: Tree, job: Job): Promise<Table[]> {
   }
 }
 
-/** Returns a read to wait for; or null at the end of the input, and between keys once the slice or table is full. */
+/**
+ * Passes merged entries to the reducer, and returns a promise if it must wait for a read. Returns null at the end of
+ * the input, or between two keys once the time slice is used up or the output table is full.
+ */
 function reduceSome(
   merger: Merger,
   reducer: Reducer,

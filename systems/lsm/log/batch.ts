@@ -24,21 +24,21 @@ import type { LsmWrite } from "../types.ts";
 
 export const FRAME_HEADER = 14;
 export const CHANGE_HEADER = 7;
-/** The encoder does not keep a larger buffer between batches. */
+/** The encoder discards its buffer after a batch if the buffer has grown beyond this size. */
 const KEPT_BYTES_MAX = 1_048_576;
 const WRITE_FIELDS = ["key", "value", "family", "type"];
 const RANGE_DELETE_FIELDS = ["key", "end", "family", "type"];
-/** As the end of a range in a commit record, it is greater than every byte string. */
+/** A string greater than every byte string. Commit records use it as the end of an unbounded range delete. */
 const AFTER_ALL_KEYS = "\u0100";
 
 export type Batch = { readonly frame: Uint8Array; readonly changes: number; readonly rangeDeletes: number };
 
-/** Of the change that starts at `at`. Its value starts there. */
+/** Returns the offset where the key ends, and the value begins, in the change that starts at `at`. */
 export function keyEndOf(bytes: Uint8Array, at: number): number {
   return at + CHANGE_HEADER + ((bytes[at + 1]! << 8) | bytes[at + 2]!);
 }
 
-/** Of the change that starts at `at`. The next change starts there. */
+/** Returns the offset where the value ends, and the next change begins, in the change that starts at `at`. */
 export function valueEndOf(bytes: Uint8Array, at: number): number {
   return keyEndOf(bytes, at) + (getU32(bytes, at + 3) | 0);
 }
@@ -56,7 +56,7 @@ export class BatchEncoder {
     this.#batchBytesMax = bytesMax ?? BATCH_BYTES_MAX;
   }
 
-  /** Checks and copies a batch. `sealFrame` completes its frame. */
+  /** Validates a batch, and encodes it as a log frame. `sealFrame` fills in the frame's header later. */
   encode(writes: readonly LsmWrite[], defaultFamily: number): Batch {
     if (!Array.isArray(writes)) throw invalid("A batch must be an array.");
     const buffer = this.#buffer;
@@ -126,7 +126,7 @@ export function frameAt(bytes: Uint8Array, at: number, log: number, checksum: Ch
   return checksum(bytes, at + 4, end, log >>> 0) === getU32(bytes, at) ? bytes.subarray(at, end) : null;
 }
 
-/** The changes of a frame, for the commit model. */
+/** Decodes a frame's changes into the form that the commit model (a monitor) checks. */
 export function changesOf(frame: Uint8Array, familyNames: readonly string[]): Change[] {
   const changes: Change[] = [];
   const text = (start: number, end: number): string => bytesOfArray(frame.subarray(start, end));

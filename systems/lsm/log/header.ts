@@ -11,7 +11,7 @@ import { CHECKSUM_BYTES, crc32OfRange, sealChecksum } from "../../kit/checksum.t
 import { checkVersion, FORMAT_VERSION } from "../files.ts";
 
 export const SLOT_BYTES = 12;
-/** The slots have a sector to themselves, so that tearing it cannot reach a frame. */
+/** The size of a log's header: a whole sector, so that a torn write of the header cannot damage a frame. */
 export const LOG_HEADER = 512;
 
 export type Slot = { readonly syncedSequence: number; readonly isParanoid: boolean };
@@ -24,7 +24,7 @@ export function encodeSlot({ syncedSequence, isParanoid }: Slot): Uint8Array {
   return sealChecksum(bytes);
 }
 
-/** The slots of a log that are intact. */
+/** Returns those of the two slots in a log's header that pass their checksum. */
 export function readSlots(path: string, log: Uint8Array): Slot[] {
   return [0, SLOT_BYTES].flatMap((at) => {
     const end = at + SLOT_BYTES;

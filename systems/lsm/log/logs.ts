@@ -17,14 +17,16 @@ type Log = {
 
 export class Logs {
   readonly #context: Context;
-  /** Oldest first. */
+  /** The open logs, oldest first. */
   readonly #logs: Log[] = [];
   /** Keeps a log from being removed while it is synced. */
   readonly #mutex = new Mutex();
-  /** The one receipt that has no log; 0 for none. */
+  /**
+   * The number of the last obsolete log, whose receipt file is kept although the log is deleted. 0 if there is none.
+   */
   #lastObsolete: number;
 
-  /** `logNumber` is that of the manifest after recovery. */
+  /** `logNumber` is the manifest's `logNumber` after recovery: all lower-numbered logs are obsolete. */
   constructor(context: Context, logNumber: number) {
     this.#context = context;
     this.#lastObsolete = logNumber - 1;
@@ -38,7 +40,9 @@ export class Logs {
     return this.#logs.at(-1)?.number;
   }
 
-  /** Starts a log. The previous one stays unsynced: usually its memtable is flushed before a sync needs it. */
+  /**
+   * Creates a new log. It does not sync the previous log, whose memtable is usually flushed before a sync is requested.
+   */
   async create(number: number): Promise<void> {
     const { host, directory, settings } = this.#context;
     const file = await host.disk.open(numberedPath(directory, number, "new"), { create: true, exclusive: true });
@@ -57,7 +61,7 @@ export class Logs {
     return log.file.write(offset, frames);
   }
 
-  /** Makes all frames durable. The last of them ends with `sequence`. */
+  /** Makes all appended frames durable, and records `sequence`, their last sequence number, in the log's header. */
   sync(sequence: number): Promise<void> {
     return this.#mutex.run(async () => {
       const { host, directory, settings } = this.#context;
@@ -82,7 +86,7 @@ export class Logs {
     });
   }
 
-  /** Removes the logs that a durable manifest has made obsolete. */
+  /** Deletes the logs numbered below `number`, which a durable manifest must have made obsolete. */
   removeBefore(number: number): Promise<void> {
     return this.#mutex.run(async () => {
       const { host, directory } = this.#context;

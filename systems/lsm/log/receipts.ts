@@ -1,10 +1,11 @@
 /**
- * A receipt is an empty file that says that the changes under its number exist: in the log with that number, or in the
- * tables of a manifest whose `logNumber` is higher. It is created only once one of them has a durable name.
+ * A receipt is an empty file that proves that a log with the same number was created. Its changes must therefore be in
+ * that log, or in the tables of a manifest whose `logNumber` is higher. A receipt is created only once that log or
+ * manifest has a durable directory entry.
  *
- * Each log has one, and the latest that a manifest has made obsolete is kept. So recovery notices a log that was
- * deleted, and a manifest that was replaced by an older one. A directory without receipts, such as
- * a checkpoint, is valid, and gets them when it is first opened.
+ * Each log has a receipt, and the receipt of the last obsolete log is kept. So recovery detects a deleted log, and a
+ * manifest that was replaced by an older one. A directory without receipts, such as a checkpoint, is valid, and gets
+ * them when it is first opened.
  */
 import { type Context, closeQuietly, corruption, MANIFEST, type NumberedFile, numberedPath } from "../files.ts";
 
@@ -12,7 +13,7 @@ export async function createReceipt({ host, directory }: Context, number: number
   await closeQuietly(await host.disk.open(numberedPath(directory, number, "receipt"), { create: true }));
 }
 
-/** `logs` are those from the manifest's `logNumber` on. Throws CORRUPTION. */
+/** Throws CORRUPTION if a receipt names a log that the manifest still needs, but that is missing from `logs`. */
 export function checkReceipts(
   directory: string,
   receipts: readonly NumberedFile[],

@@ -4,7 +4,7 @@ import type { Memtable } from "../memtable.ts";
 import { firstSequenceOf, frameAt } from "./batch.ts";
 import { LOG_HEADER, readSlots } from "./header.ts";
 
-/** Throws CORRUPTION if a batch is missing that was synced. */
+/** Applies the logs' batches to `memtable`, in order. Throws CORRUPTION if a batch that was synced is missing. */
 export async function replayLogs(context: Context, logs: readonly NumberedFile[], memtable: Memtable): Promise<void> {
   const { host, directory, checksum } = context;
   let syncedSequence = 0;
@@ -16,7 +16,8 @@ export async function replayLogs(context: Context, logs: readonly NumberedFile[]
     const slots = readSlots(path, bytes);
     if (kind === "log") {
       if (slots.length === 0) throw corruption(path, "its header fails its checksum");
-      // A paranoid log writes a slot only while all frames are synced, so a torn slot excludes a torn frame.
+      // In paranoid mode, a header slot is written only while all frames are synced. So if a slot is torn, no frame can
+      // be.
       mustBeComplete ||= slots.length === 1 && slots[0]!.isParanoid;
     }
     for (const slot of slots) syncedSequence = Math.max(syncedSequence, slot.syncedSequence);

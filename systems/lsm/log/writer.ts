@@ -11,10 +11,12 @@ import { type Batch, changesOf, sealFrame } from "./batch.ts";
 import type { Logs } from "./logs.ts";
 
 const GROUP_BYTES_MAX = 1_048_576;
-/** While there is background work, it gets a slice for each such fraction of a slice that is written. */
+/**
+ * While background work is running, the writer yields to it after every `sliceBytes / SLICE_FRACTION` bytes written.
+ */
 const SLICE_FRACTION = 4;
 
-/** What must follow a batch before it is acknowledged. `freeze` hands the memtable over to be flushed. */
+/** What the writer must do after a batch, before it acknowledges it. `freeze` queues the memtable for a flush. */
 export type Sequel = "nothing" | "sync" | "freeze";
 
 type Request = {
@@ -77,7 +79,8 @@ export class Writer {
         this.#queuedBytes -= batch?.frame.length ?? 0;
         this.#queuedRangeDeletes -= batch?.rangeDeletes ?? 0;
       }
-      // A host may complete writes without a turn of the event loop, which would starve background work until a stall.
+      // Yield now and then. A host may complete writes without a turn of the event loop, which would starve flushes and
+      // compactions until writes stall.
       if (this.#bytesSinceYield * SLICE_FRACTION >= settings.sliceBytes) {
         this.#bytesSinceYield = 0;
         if (tree.isBusy) await host.timers.sleep(0);
@@ -125,7 +128,7 @@ export class Writer {
     if (group.some(({ sequel }) => sequel === "freeze") && !memtable.isEmpty) await this.#freeze();
   }
 
-  /** Replaces the memtable, and first stalls for as long as background work is too far behind. */
+  /** Waits until flushes and compactions have caught up enough, then freezes the memtable and starts a new one. */
   async #freeze(): Promise<void> {
     const tree = this.#tree;
     tree.context.host.sometimes(this.#background.isBehind(), "lsm: writes stall");

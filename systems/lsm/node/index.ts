@@ -43,7 +43,7 @@ async function openDestination(directory: string): Promise<Destination> {
   return { host: opened.host, directory: "/", close: () => opened.close() };
 }
 
-/** `openDirectory` reports why a directory cannot be read. */
+/** True if the directory is not empty. Errors are ignored here, because `openDirectory` reports them next. */
 function hasEntries(directory: string): boolean {
   try {
     return readdirSync(directory).length > 0;

@@ -1,4 +1,7 @@
-/** A cursor: scans of one view, within bounds. It keeps the view's tables on the disk until it is closed. */
+/**
+ * The LSM tree's cursor over a key range. It reads one fixed view of the database, and keeps that view's tables on disk
+ * until it is closed.
+ */
 import { invalid } from "../../storage/arguments.ts";
 import { type Cursor, type Data, type Entry, type KeyRange, StorageError } from "../../storage/store.ts";
 import { compareKeys } from "../bytes.ts";
@@ -13,12 +16,12 @@ import { Scan } from "./scan.ts";
 /** `for await` reads ahead by twice as many entries each time, up to this many. */
 const READ_AHEAD_MAX = 256;
 
-/** Where a cursor stands. A seek replaces it, and reads that were requested before keep the old one. */
+/** A cursor's scan state. A seek creates a new Position; reads that were requested earlier keep using the old one. */
 type Position = {
   readonly scan: Scan;
-  /** Entries that were read ahead, the next one last. */
+  /** Entries that were read ahead, in reverse order, so that `pop` yields the next. */
   ahead: Entry[];
-  /** After an error the scan cannot continue. */
+  /** The error that ended this scan, or null. Every later read throws it again. */
   failure: { readonly error: unknown } | null;
 };
 

@@ -1,4 +1,4 @@
-/** The read of one key: through the memtables, level 0 and the deeper levels, from the newest entry to older ones. */
+/** A point lookup of one key. It searches the memtables, level 0 and the deeper levels, from newest to oldest. */
 import { compareRanges } from "../../storage/compare.ts";
 import { compareKeys } from "../bytes.ts";
 import { MERGE, PUT } from "../entry.ts";
@@ -18,13 +18,13 @@ export class Lookup {
   readonly #key: Uint8Array;
   readonly #hash: number;
   readonly #sequence: number;
-  /** A range delete hides the entries below this sequence number. */
+  /** Entries below this sequence number are hidden by a range delete. 0 if no range delete covers the key. */
   readonly #floor: number;
-  /** The next of the version's sorted runs to search. */
+  /** The index of the next sorted run to search, in `version.runs`. */
   #run = 0;
   #isDone = false;
   #value: Uint8Array | undefined = undefined;
-  /** Newest first. */
+  /** The merge operands found so far, newest first, or null if there are none. */
   #operands: Uint8Array[] | null = null;
 
   constructor(tree: Tree, view: View, key: Uint8Array, sequence: number) {
@@ -37,7 +37,9 @@ export class Lookup {
     for (const memtable of view.memtables) if (!this.#isDone) this.#searchMemtable(memtable);
   }
 
-  /** Searches as far as memory allows. Returns the table that has to be read next; null if the result is known. */
+  /**
+   * Continues the search without disk reads. Returns the table that must be read next, or null if the result is known.
+   */
   advance(): Table | null {
     const key = this.#key;
     const { runs } = this.#view.version;
@@ -80,7 +82,7 @@ export class Lookup {
     }
   }
 
-  /** The whole search, with blocking reads. */
+  /** Completes the search with blocking reads, and returns the value. */
   finishSync(files: SyncFiles): Uint8Array | undefined {
     for (let table = this.advance(); table !== null; table = this.advance()) {
       const index = table.index ?? files.loadIndex(table);

@@ -1,16 +1,18 @@
-/** Reads a memtable from one end of a span on. The memtable may grow meanwhile. */
+/** Supplies a memtable's entries to a scan, starting at one end of a key range. The memtable may grow meanwhile. */
 import { CHANGE_HEADER, keyEndOf, valueEndOf } from "../log/batch.ts";
 import { type Memtable, NO_NODE } from "../memtable.ts";
 import type { Run, Source, Span } from "./run.ts";
 
-/** Runs start short, because many scans read only a few entries. */
+/**
+ * Number of entries in the first batch that a scan reads. It is small because many scans are short, and then doubles.
+ */
 const ENTRIES_FIRST = 2;
 const ENTRIES_MAX = 128;
 
 export class MemtableSource implements Source {
   readonly #memtable: Memtable;
   readonly #isReverse: boolean;
-  /** The next one to read. */
+  /** The next skip list node to read. */
   #node: number;
   #entries = ENTRIES_FIRST;
 
@@ -31,7 +33,7 @@ export class MemtableSource implements Source {
       const at = memtable.changeOf(this.#node);
       const keyEnd = keyEndOf(bytes, at);
       run.push(at + CHANGE_HEADER, keyEnd, keyEnd, valueEndOf(bytes, at), bytes[at]!, memtable.sequenceOf(this.#node));
-      // A run ends only between two keys.
+      // End the batch only between two keys, so that all entries of a key stay together.
       if (run.count > this.#entries && !run.haveSameKey(run.count - 2, run.count - 1)) {
         run.count -= 1;
         break;

@@ -22,7 +22,7 @@ export class Merger {
     return new Merger(runs, isReverse);
   }
 
-  /** For sources that never wait. */
+  /** Like `open`, for sources whose `fill` always completes synchronously. */
   static openSync(sources: readonly Source[], isReverse: boolean): Merger {
     const runs = sources.map((source) => new Run(source));
     for (const run of runs) void run.source.fill(run);
@@ -37,12 +37,17 @@ export class Merger {
     return this.#heap.length === 0 ? null : this.#heap[0]!;
   }
 
-  /** Whether the top run is still first after its caller has moved it. */
+  /**
+   * True if the top run's current entry still sorts before those of all other runs, after the caller has advanced it.
+   */
   get isInOrder(): boolean {
     return this.#heap.slice(1, 3).every((child) => this.#compare(this.#heap[0]!, child) < 0);
   }
 
-  /** Moves past the current entry, whose bytes may be overwritten. */
+  /**
+   * Advances to the next entry, which may overwrite the current entry's bytes. Returns a promise if it must wait for a
+   * read.
+   */
   next(): Wait {
     const run = this.#heap[0]!;
     if (!run.moveTo(run.at + 1)) {

@@ -1,14 +1,16 @@
-/** A run: some decoded entries of a memtable or table, in the order of a scan. Within a key, the newest comes first. */
+/**
+ * A run is a buffer of decoded entries from a memtable or table, in scan order. Within a key, the newest comes first.
+ */
 import { compareRanges } from "../../storage/compare.ts";
 import { NO_BYTES, prefixOf } from "../bytes.ts";
 
-/** Null if the work is done already. */
+/** A promise to wait for, or null if the work completed synchronously. */
 export type Wait = Promise<void> | null;
 
-/** Refills a run with the next entries. At the end, it leaves the run empty. */
+/** A supplier of entries. `fill` replaces the run's contents with the next entries, or empties the run at the end. */
 export type Source = { fill(run: Run): Wait };
 
-/** keyStart, keyEnd, valueStart, valueEnd, kind and sequence. */
+/** The number of array slots per entry: keyStart, keyEnd, valueStart, valueEnd, kind and sequence. */
 const FIELDS = 6;
 
 export class Run {
@@ -16,7 +18,7 @@ export class Run {
   keys: Uint8Array = NO_BYTES;
   values: Uint8Array = NO_BYTES;
   count = 0;
-  /** The position of the current entry, which the following fields describe. */
+  /** The index of the run's current entry, which the following fields describe. */
   at = 0;
   keyStart = 0;
   keyEnd = 0;
@@ -42,7 +44,7 @@ export class Run {
     entries[at + 5] = sequence;
   }
 
-  /** Makes an entry the current one. False if the run has no such entry. */
+  /** Makes the entry at `position` the current entry. Returns false if the run has no such entry. */
   moveTo(position: number): boolean {
     this.at = position;
     if (position >= this.count) return false;
@@ -73,7 +75,10 @@ export class Run {
     }
   }
 
-  /** Entries that were collected backwards have the oldest of each key first. This restores their order. */
+  /**
+   * Reverses the entries within each key. Entries collected backwards have the oldest first; this puts the newest
+   * first.
+   */
   reverseEachKey(): void {
     for (let first = 0, end = 1; end <= this.count; end++) {
       if (end < this.count && this.haveSameKey(first, end)) continue;
@@ -87,7 +92,7 @@ export class Run {
     const entries = this.#entries;
     const a = FIELDS * first;
     const b = FIELDS * second;
-    // Neighbours usually have a long common prefix.
+    // Compare the last bytes first, because adjacent keys usually share a long prefix.
     if (keys[entries[a + 1]! - 1] !== keys[entries[b + 1]! - 1]) return false;
     return compareRanges(keys, entries[a]!, entries[a + 1]!, keys, entries[b]!, entries[b + 1]!) === 0;
   }
@@ -96,5 +101,5 @@ export class Run {
 /** The keys from `start` up to `end`, which is excluded, and the direction in which to read them. */
 export type Span = { readonly start: Uint8Array; readonly end: Uint8Array; readonly isReverse: boolean };
 
-/** No family has the number 255. */
+/** A span that covers every stored key. Keys begin with their family's number, and no family has the number 255. */
 export const ALL_KEYS: Span = { start: NO_BYTES, end: Uint8Array.of(255), isReverse: false };

@@ -1,4 +1,4 @@
-/** Turns the merged entries of a span into the keys and values that one sequence number sees. */
+/** A range scan: turns the merged entries of a key range into the keys and values visible at one sequence number. */
 import type { Entry } from "../../storage/store.ts";
 import { Growing } from "../bytes.ts";
 import { MERGE, PUT } from "../entry.ts";
@@ -12,7 +12,7 @@ import { Merger } from "./merger.ts";
 import type { Run, Source, Span, Wait } from "./run.ts";
 import { TableSource } from "./table-source.ts";
 
-/** One call returns no further entry after this many bytes. */
+/** A read stops adding entries once its result has reached this size. */
 const RESULT_BYTES_MAX = 4_194_304;
 
 export class Scan {
@@ -24,9 +24,9 @@ export class Scan {
   #isAtEnd = false;
   /** The key whose entries are being read. */
   readonly #key = new Growing();
-  /** Whether older entries of that key are irrelevant. */
+  /** True once the current key's value is known, so that its older entries can be skipped. */
   #isKeyDone = true;
-  /** Its merge operands so far, newest first. */
+  /** The current key's merge operands so far, newest first. */
   #operands: Uint8Array[] = [];
   #results: Entry[] = [];
   #resultBytes = 0;
@@ -38,7 +38,7 @@ export class Scan {
     this.#span = span;
   }
 
-  /** At most `count` entries; none only at the end. */
+  /** Returns the next entries, at most `count`. An empty result means that the scan has ended. */
   async read(count: number): Promise<Entry[]> {
     this.#merger ??= await Merger.open(sourcesOf(this.#view, this.#tree.files, this.#span), this.#span.isReverse);
     this.#results = [];
@@ -48,7 +48,7 @@ export class Scan {
     return this.#results;
   }
 
-  /** As `read`, which must not be used on the same scan. */
+  /** Like `read`, but with blocking disk reads. Do not mix the two methods on one scan. */
   readSync(files: SyncFiles, count: number): Entry[] {
     this.#merger ??= Merger.openSync(sourcesOf(this.#view, files, this.#span), this.#span.isReverse);
     this.#results = [];

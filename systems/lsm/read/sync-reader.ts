@@ -1,4 +1,6 @@
-/** Reads the default family without promises, for a system whose callers cannot wait. A miss blocks the thread. */
+/**
+ * Reads the default family synchronously, for callers that cannot await. A cache miss blocks the thread on the disk.
+ */
 import { Growing } from "../bytes.ts";
 import { PUT } from "../entry.ts";
 import { publicError } from "../files.ts";
@@ -12,7 +14,10 @@ import { Merger } from "./merger.ts";
 import type { Run, Span } from "./run.ts";
 import { sourcesOf } from "./scan.ts";
 
-/** Its calls throw StorageError. The host's disk must have `readSync`, and the family no merge operator. */
+/**
+ * A synchronous reader, whose methods throw StorageError. The host's disk must have `readSync`, and the default family
+ * must have no merge operator.
+ */
 export class SyncReader {
   readonly #tree: Tree;
   readonly #files: SyncFiles;
@@ -44,7 +49,7 @@ export class SyncReader {
   }
 }
 
-/** A scan that copies no entry. It holds no table, so it must not be used after an `await`. */
+/** A synchronous scan that copies no entries. It does not pin its tables, so it must not be used after an `await`. */
 export class SyncScan {
   readonly #files: SyncFiles;
   readonly #view: View;
@@ -54,7 +59,10 @@ export class SyncScan {
   readonly #key = new Growing();
   #merger: Merger | null = null;
   #run: Run | null = null;
-  /** Up to this position, the run is within the span and ahead of all others, so its entries need no merging. */
+  /**
+   * Up to this index, the current run's entries are in range and precede those of all other runs, so they skip the
+   * merge.
+   */
   #clearUntil = 0;
   #isKeyDone = false;
 
@@ -66,7 +74,10 @@ export class SyncScan {
     this.#hasRangeDeletes = [...view.memtables, view.version].some(({ rangeDeletes }) => rangeDeletes.all.length > 0);
   }
 
-  /** A run whose current entry is the next stored key with its value, until the next call. Null at the end. */
+  /**
+   * Advances to the next visible key, and returns the run positioned at it (valid until the next call), or null at the
+   * end.
+   */
   next(): Run | null {
     for (let run = this.#run; ; ) {
       if (run !== null && run.at < this.#clearUntil) {

@@ -1,4 +1,6 @@
-/** Reads tables that do not overlap, a block at a time, from one end of a span on. */
+/**
+ * Supplies the entries of non-overlapping tables to a scan, one block at a time, starting at one end of a key range.
+ */
 import { copyRange } from "../../storage/slab.ts";
 import { Growing, NO_BYTES } from "../bytes.ts";
 import { BlockReader } from "../table/block.ts";
@@ -11,25 +13,34 @@ const READ_AHEAD_BYTES_MAX = 65_536;
 
 export class TableSource implements Source {
   readonly #files: TableFiles | SyncFiles;
-  /** Those not yet finished. The current one is the last. */
+  /** The tables that remain to be read, in reverse order: the current table is last. */
   readonly #tables: Table[];
   readonly #span: Span;
   #index: TableIndex | null = null;
-  /** The next one to decode. */
+  /** The index of the next block to decode in the current table. */
   #block = 0;
-  /** Whether the next block may have keys before the span. */
+  /**
+   * True until the first block is decoded. Only that block can hold keys before the scan's range, which must be
+   * skipped.
+   */
   #isSeeking = true;
-  /** The blocks from `#chunkFirst` up to `#chunkEnd` of the current table. */
+  /** The bytes last read from the current table: its blocks [#chunkFirst, #chunkEnd). */
   #chunk = NO_BYTES;
   #chunkFirst = 0;
   #chunkEnd = 0;
-  /** It doubles with each read. Only the first asynchronous read enters the cache, so a long scan displaces nothing. */
+  /**
+   * The minimum size of the next read, which doubles with each read. Of the asynchronous reads, only a scan's first is
+   * cached, so that a long scan does not evict other blocks.
+   */
   #readAheadBytes: number;
   readonly #cachedBlock = new Growing();
   readonly #keys = new Growing();
   readonly #reader = new BlockReader();
 
-  /** `tables` ascend. With `readsAll`, reads are long from the start. With SyncFiles, `fill` never waits. */
+  /**
+   * `tables` must be in ascending key order. `readsAll` starts with the maximum read-ahead, as a compaction needs. With
+   * SyncFiles, `fill` never returns a promise.
+   */
   constructor(files: TableFiles | SyncFiles, tables: readonly Table[], span: Span, readsAll: boolean) {
     this.#files = files;
     this.#tables = span.isReverse ? [...tables] : tables.toReversed();
@@ -46,7 +57,9 @@ export class TableSource implements Source {
     for (let wait: Wait = first; wait !== null; wait = this.#fillOrLoad(run)) await wait;
   }
 
-  /** Fills the run, or starts to load what is needed for that. */
+  /**
+   * Fills the run from memory and returns null, or starts the disk read that is needed first and returns its promise.
+   */
   #fillOrLoad(run: Run): Wait {
     for (let table = this.#tables.at(-1); table !== undefined; table = this.#tables.at(-1)) {
       if (this.#index === null) {
@@ -80,7 +93,9 @@ export class TableSource implements Source {
     this.#chunkFirst = this.#chunkEnd = 0;
   }
 
-  /** False if the block is not in memory. */
+  /**
+   * Positions the block reader at a block in the last chunk read or in the cache. Returns false if it is in neither.
+   */
   #openBlock(index: TableIndex, block: number): boolean {
     const length = index.lengthOf(block);
     if (block >= this.#chunkFirst && block < this.#chunkEnd) {
@@ -106,7 +121,7 @@ export class TableSource implements Source {
     }
     const keep = (chunk: Uint8Array): void => {
       [this.#chunk, this.#chunkFirst, this.#chunkEnd] = [chunk, first, end];
-      // A read that blocks the thread is worth keeping: an update scans, locks and writes the same rows.
+      // Always cache blocking reads, because an update scans, locks and then writes the same rows.
       const isKept = this.#readAheadBytes === 0 || this.#files instanceof SyncFiles;
       for (let each = first, at = 0; isKept && each < end; each++)
         this.#files.cache.add(index, each, chunk.subarray(at, (at += index.lengthOf(each))));
@@ -118,7 +133,7 @@ export class TableSource implements Source {
     return null;
   }
 
-  /** False if all entries of the block are before the span. */
+  /** Decodes the open block into `run`, skipping entries before the span. Returns false if no entry is left. */
   #decode(run: Run): boolean {
     const reader = this.#reader;
     const keys = this.#keys;

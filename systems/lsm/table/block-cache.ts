@@ -1,14 +1,16 @@
 /**
- * The block cache: one ring buffer, in which new blocks overwrite the oldest. A block that is read shortly before its
- * turn is copied to the front, which approximates LRU. There is no object for a block, and eviction takes no work: a
- * position counts all bytes ever added, so it shows whether it has been overwritten.
+ * The block cache: one ring buffer, in which new blocks overwrite the oldest. A block that is read shortly before it
+ * would be overwritten is copied to the front, which approximates LRU. Blocks need no objects, and eviction takes no
+ * work: a block's position counts all bytes ever added, so it shows whether the block has been overwritten.
  */
 import type { TableIndex } from "./table.ts";
 
 export class BlockCache {
-  /** A block in here is valid only until the next `add` or `find`. */
+  /** The ring buffer. A block in it is valid only until the next `add` or `find`. */
   readonly bytes: Uint8Array;
-  /** It starts after one lap, so that position 0 counts as overwritten. */
+  /**
+   * The position at which the next block is added. It starts above the capacity, so that position 0 means "not cached".
+   */
   #front: number;
 
   constructor(capacity: number) {

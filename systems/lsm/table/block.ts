@@ -11,7 +11,7 @@ import { type Growing, NO_BYTES } from "../bytes.ts";
 
 const ENTRY_HEADER_MAX = 20;
 
-/** Appends an entry up to its value, which the caller appends next. */
+/** Appends an entry's header and key suffix to a block. The caller must append the value next. */
 export function appendEntryHead(
   to: Growing,
   key: Growing,
@@ -37,11 +37,11 @@ function writeNumber(bytes: Uint8Array, start: number, value: number): number {
   return at + 1;
 }
 
-/** Steps through the entries of a block. Its fields describe the current one. */
+/** Iterates over the entries of a block. The public fields describe the current entry. */
 export class BlockReader {
   bytes: Uint8Array = NO_BYTES;
   shared = 0;
-  /** The rest of the key is from here to `valueStart`. */
+  /** The offset of the key's suffix, which follows the `shared` prefix of the previous key and ends at `valueStart`. */
   restStart = 0;
   valueStart = 0;
   valueEnd = 0;
@@ -56,7 +56,7 @@ export class BlockReader {
     this.#end = end;
   }
 
-  /** False at the end of the block. */
+  /** Moves to the next entry. Returns false at the end of the block. */
   next(): boolean {
     if (this.valueEnd >= this.#end) return false;
     this.#at = this.valueEnd;
@@ -79,7 +79,9 @@ export class BlockReader {
     return true;
   }
 
-  /** Moves to the first entry of a key, without assembling any key. Call it after `open`. False if there is none. */
+  /**
+   * Moves to the newest entry of `key`, without reconstructing any key. Call it right after `open`. False if absent.
+   */
   find(key: Uint8Array): boolean {
     const { bytes } = this;
     // The previous key is smaller than the wanted one, and has `matched` bytes in common with it.
@@ -93,7 +95,9 @@ export class BlockReader {
     return false;
   }
 
-  /** Moves to the next entry of the current key, which has this length. False if there is none. */
+  /**
+   * Moves to the next entry, and returns true if it has the same key as the current one, whose length is `keyLength`.
+   */
   nextOfKey(keyLength: number): boolean {
     return this.next() && this.shared === keyLength && this.restStart === this.valueStart;
   }

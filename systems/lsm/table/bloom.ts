@@ -1,4 +1,6 @@
-/** Bloom filters whose probes for one key fall into one line of 64 bytes, so that a test misses the CPU cache once. */
+/**
+ * Blocked Bloom filters: all probes for one key fall into one 64-byte line, so a lookup has at most one CPU cache miss.
+ */
 
 const LINE_BYTES = 64;
 const LINE_BITS = 512;
@@ -16,7 +18,7 @@ export function probesFor(bitsPerKey: number): number {
   return Math.ceil(bitsPerKey * 0.6);
 }
 
-/** An empty filter for this many keys. */
+/** Returns an empty Bloom filter sized for `keys` keys. */
 export function newFilter(keys: number, bitsPerKey: number): Uint8Array {
   return new Uint8Array(Math.ceil((keys * bitsPerKey) / LINE_BITS) * LINE_BYTES);
 }

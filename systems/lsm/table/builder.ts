@@ -1,4 +1,4 @@
-/** Encodes one table. It collects bytes in `output`, from where the caller takes them to the file. */
+/** Encodes one sorted table into a buffer, from which the caller drains complete blocks to the file. */
 import { getU32, setU32 } from "../../kit/bytes.ts";
 import { assertInvariant } from "../../storage/invariant.ts";
 import { Growing, NO_BYTES } from "../bytes.ts";
@@ -7,19 +7,19 @@ import { appendEntryHead } from "./block.ts";
 import { addToFilter, hashKey, newFilter, probesFor } from "./bloom.ts";
 import { INDEX_HEADER, RECORD_BYTES, type TableInfo } from "./table.ts";
 
-/** Bounds the linear search in a block of small entries. */
+/** Maximum number of keys in a block. It bounds the linear search in a block of small entries. */
 const BLOCK_KEYS_MAX = 64;
 
 export class TableBuilder {
   readonly #context: Context;
   readonly #output: Growing;
-  /** The bytes that were taken from `output`. */
+  /** The number of bytes already drained from `#output` to the file. */
   #taken = 0;
-  /** In `output`. */
+  /** The offset in `#output` at which the unfinished block starts. */
   #blockStart = 0;
   #blockKeys = 0;
   #firstKey = NO_BYTES;
-  /** Invariant: keys ascend, and the sequence numbers of one key descend. */
+  /** The key last added. Invariant: keys are added in ascending order, and one key's sequence numbers descend. */
   readonly #lastKey = new Growing();
   #lastSequence = 0;
   readonly #records = new Growing();
@@ -79,7 +79,7 @@ export class TableBuilder {
     this.#blockStart = 0;
   }
 
-  /** Appends the index to a table that has an entry. The next `drain` writes all the rest. */
+  /** Ends the table, which must not be empty, by appending its index. The next `drain` writes all remaining bytes. */
   finish(number: number, sweptSequence: number): TableInfo {
     const { settings, checksum } = this.#context;
     const output = this.#output;

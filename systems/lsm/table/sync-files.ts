@@ -10,11 +10,11 @@ const READ_ATTEMPTS_MAX = 5;
 export class SyncFiles {
   readonly cache: BlockCache;
   readonly #context: Context;
-  /** Oldest first. */
+  /** The table indexes that this reader has loaded, oldest first. */
   readonly #indexes = new Map<Table, TableIndex>();
   #indexBytes = 0;
 
-  /** The host's disk must have `readSync`. */
+  /** Creates a reader that shares `cache`. The host's disk must have `readSync`. */
   constructor(context: Context, cache: BlockCache) {
     this.#context = context;
     this.cache = cache;
@@ -43,7 +43,9 @@ export class SyncFiles {
     );
   }
 
-  /** Drops the indexes of removed tables, and the oldest ones beyond the budget. */
+  /**
+   * Retains a table's index. First evicts the indexes of removed tables, and the oldest others while over the budget.
+   */
   #keep(table: Table, index: TableIndex): void {
     this.#indexBytes += index.memoryBytes;
     for (const [other, its] of this.#indexes) {

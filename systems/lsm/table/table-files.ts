@@ -21,7 +21,7 @@ export class TableFiles {
   readonly cache: BlockCache;
   indexBytes = 0;
   readonly #context: Context;
-  /** In the order in which they are considered for closing. */
+  /** The open tables, in the order in which they are considered for closing. */
   readonly #handles = new Map<Table, Handle>();
   readonly #idle = new Signal();
   #isClosed = false;
@@ -35,7 +35,7 @@ export class TableFiles {
     return this.#handles.size;
   }
 
-  /** The index stays usable after the table is closed. */
+  /** Returns a table's index, opening the table if necessary. The index stays usable after the table is closed. */
   async loadIndex(table: Table): Promise<TableIndex> {
     const handle = this.#acquire(table);
     try {
@@ -89,7 +89,7 @@ export class TableFiles {
 
   #release(table: Table, handle: Handle): void {
     handle.readers -= 1;
-    // After a failure, the next read tries again.
+    // If opening failed, drop the handle so that the next read tries again.
     if (handle.opened === null && handle.readers === 0) this.#handles.delete(table);
     if (this.#isClosed) this.#idle.notify();
     else if (this.#isOverLimit()) this.#closeSome();
@@ -100,7 +100,9 @@ export class TableFiles {
     return this.#handles.size > openTables || this.indexBytes > indexBytes;
   }
 
-  /** The clock algorithm: a table that was used since its last turn goes to the back once. */
+  /**
+   * Closes idle tables until the limits are met, by the clock algorithm: a recently used table gets a second chance.
+   */
   #closeSome(): void {
     for (const [table, handle] of this.#handles) {
       if (!this.#isOverLimit()) return;
@@ -141,7 +143,7 @@ export function verifiedIndex({ checksum }: Context, path: string, { info }: Tab
   return new TableIndex(bytes);
 }
 
-/** `bytes` are whole blocks, from `first` on. */
+/** Checks the checksums of the whole blocks in `bytes`, which start with block `first`. Returns `bytes` or throws. */
 export function verifiedBlocks(
   { checksum }: Context,
   path: string,

@@ -15,7 +15,7 @@ import { mayContain } from "./bloom.ts";
 export const INDEX_HEADER = 6;
 export const RECORD_BYTES = 12;
 
-/** What the manifest says about a table. */
+/** The metadata that the manifest stores for each table. */
 export type TableInfo = {
   readonly number: number;
   readonly bytes: number;
@@ -25,17 +25,17 @@ export type TableInfo = {
   readonly lastKey: Uint8Array;
   readonly sequenceMin: number;
   readonly sequenceMax: number;
-  /** The table has no entry that a range delete up to this sequence number hides. */
+  /** All range deletes up to this sequence number are already applied: the table has no entry that they hide. */
   readonly sweptSequence: number;
 };
 
 export class Table {
   readonly info: TableInfo;
-  /** The number of versions that contain it. The file is removed when the last one is released. */
+  /** The number of versions that contain this table. Its file is deleted when the last of them is released. */
   versions = 0;
-  /** Present while the table is open. */
+  /** The table's index while it is loaded; otherwise null. */
   index: TableIndex | null = null;
-  /** Set by reads, and cleared by the search for a table to close. */
+  /** The reference bit of the clock algorithm: set by reads, and cleared by the search for a table to close. */
   wasUsed = false;
 
   constructor(info: TableInfo) {
@@ -43,7 +43,7 @@ export class Table {
   }
 }
 
-/** Reads a verified index in place. */
+/** Accesses a table's index directly in its encoded bytes, whose checksum must have been verified. */
 export class TableIndex {
   readonly blocks: number;
   /** For each block, its position in the block cache; 0 if it was never there. */
@@ -68,7 +68,9 @@ export class TableIndex {
     return mayContain(this.#filter, this.#bytes[1]!, hash);
   }
 
-  /** The first block whose separator is not smaller; `blocks` if there is none. */
+  /**
+   * Returns the only block that can contain `key`: the first whose separator is at least `key`, or `blocks` if none is.
+   */
   blockOf(key: Uint8Array): number {
     let low = 0;
     for (let high = this.blocks; low < high; ) {

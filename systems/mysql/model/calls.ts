@@ -1,6 +1,6 @@
 /**
- * Calls over datagrams that behave like calls over a connection: a call that changes something takes effect at most
- * once, never after a later one, and only in the boot of the server that the caller knows.
+ * Remote calls over datagrams, with the guarantees of a connection: a call that changes state takes effect at most
+ * once, never after a later call, and only if the server has not restarted since the caller last heard from it.
  */
 import type { Host } from "../../../sim/host.ts";
 import { jsonCodec } from "../../kit/json-codec.ts";
@@ -11,7 +11,10 @@ export const CALL_US = 150_000;
 const SERIALS_PER_BOOT = 4_294_967_296;
 
 type Failure = { readonly code: ServerError["code"]; readonly detail: string };
-/** `boot` is null in a call that changes nothing. In an answer, it is the server's. */
+/**
+ * A call or reply. `boot` is the server's incarnation: the expected one in a call (null if read-only), the actual one
+ * in a reply.
+ */
 type Message = {
   readonly type: string;
   readonly serial: number;
@@ -53,7 +56,9 @@ export function serveCalls(host: Host, handlers: Handlers): void {
   });
 }
 
-/** `ask` is for calls that change nothing. Both fail with ServerError. */
+/**
+ * Opens a client socket. Use `ask` for read-only calls, and `tell` for calls that change state. Both throw ServerError.
+ */
 export function openCalls<H extends Handlers>(host: Host): { readonly ask: Call<H>; readonly tell: Call<H> } {
   let last = host.boot.incarnation * SERIALS_PER_BOOT;
   const boots = new Map<string, number>();

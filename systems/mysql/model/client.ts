@@ -43,9 +43,9 @@ export function modelDriver(host: Host): Driver {
 }
 
 export type ModelClient = {
-  /** One attempt. Writes to one server must not overlap. */
+  /** Writes a row, without retrying. Writes to one server must not overlap. */
   write(server: string, id: number, value: string): Promise<WriteOutcome>;
-  /** Null if there is no such row. Fails with ServerError. */
+  /** Returns a row's value, or null if there is no such row. Rejects with ServerError. */
   read(server: string, id: number): Promise<string | null>;
 };
 

@@ -15,7 +15,7 @@ export type Change =
   | { readonly kind: "start"; readonly gtid: Gtid | null }
   | { readonly kind: "log"; readonly transactions: readonly Transaction[] };
 
-/** A list of JSON values on disk. `values` has those that earlier boots appended. */
+/** Opens a durable, append-only list of JSON values. `values` holds the values that earlier boots appended. */
 export async function openList<T>(
   host: Host,
   folder: string,
@@ -24,7 +24,7 @@ export async function openList<T>(
   const recordOf = (value: T, index: number): Uint8Array => new TextEncoder().encode(JSON.stringify([index, value]));
   const journal = await Journal.open(host, {
     ...{ folder, name: "mysql", bytesMax: Number.MAX_SAFE_INTEGER },
-    // After a crash during a boot, the journal's files repeat each other.
+    // Skip duplicates by index: after a crash during a boot, several of the journal's files may hold the same records.
     absorb: (record) => {
       const [index, value] = JSON.parse(new TextDecoder().decode(record)) as [number, T];
       if (index === values.length) values.push(value);
@@ -54,14 +54,17 @@ export class Data {
   epoch = 0;
   source: string | null = null;
   rows: Map<number, string> = new Map();
-  /** The last transaction before the log. */
+  /** The GTID of the last transaction before the binary log begins, or null if there is none. */
   start: Gtid | null = null;
   log: Transaction[] = [];
-  /** How many transactions of the log the rows show. */
+  /** The number of transactions in the log that have been applied to `rows`. */
   committed = 0;
   #append: (change: Change) => Promise<void> = async () => {};
 
-  /** Crash recovery commits all that is in the log, acknowledged or not. */
+  /**
+   * Loads a server's data from disk. Like MySQL's crash recovery, it commits all logged transactions, even
+   * unacknowledged ones.
+   */
   static async open(host: Host): Promise<Data> {
     const { values, append } = await openList<Change>(host, "/mysql");
     const data = new Data();
@@ -73,7 +76,7 @@ export class Data {
     return data;
   }
 
-  /** The change is visible once it is durable. */
+  /** Makes a change durable, and then applies it in memory. */
   async store(change: Change): Promise<void> {
     await this.#append(change);
     this.#apply(change);
@@ -102,7 +105,10 @@ export class Data {
     return this.log[count - 1]?.gtid ?? this.start;
   }
 
-  /** The inverse of `gtidAfter`. Null if the log does not pass through this position. */
+  /**
+   * Returns the number of log transactions up to and including `gtid`, or null if the log does not contain that
+   * position.
+   */
   countUpTo(gtid: Gtid | null): number | null {
     const count = (gtid?.sequence ?? 0) - (this.start?.sequence ?? 0);
     return count >= 0 && count <= this.log.length && isSame(this.gtidAfter(count), gtid) ? count : null;

@@ -1,4 +1,7 @@
-/** Both ends of replication. A replica asks for what follows its relay log, and thereby acknowledges that log. */
+/**
+ * Simulates both the source's and the replica's side of replication. A replica fetches the transactions after its relay
+ * log, and that request also acknowledges the relay log.
+ */
 import type { Transaction } from "../../../checkers/mysql/record.ts";
 import type { Address, DatagramSocket, Host, Timer } from "../../../sim/host.ts";
 import { jsonCodec } from "../../kit/json-codec.ts";
@@ -12,10 +15,10 @@ const BATCH_MAX = 32;
 
 type Place = { readonly session: string; readonly after: Gtid | null };
 type Fetch = Place & { readonly type: "fetch"; readonly acknowledges: boolean };
-/** Null: the source's log does not pass through `after`. */
+/** A source's reply to a fetch. `transactions` is null if the source's log does not contain the position `after`. */
 type Events = Place & { readonly type: "events"; readonly transactions: readonly Transaction[] | null };
 
-/** It lasts from one `start` to the next, or to the end of the boot. */
+/** A replica's replication session, with its relay log. It lasts until the next `start` or `stop`, or a restart. */
 type Link = {
   readonly session: string;
   readonly source: string;
@@ -27,9 +30,11 @@ type Link = {
 };
 
 export type Hooks = {
-  /** A replica has received the first `count` transactions of the log. */
+  /** Called when a replica acknowledges that it has received the first `count` transactions of this server's log. */
   onAcknowledged(count: number): void;
-  /** Moves the first transactions of `relay()` to the binary log, after some time. */
+  /**
+   * Applies the transactions in the relay log, `relay()`, after a simulated lag, and appends them to the binary log.
+   */
   apply(relay: () => Transaction[]): Promise<void>;
 };
 
@@ -38,7 +43,7 @@ export class Replicator {
   readonly #data: Data;
   readonly #hooks: Hooks;
   readonly #socket: DatagramSocket<Fetch | Events>;
-  /** Replicas that have asked for more than there is. */
+  /** The pending fetch of each replica that is caught up, by host. It is served when the log grows. */
   readonly #waiting = new Map<string, Fetch>();
   #link: Link | null = null;
   #sessions = 0;
@@ -73,12 +78,12 @@ export class Replicator {
     if (this.#link !== null) this.#link.isReceiving = false;
   }
 
-  /** Discards the relay log. */
+  /** Ends the replication session, and discards its relay log. */
   stop(): void {
     this.#link = null;
   }
 
-  /** The binary log has grown. */
+  /** Sends new transactions to the replicas that are waiting for them. Called when the binary log has grown. */
   feed(): void {
     for (const [replica, fetch] of [...this.#waiting]) this.#serve({ ...fetch, acknowledges: false }, replica);
   }
@@ -110,7 +115,7 @@ export class Replicator {
       return;
     }
     link.relay.push(...transactions);
-    link.received = transactions.at(-1)!.gtid; // a source sends no empty batch
+    link.received = transactions.at(-1)!.gtid; // A source sends no empty batch.
     this.#fetch();
     if (this.#isApplying) return;
     this.#isApplying = true;

@@ -10,15 +10,15 @@ import { Data, queue, type Row } from "./data.ts";
 import { Replicator } from "./replication.ts";
 
 export type ServerOptions = {
-  /** `server_id`: different for each server. */
+  /** MySQL's `server_id`, which must be unique among the servers. */
   readonly id: number;
   /** A replica waits up to this long before it applies what it has received. Default: 0. */
   readonly lagUsMax?: number;
-  /** In each boot, the replica applies nothing in this period, as behind a long transaction. */
+  /** Simulates a long transaction: a replica applies nothing for `forUs`, starting `atUs` after each boot. */
   readonly stall?: { readonly atUs: number; readonly forUs: number };
 };
 
-/** `unknown`: the session was disconnected, or no answer came. */
+/** The outcome of a write. `refused`: the server is read-only. `unknown`: the session was disconnected or timed out. */
 export type WriteOutcome = "ok" | "refused" | "unknown";
 
 type Sum = Omit<Checksum, "table">;
@@ -59,7 +59,7 @@ export function mysqlServer(options: ServerOptions): Program {
 function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: ServerOptions): Verbs {
   let isReadOnly = true;
   let isSemiSync = false;
-  /** The sessions whose transactions are logged and not committed, in the order of the log. */
+  /** One callback for each client session whose transaction is logged but not yet committed, in log order. */
   const sessions: ((isAcknowledged: boolean) => void)[] = [];
   const snapshots = new Map<string, readonly Row[]>();
   let snapshotCount = 0;
@@ -94,7 +94,7 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: Se
       });
     },
   });
-  /** Returns once the transaction is logged. `end` tells its session the outcome. */
+  /** Appends a transaction to the binary log. `end` is called later, when it commits or its session is disconnected. */
   const log = async (
     writes: Transaction["writes"],
     end: (isAcknowledged: boolean, logged: Transaction) => void,
@@ -116,7 +116,7 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: Se
       await change();
       show();
     });
-  /** As in MariaDB, ending semi-synchronous mode reports success to the sessions that wait. */
+  /** Switches semi-synchronous mode. As in MariaDB, switching it off reports success to all waiting sessions. */
   const setSemiSync = (isOn: boolean): void => {
     isSemiSync = isOn;
     if (!isOn) commit(data.log.length, true);

@@ -17,7 +17,7 @@ export function storeServer(): Program {
     const inTurn = queue();
     const show = (): void =>
       host.observe("mysql.stored", () => ({ version: values.length, ...decodeTopology(arrayOfBytes(values.at(-1)!)) }));
-    // The last boot may have ended between a write and its answer.
+    // Publish the stored version again: the last boot may have ended between storing it and publishing it.
     if (values.length > 0) show();
     const verbs: Verbs = {
       read: () => (values.length === 0 ? null : { version: values.length, text: values.at(-1)! }),

@@ -1,4 +1,4 @@
-/** What the manager asks real servers about its accounts and its database. Each question has its own connection. */
+/** Checks the manager's accounts and database on real servers. Each check opens its own connection. */
 import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import type { ServerError } from "../driver.ts";
 import { dialectOf } from "./dialect.ts";
@@ -7,17 +7,19 @@ import { CONNECT_MS_MAX, LOGIN, parseServer, quoteName, Session, type SessionOpt
 import { readReplica } from "./status.ts";
 import { checkOnlyDatabase } from "./tables.ts";
 
-/** A wrong password, an unknown account or a locked one. */
+/** The server's error numbers for a rejected login: a wrong password, an unknown account or a locked account. */
 const DENIED = new Set([1045, 1698, 3118, 4151]);
 
 export type Access = {
-  /** Logs in with the replication account. `unknown`: the server does not answer, or fails for another reason. */
+  /**
+   * Tries to log in with the replication account. `unknown` means that the server is unreachable or failed otherwise.
+   */
   replicationLogin(server: string): Promise<"accepted" | "denied" | "unknown">;
-  /** False also if the manager's account has no privilege on it. */
+  /** True if the server has the sharded database, and the manager's account may use it. */
   hasDatabase(server: string): Promise<boolean>;
-  /** Fails if the server has a database that a copy would lack. */
+  /** Rejects if the server has a user database other than the sharded one, because a copy would not include it. */
   checkOnlyDatabase(server: string): Promise<void>;
-  /** Why a replica that tries to connect to its source has not succeeded. Otherwise null. */
+  /** Returns the last connection error of a replica that is still trying to connect to its source; otherwise null. */
   connectError(server: string): Promise<string | null>;
 };
 
@@ -47,7 +49,7 @@ export async function accessOf(options: MariadbOptions): Promise<Access> {
           resolve(!error ? "accepted" : DENIED.has(error.errno ?? 0) ? "denied" : "unknown");
         });
       }),
-    // With SHOW DATABASES, the account also sees a database whose tables it cannot see.
+    // Test with USE, because SHOW DATABASES may list a database whose tables the account cannot see.
     hasDatabase: (server) =>
       ask(server, (session) =>
         session.run(`USE ${quoteName(database)}`).then(

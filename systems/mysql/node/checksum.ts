@@ -1,4 +1,7 @@
-/** Checksums of the values of tables. They do not use the literals of a copy, whose mistakes they must find. */
+/**
+ * Computes checksums of tables, to verify a copy. It encodes values independently of the SQL literals that the copy
+ * uses, so that it can detect mistakes in those.
+ */
 import { type Checksum, ServerError } from "../driver.ts";
 import { quoteName, type Session } from "./session.ts";
 import type { Column, Table } from "./tables.ts";
@@ -15,7 +18,9 @@ function bytesOf({ name, type }: Column): string[] {
   return type === "enum" || type === "set" ? [column, `CAST(${column} AS UNSIGNED)`] : [column];
 }
 
-/** The sum of the rows' hashes. They are streamed, so that the time limit does not bound the size of a table. */
+/**
+ * Sums the hashes of a table's rows. The hashes are streamed, so that the statement timeout does not limit table size.
+ */
 async function checksumOf(session: Session, { name, path, columns }: Table): Promise<Checksum> {
   const values = columns.flatMap(bytesOf).map((value) => `IFNULL(HEX(CAST(${value} AS BINARY)), 'N')`);
   const sql = `SELECT LEFT(SHA2(CONCAT_WS(',', ${values.join()}), 256), 16) FROM ${path}`;
@@ -27,7 +32,7 @@ async function checksumOf(session: Session, { name, path, columns }: Table): Pro
   const query = session.connection.query({ sql, rowsAsArray: true, typeCast: true });
   query.on("result", (result) => {
     rows++;
-    // The hash of a row above max_allowed_packet is NULL.
+    // The server returns NULL as the hash of a row that exceeds max_allowed_packet.
     const [hash] = result as unknown as [string | Buffer | null];
     if (hash === null)
       failure ??= new ServerError("failed", session.server, `a row of ${name} exceeds max_allowed_packet`);

@@ -1,4 +1,4 @@
-/** What the driver does differently on MariaDB and on MySQL. */
+/** The interface for the driver's operations that differ between MariaDB and MySQL. */
 import type { ServerStatus } from "../driver.ts";
 import type { Position } from "../position.ts";
 import { MARIADB } from "./mariadb.ts";
@@ -6,11 +6,11 @@ import { MYSQL } from "./mysql.ts";
 import type { Account, Session } from "./session.ts";
 import type { Table } from "./tables.ts";
 
-/** Runs `work` on another connection to the same server, and closes it. */
+/** Runs `work` on a separate, temporary connection to a server, and then closes that connection. */
 export type Aside = <T>(work: (session: Session) => Promise<T>) => Promise<T>;
 
 export type Source = {
-  /** As the topology names it. */
+  /** The replication source's name in the topology, as host:port. */
   readonly server: string;
   readonly host: string;
   readonly port: number;
@@ -22,21 +22,27 @@ export type Source = {
 export type Dialect = {
   /** The values that global variables must have. */
   readonly required: { readonly [variable: string]: string };
-  /** Lists every connection to a source. */
+  /** The SQL statement that lists the server's replication connections. */
   readonly showReplicas: string;
-  /** Lists the InnoDB tables as "database/table", which needs no privilege on them. */
+  /** The SQL statement that lists all InnoDB tables as "database/table". It needs no privilege on those tables. */
   readonly showTables: string;
   readonly stopReceiving: string;
-  /** The replication filters that are no global variables, as "name=value". */
+  /** Returns the active replication filters that `required` cannot check, as "name=value". */
   filters(session: Session): Promise<readonly string[]>;
   status(session: Session): Promise<ServerStatus>;
-  /** Returns once no earlier manager's statement can take effect. `checkEpoch` fails if this manager is the earlier. */
+  /**
+   * Ends the sessions of earlier managers, and returns once none of their statements can take effect. `checkEpoch`
+   * throws if a later manager has already taken over.
+   */
   exclude(session: Session, checkEpoch: () => Promise<void>): Promise<void>;
   openForWrites(session: Session, isSemiSync: boolean): Promise<void>;
-  /** The session `closer` waits to set read-only mode. Ends the commits that delay it, without reporting success. */
+  /**
+   * Ends the commits that await a replica's acknowledgement, without reporting success to their clients. `closer` is
+   * the id of the session that they block from setting read-only mode.
+   */
   endWaitingCommits(session: Session, closer: string): Promise<void>;
   detach(session: Session): Promise<void>;
-  /** On a detached server. */
+  /** Starts replication from `source`. The server must be detached from any previous source. */
   replicate(session: Session, source: Source, acknowledges: boolean): Promise<void>;
   /** Empties the binary log, and makes it start at `position`. */
   setPosition(session: Session, position: Position): Promise<void>;

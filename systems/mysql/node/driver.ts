@@ -15,13 +15,13 @@ export type MariadbOptions = {
   readonly database: string;
   /** The integer column that holds the id by which a row is routed. */
   readonly shardKey: string;
-  /** For tables in which that column has another name: the column, by table. */
+  /** Overrides `shardKey` for individual tables: maps a table's name to the name of its shard key column. */
   readonly shardKeys?: { readonly [table: string]: string } | undefined;
   /** The manager's account on every server. */
   readonly account: { readonly user: string; readonly password: string };
-  /** The account with which replicas connect to their source. They store its password. */
+  /** The account with which replicas connect to their source. Each replica stores its password. */
   readonly replicationAccount: { readonly user: string; readonly password: string };
-  /** The time limit of each statement. Default: 60,000. */
+  /** The time limit of each SQL statement, in milliseconds. Default: 60,000. */
   readonly timeoutMs?: number | undefined;
 };
 
@@ -31,12 +31,12 @@ export type MariadbDriver = Driver & {
 };
 
 const REPLICATION_PASSWORD_BYTES_MAX = { MariaDB: 96, MySQL: 32 } as const;
-/** How long commits may wait for their acknowledgement once a server is being closed. */
+/** How long pending commits may wait for a replica's acknowledgement while their server is being made read-only. */
 const GRACE_MS = 500;
 
 /**
- * It asks each server whether it is MariaDB or MySQL. Rejects with RangeError for invalid options, and with the install
- * command if `mysql2` is missing.
+ * Creates a driver for real servers, which detects whether they are MariaDB or MySQL. Rejects with RangeError for
+ * invalid options, and with an error that names the install command if `mysql2` is missing.
  */
 export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDriver> {
   const { account, replicationAccount, database, timeoutMs = 60_000 } = options;
@@ -64,7 +64,7 @@ export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDri
     },
     openForWrites: (target, isSemiSync) =>
       sessions.change(target, async (session) => {
-        // A kept connection was checked when it was opened, and settings may have changed since.
+        // Check again: the server's settings may have changed since this connection was opened.
         await checkSettings(session);
         await dialectOf(session).openForWrites(session, isSemiSync);
       }),
@@ -103,7 +103,10 @@ function passwordLimitOf(product: Session["product"]): string {
   return `${product} limits the replication password to ${REPLICATION_PASSWORD_BYTES_MAX[product]} bytes`;
 }
 
-/** Read-only mode waits for commits in progress. Only ending semi-synchronous mode would report success to them. */
+/**
+ * Makes a server read-only. That waits for pending commits, so after `GRACE_MS` their sessions are ended. Simply
+ * switching off semi-synchronous mode would wrongly report success to them.
+ */
 async function closeForWrites(session: Session, sessions: Sessions): Promise<void> {
   const id = (await session.value("SELECT CONNECTION_ID()"))!;
   const closing = session.run("SET GLOBAL read_only = ON").then(() => true);
@@ -111,10 +114,12 @@ async function closeForWrites(session: Session, sessions: Sessions): Promise<voi
     await sessions.aside(session.server)((other) => dialectOf(other).endWaitingCommits(other, id));
 }
 
-/** A connection that is kept between calls, and the last call in its queue. */
+/** A reusable connection, and the promise of the last call queued on it. */
 type Line = { session: Session | null; last: Promise<unknown> };
 
-/** One connection for each server's reads, and one for each epoch's changes. */
+/**
+ * The driver's connection pool. For each server it keeps one connection for reads, and one for each epoch's changes.
+ */
 class Sessions {
   readonly #options: SessionOptions;
   readonly #lines = new Map<string, Line>();
@@ -143,7 +148,9 @@ class Sessions {
     return session;
   }
 
-  /** For work that takes long, or leaves state in its session. */
+  /**
+   * Returns a function that runs work on a temporary connection, for work that is slow or leaves state in its session.
+   */
   aside(server: string): Aside {
     return async (work) => {
       const session = await this.open(server);
@@ -193,7 +200,7 @@ class Sessions {
     const line = this.#lines.get(key) ?? { session: null, last: Promise.resolve() };
     const result = line.last.then(async () => {
       const kept = line.session;
-      // A kept connection may have been lost since the last call.
+      // Ping a reused connection first, because it may have been lost since the last call.
       if (kept?.isOpen) await kept.run("DO 0").catch((error) => kept.hasTimedOut && Promise.reject(error));
       line.session = kept?.isOpen ? kept : await open();
       return await work(line.session);

@@ -1,12 +1,12 @@
-/** Finds and ends other sessions on a server, and keeps the epoch of the last manager that changed it. */
+/** Fences earlier managers on a real server: ends their sessions, and stores the epoch of the latest manager. */
 import { ServerError, type Target } from "../driver.ts";
 import type { Dialect } from "./dialect.ts";
 import { integer, type Session } from "./session.ts";
 
-/** The manager's own database on each server. It is never replicated. */
+/** The name of the manager's own database on each server. It is never replicated. */
 export const OWN_DATABASE = "seedbed";
 export const LOCK = "seedbed";
-/** Each takes about a second. */
+/** Maximum number of attempts to exclude other managers from a server. Each attempt takes about a second. */
 export const LOCK_ATTEMPTS_MAX = 30;
 export const WAITS_FOR_ACK = "STATE LIKE 'Waiting for semi-sync ACK%'";
 
@@ -36,7 +36,9 @@ export function lockIsHeld({ server }: Session): ServerError {
   return new ServerError("unreachable", server, "another manager's session does not end");
 }
 
-/** The sessions that wait for an acknowledgement. Each does so for a group of commits. */
+/**
+ * Returns the ids of the sessions that await a semi-synchronous acknowledgement. Each waits for a whole commit group.
+ */
 export function waiting(session: Session): Promise<string[]> {
   return sessionsWhere(session, WAITS_FOR_ACK);
 }

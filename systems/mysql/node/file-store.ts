@@ -1,4 +1,4 @@
-/** The topology in a directory: one file, which is replaced atomically under a lock. */
+/** Stores the topology in a directory, as one file that is replaced atomically under a lock. */
 import { createHash } from "node:crypto";
 import fs from "node:fs";
 import path from "node:path";
@@ -13,7 +13,10 @@ const LOCK_WAIT_MS = 10_000;
 
 type Stored = Awaited<ReturnType<TopologyStore["read"]>>;
 
-/** The directory is created by the first swap. Calls reject with StartError: `damaged`, `newer`, `locked` or `disk`. */
+/**
+ * Returns a TopologyStore in `directory`, which the first swap creates. Its calls reject with a StartError whose code
+ * is `damaged`, `newer`, `locked` or `disk`.
+ */
 export function fileStore(directory: string): TopologyStore {
   const file = path.resolve(directory, "topology");
   return {
@@ -30,8 +33,8 @@ export function fileStore(directory: string): TopologyStore {
 }
 
 /**
- * A `publish` for the manager, which writes the routing configuration as JSON. A manager that is behind never replaces
- * a later version. `directory` is that of the store, whose lock orders the writers.
+ * Returns a `publish` function for the manager that writes the routing configuration to `file` as JSON. It never
+ * overwrites a later version. `directory` is the topology store's directory, whose lock serializes the writers.
  */
 export function routingFile(file: string, directory: string): (routing: { readonly version: number }) => Promise<void> {
   return (routing) =>
@@ -42,7 +45,10 @@ export function routingFile(file: string, directory: string): (routing: { readon
     );
 }
 
-/** 0 if there is no file. Any other file than a routing configuration is refused, and so kept. */
+/**
+ * Returns the version in a routing file, or 0 if it is missing. Throws for any other content, so that it is not
+ * overwritten.
+ */
 export function versionIn(file: string): number {
   if (!fs.existsSync(file)) return 0;
   try {
@@ -67,7 +73,7 @@ function readStored(file: string): Stored {
     if (codeOf(error) === "ENOENT") return null;
     throw error;
   }
-  // Its writer may have been killed before it made the new name durable.
+  // Sync the directory, because the file's writer may have been killed before it made the rename durable.
   syncDirectory(path.dirname(file));
   const bytes = content.subarray(content.indexOf("\n") + 1);
   const header = content.toString("latin1", 0, content.length - bytes.length);

@@ -30,7 +30,8 @@ export const MARIADB: Dialect = {
   stopReceiving: "STOP SLAVE IO_THREAD",
 
   async filters(session) {
-    // They are variables from 11.2 on.
+    // The binary log filters are global variables only from MariaDB 11.2 on. Older versions show them in the log's
+    // status.
     const rows = await session.rows(
       "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('binlog_do_db', 'binlog_ignore_db')",
     );
@@ -45,7 +46,8 @@ export const MARIADB: Dialect = {
 
   async status(session) {
     const replica = await readReplica(session, MARIADB.showReplicas);
-    // Read-only mode is read first: if it is on, the position is not from before it.
+    // Read `read_only` before the position, so that a read-only status never carries a position from before writes
+    // ended.
     const isReadOnly = await readIsReadOnly(session);
     const [row] = await session.rows(
       `SELECT @@global.gtid_binlog_pos AS applied, @@global.gtid_binlog_state AS history,
@@ -63,7 +65,7 @@ export const MARIADB: Dialect = {
     };
   },
 
-  /** A session holds the lock until it ends. */
+  /** Takes the managers' lock. A session holds that lock until it ends, so an earlier manager's session is killed. */
   async exclude(session, checkEpoch) {
     for (let attempt = 0; attempt <= LOCK_ATTEMPTS_MAX; attempt++) {
       if ((await session.value(`SELECT GET_LOCK('${LOCK}', ${attempt === 0 ? 0 : 1})`)) === "1") return;
@@ -121,8 +123,9 @@ export const MARIADB: Dialect = {
 };
 
 /**
- * The statement hangs, and cannot be killed, while commits queue behind one that gets no acknowledgement. Such a server
- * must stay usable, so the result is then empty. Its filters are checked again before it is opened or replicates.
+ * Returns the result of SHOW MASTER STATUS. That statement hangs, and cannot be killed, while commits queue behind an
+ * unacknowledged one. Such a server must stay usable, so the result is then empty. Its filters are checked again before
+ * it accepts writes or replicates.
  */
 async function readLogStatus(session: Session): Promise<Row> {
   const isStuck = async (): Promise<boolean> =>
@@ -142,8 +145,9 @@ async function readLogStatus(session: Session): Promise<Row> {
 }
 
 /**
- * One session waits for a whole group of commits, and the others of the group report success as soon as it is killed.
- * They cannot be told from other busy sessions, so all of these are disconnected first.
+ * Kills the sessions whose commits await an acknowledgement, except `spared`. One session waits for a whole commit
+ * group, and the group's other sessions report success as soon as it is killed. They are indistinguishable from other
+ * busy sessions, so all busy sessions are disconnected first.
  */
 async function endWaitingCommits(session: Session, spared: string): Promise<void> {
   const leaders = await waiting(session);

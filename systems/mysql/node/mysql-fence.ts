@@ -1,7 +1,7 @@
 /**
- * Ends other sessions on MySQL. Killing a session that waits for an acknowledgement closes its connection, but the
- * session goes on waiting, and keeps its locks. One lock would then exclude all later managers. So each session that
- * changes the server holds one of several locks, and a manager ends the holders of the others.
+ * Fences earlier managers on MySQL. Killing a session that waits for an acknowledgement closes its connection, but the
+ * session keeps waiting, and keeps its locks. A single lock would then block all later managers. So each session that
+ * changes the server holds one of several locks, and a new manager kills the holders of the other locks.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { kill, LOCK, LOCK_ATTEMPTS_MAX, lockIsHeld, sessionsWhere, WAITS_FOR_ACK, waiting } from "./fence.ts";
@@ -9,7 +9,10 @@ import { integer, type Session } from "./session.ts";
 
 const LOCKS = Array.from({ length: 16 }, (_, index) => `'${LOCK} ${index}'`);
 const POLLS_PER_SECOND = 50;
-/** All that is left of such a session is the commit of a `prune`, for which closing the server waits. */
+/**
+ * An SQL condition for a killed session that is harmless: it can only still commit a DELETE of `prune`, and making the
+ * server read-only waits for that commit.
+ */
 const IS_SPENT = `COMMAND = 'Killed' AND INFO LIKE 'DELETE %' AND (${WAITS_FOR_ACK} OR STATE = 'waiting for handler commit')`;
 
 async function takeLock(session: Session): Promise<void> {
@@ -33,11 +36,12 @@ export async function exclude(session: Session, checkEpoch: () => Promise<void>)
 }
 
 /**
- * Only ending semi-synchronous mode releases the commits, and it reports success to them. So the clients are
- * disconnected first, also the idle ones, which may be about to commit. New ones cannot write while `closer` waits.
+ * Releases the commits that await an acknowledgement. On MySQL, only switching off semi-synchronous mode does that, and
+ * it reports success to them. So all clients are disconnected first, including idle ones, which may be about to commit.
+ * New clients cannot write while the session `closer` waits to set read-only mode.
  */
 export async function endWaitingCommits(session: Session, closer: string): Promise<void> {
-  // With the lock, and with `closer` alive after it, a later manager ends this session too.
+  // Take a lock, and then check that `closer` is still alive. That ensures that a later manager kills this session too.
   await takeLock(session);
   const isClosing = `ID = ${integer(Number(closer))} AND COMMAND = 'Query'
     AND STATE IN ('Waiting for global read lock', 'Waiting for commit lock')`;
@@ -46,7 +50,8 @@ export async function endWaitingCommits(session: Session, closer: string): Promi
     AND (USER <> SUBSTRING_INDEX(USER(), '@', 1) OR ${WAITS_FOR_ACK} OR STATE = 'waiting for handler commit')`;
   await kill(session, await sessionsWhere(session, isClient));
   await session.run(
-    // One statement, so that a manager that dies here leaves no open server that does not wait.
+    // Use one statement, so that a crash of the manager cannot leave a writable server without semi-synchronous
+    // commits.
     "SET GLOBAL rpl_semi_sync_source_enabled = OFF, GLOBAL read_only = ON",
     "SET GLOBAL rpl_semi_sync_source_enabled = ON",
   );

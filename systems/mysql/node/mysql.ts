@@ -8,11 +8,13 @@ import { quoteText, type Session } from "./session.ts";
 import { ACK_TIMEOUT_MS, readIsReadOnly, readReplica, replicationOf } from "./status.ts";
 import type { Table } from "./tables.ts";
 
-/** Why the manager has not started replication. MySQL itself lets a server with other transactions follow. */
+/**
+ * The table that stores why the manager refused to start replication. MySQL itself would let a diverged server follow.
+ */
 const REFUSAL = `${OWN_DATABASE}.refusal`;
 const SNAPSHOT_ROUNDS_MAX = 30;
 const ATTEMPTS_PER_ROUND = 10;
-/** The version that has renamed the statements for the binary log. */
+/** MySQL 8.2.0, which renamed the statements for the binary log. */
 const RENAMED = 8_02_00;
 
 export const MYSQL: Dialect = {
@@ -28,7 +30,7 @@ export const MYSQL: Dialect = {
     replica_skip_errors: "OFF",
     replica_exec_mode: "STRICT",
     super_read_only: "OFF",
-    // Without it, a detached server does not show its filters.
+    // Without the performance schema, a detached server does not show its replication filters.
     performance_schema: "ON",
   },
   showReplicas: "SHOW REPLICA STATUS",
@@ -55,9 +57,10 @@ export const MYSQL: Dialect = {
 
   async status(session) {
     const replica = await readReplica(session, MYSQL.showReplicas);
-    // Read-only mode is read first: if it is on, the position is not from before it.
+    // Read `read_only` before the position, so that a read-only status never carries a position from before writes
+    // ended.
     const isReadOnly = await readIsReadOnly(session);
-    // A replica owns a transaction while it applies it, which is before it logs it.
+    // On a replica, ignore `gtid_owned`: it includes transactions that are being applied, but are not logged yet.
     const applied = replica === undefined ? await readLogged(session) : await readSet(session, "gtid_executed");
     const [row] = await session.rows(
       `SELECT @@rpl_semi_sync_replica_enabled AS acknowledges,
@@ -114,17 +117,23 @@ export const MYSQL: Dialect = {
   beginSnapshot,
 };
 
-/** `gtid_owned` names a session after each id. */
+/** Reads a GTID set from a global variable. It strips the `#session` suffixes that `gtid_owned` has. */
 async function readSet(session: Session, variable: "gtid_executed" | "gtid_owned"): Promise<Position> {
   return parsePosition((await session.value(`SELECT @@global.${variable}`))!.replace(/#\d+/g, ""));
 }
 
-/** A commit that waits for its acknowledgement is in the log, but only owned. It moves from the first set to the second. */
+/**
+ * Returns all transactions in a primary's binary log. A commit that awaits its acknowledgement is only in `gtid_owned`,
+ * and later moves to `gtid_executed`, so the sets are read in that order.
+ */
 async function readLogged(session: Session): Promise<Position> {
   return unite([...(await readSet(session, "gtid_owned")), ...(await readSet(session, "gtid_executed"))]);
 }
 
-/** Null also if the source does not answer: the manager compares the two again before it attaches the replica. */
+/**
+ * Returns a reason to refuse replication if this server has transactions that its source lacks, or else null. An
+ * unreachable source also yields null, because the manager compares the two again before it attaches the replica.
+ */
 async function refusalOf(session: Session, { server, ask }: Source): Promise<string | null> {
   const own = await readSet(session, "gtid_executed");
   const logged = await ask(readLogged).catch((error) => (error instanceof ServerError ? own : Promise.reject(error)));
@@ -133,8 +142,9 @@ async function refusalOf(session: Session, { server, ask }: Source): Promise<str
 }
 
 /**
- * MySQL does not report the position of a snapshot, so it must begin at a moment at which nothing commits. If there is
- * none, a lock on the tables makes one. Writes wait for that lock, which gives up after a second.
+ * Starts a snapshot, and returns its position. MySQL does not report a snapshot's position, so it must begin while
+ * nothing commits. If no such moment occurs, the tables are locked briefly. Writes wait for that lock, and the attempt
+ * to take it gives up after a second.
  */
 async function beginSnapshot(session: Session, tables: readonly Table[], aside: Aside): Promise<Position> {
   const whileLocked = async (other: Session): Promise<Position | null> => {
@@ -162,8 +172,8 @@ async function beginWhenQuiet(session: Session): Promise<Position | null> {
   for (let attempt = 0; attempt < ATTEMPTS_PER_ROUND; attempt++) {
     const before = await readSet(session, "gtid_executed");
     await session.run("START TRANSACTION WITH CONSISTENT SNAPSHOT");
-    // A transaction becomes visible while it is owned, and is then added to the executed ones. Groups commit in order,
-    // so none is between the two while a group waits for its acknowledgement.
+    // A transaction becomes visible while it is in `gtid_owned`, and only then moves to `gtid_executed`. Groups commit
+    // in order, so no transaction is in that window while a group waits for its acknowledgement.
     const isSettled = (await readSet(session, "gtid_owned")).length === 0 || (await waiting(session)).length > 0;
     if (isSettled && hasReached(before, await readSet(session, "gtid_executed"))) return before;
   }

@@ -9,9 +9,9 @@ import { withPreflight } from "./preflight.ts";
 
 export type OpenManagerOptions = MariadbOptions &
   Omit<ManagerOptions, "driver" | "store" | "publish"> & {
-    /** The directory of the topology. */
+    /** The directory that stores the topology. */
     readonly store: string;
-    /** The file for the routing configuration. */
+    /** The file to which the routing configuration is written. */
     readonly routing: string;
   };
 
@@ -21,7 +21,10 @@ export type OpenManager = Manager & {
   close(): Promise<void>;
 };
 
-/** It connects to a server when it needs it, and makes the checks of `seedbed mysql`. Rejects as `mariadbDriver` does. */
+/**
+ * Opens a manager for real servers, which connects on demand and makes the same preflight checks as `seedbed mysql`.
+ * Rejects with the same errors as `mariadbDriver`.
+ */
 export async function openManager(options: OpenManagerOptions): Promise<OpenManager> {
   const driver = await mariadbDriver(options);
   const opened = await openClientHost({});

@@ -1,4 +1,4 @@
-/** Checks before a change, for mistakes that the manager would notice too late or never. */
+/** Preflight checks before a change, for configuration mistakes that the manager would notice too late or never. */
 import { StartError } from "../../../runtime/real/errors.ts";
 import { type Driver, ServerError } from "../driver.ts";
 import { refuse } from "../errors.ts";
@@ -18,13 +18,14 @@ export function withPreflight(manager: Manager, driver: Driver, access: Access):
     checkRequest(request);
     const topology = await manager.topology();
     if (request.kind === "add-spare") {
-      // The driver recognizes a second name of a server only if it has asked the server by the first.
+      // Contact all known servers first, so that the driver can detect a new spare that is one of them under another
+      // name.
       await Promise.allSettled(allServersOf(topology).map((server) => driver.status(server)));
       await checkDatabase(access, topology.pools.flatMap(serversOf));
     }
     const steps = isPlanned ? await manager.plan(request) : [];
     if (request.kind === "clone" || request.kind === "split" || request.kind === "cutover")
-      // The copy checks its own source, so a primary that does not answer need not prevent it.
+      // Ignore an unreachable primary here, because the copy checks its own source again.
       await access.checkOnlyDatabase(poolOf(topology, request.pool).primary).catch((error) => {
         if (!(error instanceof ServerError && error.code === "unreachable")) throw error;
       });
@@ -39,21 +40,21 @@ export function withPreflight(manager: Manager, driver: Driver, access: Access):
     },
     plan: (request) => check(request, true),
     run: async (request) => {
-      // Planning a failover may wait for the dead primary, and run() plans again.
+      // Skip the extra plan for a failover: planning may wait for the dead primary, and `manager.run` plans anyway.
       await check(request, request.kind !== "failover");
       return manager.run(request);
     },
     resume: async (pool) => {
       const { pools, operations } = await manager.topology();
       const busy = pools.filter(({ name }) => operations.some((operation) => operation.pools.includes(name)));
-      // Replicas come first, because the primary may be dead.
+      // Try the replicas first, because the primary may be dead.
       await checkReplicationLogin(access, busy.flatMap(serversOf).reverse());
       return manager.resume(pool);
     },
   };
 }
 
-/** A mistake in the layout is easier to correct before it is stored. */
+/** Checks a layout against the real servers before it is stored, when a mistake is still easy to correct. */
 export async function checkLayout(driver: Driver, access: Access, layout: Layout): Promise<void> {
   const { pools, spares } = topologyOf(layout);
   for (const server of serversOfLayout(layout)) await driver.status(server);
@@ -77,7 +78,7 @@ export async function checkLayout(driver: Driver, access: Access, layout: Layout
   }
 }
 
-/** With a misspelt database, every server would look empty. One of `servers` must have it. */
+/** Throws unless one of `servers` has the configured database. A misspelt name would make every server look empty. */
 async function checkDatabase(access: Access, servers: readonly string[]): Promise<void> {
   const lacking: string[] = [];
   let failure: unknown;
@@ -94,8 +95,9 @@ async function checkDatabase(access: Access, servers: readonly string[]): Promis
 }
 
 /**
- * Replicas that cannot log in acknowledge nothing, so that every commit waits. One server that accepts the account is
- * enough: a replica without it must not prevent a failover.
+ * Throws if the replication account is denied and no server accepts it. Replicas that cannot log in acknowledge
+ * nothing, so every commit would hang. One accepting server is enough: a replica without the account must not prevent a
+ * failover.
  */
 async function checkReplicationLogin(access: Access, servers: readonly string[]): Promise<void> {
   const denying: string[] = [];

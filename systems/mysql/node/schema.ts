@@ -1,4 +1,4 @@
-/** The statements that create a table again, with the same members and defaults. */
+/** Builds a CREATE TABLE statement that reproduces a table exactly, including its ENUM and SET members and defaults. */
 import { ServerError } from "../driver.ts";
 import { quoteName, type Session } from "./session.ts";
 import type { Column, Table } from "./tables.ts";
@@ -6,14 +6,17 @@ import type { Column, Table } from "./tables.ts";
 const TEXT = String.raw`'(?:[^'\\]|''|\\.)*'`;
 const MEMBERS = new RegExp(String.raw`^(?:enum|set)\((?:x?${TEXT},?)+\)`);
 const DEFAULT = new RegExp(`^([^'\\n]* DEFAULT )(${TEXT})`);
-/** What is left of a character outside three-byte UTF-8, or of bytes that are no text. */
+/** Matches the placeholders that SHOW CREATE TABLE prints for four-byte UTF-8 characters and for non-text bytes. */
 const MAY_BE_LOST = /[?\uFFFD]/;
 const PROBE = "`seedbed probe`";
 
-/** `SHOW CREATE TABLE` prints such characters as question marks. Their values are read from a temporary table. */
+/**
+ * Returns a table's CREATE TABLE statement. SHOW CREATE TABLE prints four-byte characters and binary data as question
+ * marks, so the affected members and defaults are read from a temporary table.
+ */
 export async function definitionOf(session: Session, table: Table): Promise<string> {
   let text = (await session.rows(`SHOW CREATE TABLE ${table.path}`))[0]!["Create Table"]!;
-  // MySQL prints one question mark for each byte, and nothing else shows the expression.
+  // In an expression, MySQL prints a four-byte character as four question marks, and the original cannot be recovered.
   if (/_utf8mb4'(?:[^'\\]|''|\\.)*\?{4}/.test(text)) {
     const detail = `an expression in the definition of ${table.name} has a four-byte character, which MySQL does not report. Write it in hexadecimal`;
     throw new ServerError("failed", session.server, detail);
@@ -26,7 +29,10 @@ export async function definitionOf(session: Session, table: Table): Promise<stri
   return text;
 }
 
-/** `text` starts with the column's type. */
+/**
+ * Replaces a column's garbled members and default with exact hex literals. `text` is the rest of the CREATE TABLE
+ * statement, starting at the column's type.
+ */
 async function restore(session: Session, { path }: Table, { name, type }: Column, text: string): Promise<string> {
   const members = MEMBERS.exec(text)?.[0] ?? "";
   const rest = text.slice(members.length);

@@ -10,34 +10,37 @@ export type SessionOptions = {
   readonly timeoutMs: number;
 };
 
-/** All values are text, or null. */
+/** A result row by column name. Every value is text, or null for SQL NULL. */
 export type Row = { readonly [column: string]: string };
 
 export const CONNECT_MS_MAX = 5_000;
-/** The server shuts down, has killed the session, or has no room for it. */
+/** The error numbers that mean a lost connection: the server is shutting down, has killed the session, or is full. */
 const LOST = new Set([1040, 1053, 1317, 1927, 3169]);
 
-/** The mode fixes how literals are read, and lets every stored value be inserted again. */
+/**
+ * The settings of every session. The SQL mode fixes how literals are parsed, and lets every stored value be reinserted.
+ */
 const SETTINGS = `SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION', time_zone = '+00:00',
   autocommit = 1, sql_log_bin = 0, foreign_key_checks = 0, sql_quote_show_create = 1, sql_safe_updates = 0,
   sql_select_limit = 18446744073709551615, net_write_timeout = 3600`;
 
 /**
- * Before MariaDB 10.11, SUPER passes read-only mode. Before MySQL 8.0.26, the variables of replication have other names.
+ * The oldest supported version and extra session settings of each product. Before MariaDB 10.11, the SUPER privilege
+ * bypasses read-only mode. Before MySQL 8.0.26, the replication variables have other names.
  */
 const PRODUCTS = {
   MariaDB: { oldest: "10.11.0", settings: "max_statement_time = 0" },
   MySQL: { oldest: "8.0.26", settings: "max_execution_time = 0, sql_require_primary_key = 0" },
 } as const;
 
-/** Without TLS, MySQL's default login encrypts the password with a key that the server sends. */
+/** Login options. Without TLS, MySQL's default authentication must fetch the server's key to encrypt the password. */
 export const LOGIN = { allowPublicKeyRetrieval: true } as const;
 
 function numberOf(version: string): number {
   return (/^(\d+)\.(\d+)\.(\d+)/.exec(version) ?? []).slice(1).reduce((sum, part) => 100 * sum + Number(part), 0);
 }
 
-/** From the text of `VERSION()`. Fails for a version that is too old. */
+/** Parses the product and version from the result of `VERSION()`. Throws ServerError if the version is too old. */
 export function productOf(server: string, text: string): Pick<Session, "product" | "version"> {
   const product = text.includes("MariaDB") ? "MariaDB" : "MySQL";
   const { oldest } = PRODUCTS[product];
@@ -57,7 +60,7 @@ export function quoteName(name: string): string {
   return `\`${name.replaceAll("`", "``")}\``;
 }
 
-/** For a session with the SQL mode above. */
+/** Quotes text as an SQL string literal. It relies on backslash escapes, which the SQL mode in `SETTINGS` leaves on. */
 export function quoteText(text: string): string {
   return `'${text.replace(/['\\]/g, "$&$&").replaceAll("\0", "\\0")}'`;
 }
@@ -75,7 +78,7 @@ export class Session {
   #end: ServerError | null = null;
   hasTimedOut = false;
   product: "MariaDB" | "MySQL" = "MariaDB";
-  /** 8.4.2 is 80402. */
+  /** The server's version as a number: 8.4.2 is 80402. */
   version = 0;
 
   private constructor(server: string, connection: mysql2.Connection, options: SessionOptions) {
@@ -120,7 +123,7 @@ export class Session {
     return session;
   }
 
-  /** Another session on the same server. */
+  /** Opens another session to the same server. */
   sibling(): Promise<Session> {
     return Session.open(this.server, this.#options);
   }
@@ -138,7 +141,7 @@ export class Session {
     return Object.values((await this.rows(sql))[0] ?? {})[0] ?? null;
   }
 
-  /** Returns the number of changed rows. */
+  /** Runs a statement, and returns the number of rows that it changed. */
   async change(sql: string): Promise<number> {
     return (await this.#query<mysql2.ResultSetHeader>(sql)).affectedRows;
   }
@@ -147,7 +150,10 @@ export class Session {
     for (const sql of statements) await this.#query(sql);
   }
 
-  /** The server's message may quote the password, so a refusal names only the `verb`. */
+  /**
+   * Runs a statement that contains a password. The server's error may quote it, so a refusal is reported only by
+   * `verb`.
+   */
   async runWithPassword(verb: string, rest: string): Promise<void> {
     await this.run(`${verb} ${rest}`).catch((error: ServerError) => {
       if (error.code !== "failed") throw error;
@@ -155,7 +161,7 @@ export class Session {
     });
   }
 
-  /** Waits for `start` to report a result. At the time limit, the session is closed. */
+  /** Calls `start`, and waits for it to report a result. At the time limit, it closes the session and rejects. */
   within<T>(
     start: (done: (result: T) => void, fail: (error: unknown) => void) => void,
     limitMs: number = this.#options.timeoutMs,
@@ -180,14 +186,17 @@ export class Session {
     if (this.#end !== null) return;
     this.#end = reason;
     for (const abort of this.#waiting) abort(reason);
-    // Without a goodbye, the server logs a warning.
+    // Send a quit command if the connection is idle. Otherwise the server logs a warning.
     if (this.#waiting.size === 0) this.connection.end(() => {});
     this.connection.destroy();
-    // mysql2 only ends its own half, which keeps the process alive while a server is frozen.
+    // Destroy the socket: mysql2 only half-closes it, which would keep the process alive while a server is frozen.
     (this.connection as unknown as { stream: { destroy(): void } }).stream.destroy();
   }
 
-  /** It has no cause: the errors of mysql2 hold the statement, which may hold a password. */
+  /**
+   * Converts an error of mysql2 to a ServerError, and closes the session if the connection is lost. It omits `cause`,
+   * because the original error holds the statement, which may contain a password.
+   */
   errorOf(error: unknown): ServerError {
     const { errno = 0, sqlMessage, message, code } = error as mysql2.QueryError & { sqlMessage?: string };
     const isLost = !sqlMessage || LOST.has(errno);

@@ -1,10 +1,10 @@
-/** Checks the settings on which the manager's guarantees depend. */
+/** Checks the server settings on which the manager's guarantees depend. */
 import { ServerError } from "../driver.ts";
 import { dialectOf } from "./dialect.ts";
 import { quoteText, type Session } from "./session.ts";
 import { readReplica } from "./status.ts";
 
-/** Returns the values that no other server may have, such as "server_id 7". */
+/** Throws ServerError if a setting is wrong. Returns the server's ids, such as "server_id 7", which must be unique. */
 export async function checkSettings(session: Session): Promise<readonly string[]> {
   const { required, filters, showReplicas } = dialectOf(session);
   const refuse = (detail: string): ServerError => new ServerError("failed", session.server, detail);

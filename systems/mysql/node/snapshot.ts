@@ -10,10 +10,12 @@ import { definitionOf } from "./schema.ts";
 import { quoteName, quoteText, type Session } from "./session.ts";
 import { type Column, checkOnlyDatabase, readTables, type Sharding, type Table } from "./tables.ts";
 
-/** A chunk ends before this size, unless it has one row. The reader stops receiving at twice this size. */
+/**
+ * Maximum size of a chunk of rows, unless it has only one row. The reader pauses when it has buffered twice this size.
+ */
 const CHUNK_BYTES = 1 << 20;
 
-/** `table` is the quoted table with its list of columns, and each row is a tuple. */
+/** Inserts a chunk of rows. `table` is the quoted table name with its column list, and each row is an SQL tuple. */
 export async function load(session: Session, { table, rows }: Chunk): Promise<void> {
   await session.run(`REPLACE INTO ${table} VALUES ${rows.join()}`);
 }
@@ -24,7 +26,7 @@ export async function reset(session: Session, { database }: Sharding, schema: re
   await dialectOf(session).setPosition(session, []);
 }
 
-/** The snapshot owns the session. */
+/** Starts a consistent snapshot of the sharded tables. The snapshot takes ownership of `session`, and closes it. */
 export async function openSnapshot(session: Session, sharding: Sharding, aside: Aside): Promise<Snapshot> {
   await session.run(`USE ${quoteName(sharding.database)}`);
   await checkOnlyDatabase(session, sharding);
@@ -32,7 +34,7 @@ export async function openSnapshot(session: Session, sharding: Sharding, aside: 
   const tables = await readTables(session, sharding);
   const schema = [`ALTER DATABASE COLLATE ${quoteText((await session.value("SELECT @@collation_database"))!)}`];
   for (const table of tables) {
-    // The read keeps the table's definition as it is until the snapshot ends.
+    // Reading the table takes a metadata lock, which keeps its definition unchanged until the snapshot ends.
     await session.run(`SELECT 1 FROM ${table.path} LIMIT 1`);
     schema.push(await definitionOf(session, table));
   }
@@ -58,17 +60,17 @@ export async function openSnapshot(session: Session, sharding: Sharding, aside: 
 function literalOf({ name, type }: Column): string {
   const column = quoteName(name);
   if (/^((tiny|small|medium|big)?int|decimal|year)$/.test(type)) return `IFNULL(CONCAT(${column}), 'NULL')`;
-  // A FLOAT prints with six digits, which is fewer than it has.
+  // Cast to DOUBLE, because a FLOAT prints with only six digits, which loses precision.
   if (/^(float|double)$/.test(type)) return `IFNULL(CONCAT(CAST(${column} AS DOUBLE)), 'NULL')`;
   if (/^(bit|enum|set)$/.test(type)) return `IFNULL(CONCAT(CAST(${column} AS UNSIGNED)), 'NULL')`;
   if (/^(date|time|datetime|timestamp|inet4|inet6|uuid)$/.test(type)) return `QUOTE(CAST(${column} AS CHAR))`;
-  // MariaDB reports a JSON column as text.
+  // Only MySQL has this type. MariaDB reports a JSON column as text, which the next case handles.
   if (type === "json") return `IF(${column} IS NULL, 'NULL', ${jsonLiteralOf(column)})`;
-  // A result above max_allowed_packet is NULL, and must not pass for a stored NULL.
+  // Test the column itself for NULL: a result above max_allowed_packet is also NULL, and must not be copied as one.
   return `IF(${column} IS NULL, 'NULL', CONCAT('x''', HEX(${column}), ''''))`;
 }
 
-/** Streams one table, and pauses the connection while enough rows wait. */
+/** Streams the rows of one table, and pauses the connection while its buffer is full. */
 class TableReader {
   readonly #session: Session;
   readonly #rows: string[] = [];
@@ -105,7 +107,7 @@ class TableReader {
     });
   }
 
-  /** No rows at the end. */
+  /** Returns the next rows, at most `rowsMax`. An empty result means the end of the table. */
   async take(rowsMax: number): Promise<string[]> {
     await this.#session.within((done) => {
       this.#onChange = () => {

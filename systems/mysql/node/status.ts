@@ -1,20 +1,23 @@
-/** The parts of a server's state that MariaDB and MySQL report alike. */
+/** Reads the parts of a server's status that MariaDB and MySQL report in the same way. */
 import { type Replication, ServerError } from "../driver.ts";
 import type { Position } from "../position.ts";
 import type { Row, Session } from "./session.ts";
 
-/** About 30 years: there is no value for "never". */
+/** The timeout for semi-synchronous acknowledgements: about 30 years, because servers have no value for "never". */
 export const ACK_TIMEOUT_MS = 1_000_000_000_000;
 
-/** The source lacks the position, or the relay log cannot be written. Lost connections have other numbers. */
+/** The replication errors that are permanent: the source lacks the position, or the relay log cannot be written. */
 const RECEIVER_FAILED = ["1236", "1593", "1595", "13114", "13117", "13122"];
 
-/** The variable is 0 or 1, but from MariaDB 12 on one of OFF, ON, NO_LOCK and NO_LOCK_NO_ADMIN. */
+/** True if `read_only` is set. Its value is 0 or 1, or from MariaDB 12 on OFF, ON, NO_LOCK or NO_LOCK_NO_ADMIN. */
 export async function readIsReadOnly(session: Pick<Session, "value">): Promise<boolean> {
   return !["0", "OFF"].includes((await session.value("SELECT @@global.read_only"))!);
 }
 
-/** The connection to the source, with MySQL's names for its columns. Fails for one that has a name. */
+/**
+ * Returns the replica status row, with MySQL's column names, or undefined if the server has no source. Throws if there
+ * is a named replication connection (channel), because the manager controls only the default one.
+ */
 export async function readReplica(session: Session, showReplicas: string): Promise<Row | undefined> {
   const rows = await session.rows(showReplicas);
   const name = rows.map((row) => row["Connection_name"] ?? row["Channel_Name"]).find((one) => one !== "");
@@ -31,7 +34,8 @@ export function replicationOf(row: Row, acknowledges: boolean, received: Positio
   const isReceiving = row["Replica_IO_Running"] !== "No";
   const hasApplierFailed = row["Last_SQL_Errno"] !== "0";
   const hasReceiverFailed = !isReceiving && RECEIVER_FAILED.includes(row["Last_IO_Errno"]!);
-  // With both threads stopped, MariaDB discards the relay log at the next start. MySQL's may have lost its end.
+  // With both replication threads stopped, do not count on the relay log: MariaDB discards it at the next start, and
+  // MySQL may have lost its end.
   const hasRelayLog = isReceiving || row["Replica_SQL_Running"] !== "No" || hasApplierFailed;
   return {
     source: `${host.includes(":") ? `[${host}]` : host}:${row["Source_Port"]}`,

@@ -1,4 +1,4 @@
-/** The sharded tables of a server: all tables of one database. */
+/** Lists, counts and prunes a server's sharded tables, which are all tables of one database. */
 import { type IdRange, ServerError } from "../driver.ts";
 import { dialectOf } from "./dialect.ts";
 import { OWN_DATABASE } from "./fence.ts";
@@ -17,7 +17,7 @@ export type Sharding = {
   readonly database: string;
   /** The integer column that holds the id by which a row is routed. */
   readonly shardKey: string;
-  /** For tables in which that column has another name: the column, by table. */
+  /** Overrides `shardKey` for individual tables: maps a table's name to the name of its shard key column. */
   readonly shardKeys?: { readonly [table: string]: string } | undefined;
 };
 
@@ -25,15 +25,18 @@ export type Column = { readonly name: string; readonly type: string };
 
 export type Table = {
   readonly name: string;
-  /** Quoted, with the database. */
+  /** The table's quoted name, qualified by its database. */
   readonly path: string;
-  /** Quoted. */
+  /** The quoted name of the table's shard key column. */
   readonly key: string;
-  /** Without generated columns. */
+  /** The table's columns, excluding generated columns. */
   readonly columns: readonly Column[];
 };
 
-/** Fails if the database holds anything that a copy would lose, or a table that cannot be split. */
+/**
+ * Lists the sharded tables. Throws if the database holds anything that a copy would lose, or a table that cannot be
+ * split.
+ */
 export async function readTables(session: Session, { database, shardKey, shardKeys = {} }: Sharding): Promise<Table[]> {
   const refuse = (detail: string): ServerError => new ServerError("failed", session.server, detail);
   const from = (view: string, column: string = "TABLE_SCHEMA"): string =>
@@ -69,16 +72,20 @@ export async function readTables(session: Session, { database, shardKey, shardKe
   });
 }
 
-/** A copy has one database but the position of all, so the next write to another one would stop its replication. */
+/**
+ * Throws if the server has another user database. A copy contains only the sharded database but takes the whole
+ * server's log position, so the next write to another database would break its replication.
+ */
 export async function checkOnlyDatabase(session: Session, { database }: Sharding): Promise<void> {
   const visible = await session.rows("SELECT SCHEMA_NAME AS NAME FROM information_schema.SCHEMATA");
-  // Without SHOW DATABASES, the account sees only its own. InnoDB lists all, but encodes unusual names.
+  // Also list InnoDB's tables, because an account without SHOW DATABASES sees only its own databases. InnoDB encodes
+  // unusual names, so those are skipped.
   const stored = (await session.rows(dialectOf(session).showTables))
     .flatMap((row) => /^([^/]+)\//.exec(row["NAME"]!)?.[1] ?? [])
     .filter((name) => /^\w+$/.test(name));
   const known = [database, ...RESERVED_DATABASES].map((name) => name.toLowerCase());
   const other = [...visible.map((row) => row["NAME"]!), ...stored].find(
-    // A directory such as lost+found is listed with this prefix.
+    // Ignore directories such as lost+found, which the server lists with this prefix.
     (name) => !known.includes(name.toLowerCase()) && !name.startsWith("#mysql50#"),
   );
   if (other !== undefined) {
@@ -87,7 +94,10 @@ export async function checkOnlyDatabase(session: Session, { database }: Sharding
   }
 }
 
-/** The range that starts at 0 also has the rows with a negative or no id, so that a split loses none. */
+/**
+ * Returns SQL conditions for the rows inside and outside an id range. The range that starts at 0 also includes negative
+ * and NULL ids, so that a split loses no row.
+ */
 function conditionsOf({ key }: Table, { min, max }: IdRange): { readonly inside: string; readonly outside: string[] } {
   const outside = [
     ...(min === 0 ? [] : [`${key} IS NULL`, `${key} < ${integer(min)}`]),
@@ -113,7 +123,7 @@ export async function prune(
   rowsMax: number,
 ): Promise<number> {
   let count = 0;
-  // Without gap locks, the application's inserts next to the boundary do not wait.
+  // READ COMMITTED takes no gap locks, so the application's inserts next to the boundary do not wait.
   await session.run("SET sql_log_bin = 1", "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
   try {
     for (const table of tables) {

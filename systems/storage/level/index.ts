@@ -4,7 +4,7 @@ import { type Blink, type BlinkOptions, open as openBlink } from "../../blink/no
 import { type Lsm, type LsmOptions, open as openLsm } from "../../lsm/node/index.ts";
 import { StoreLevel, type View } from "./store-level.ts";
 
-/** The options of abstract-level, and in `engine` those of the engine. */
+/** The options of abstract-level, plus the storage engine's own options in `engine`. */
 export type LevelOptions<K, V, EngineOptions> = AbstractDatabaseOptions<K, V> &
   AbstractOpenOptions & { readonly engine?: EngineOptions };
 
@@ -24,11 +24,12 @@ export class LsmLevel<K = string, V = string> extends StoreLevel<Lsm, K, V> {
   }
 }
 
-/** It has no snapshots: an iterator may see writes that follow its creation. */
+/** An abstract-level database on the B-link tree. It has no snapshots, so an iterator may see later writes. */
 export class BlinkLevel<K = string, V = string> extends StoreLevel<Blink, K, V> {
   constructor(location: string, options?: LevelOptions<K, V, BlinkOptions>) {
     const { engine, ...rest } = options ?? {};
-    // In Level, a write without `sync` survives the end of the process.
+    // Default to `writeThrough`, because users of Level expect a write without `sync` to survive a crash of the
+    // process.
     const settings = { ...engine, writeThrough: engine?.writeThrough ?? true };
     super(location, { open: (directory) => openBlink(directory, settings), snapshot: null }, rest);
   }

@@ -15,7 +15,7 @@ export type IteratorOptions = KeyRange & {
 type Source = Pick<Cursor, "nextMany" | "seek" | "close">;
 type Pair = [Encoded | undefined, Encoded | undefined];
 
-/** Entries that `next` reads ahead, after it has been called once. */
+/** Number of entries that `next` reads at once. The first call after creation or a seek reads only one. */
 const AHEAD_MAX = 64;
 
 export function encodedAs(format: string, bytes: Uint8Array): Encoded {
@@ -33,10 +33,10 @@ function isInside({ gt, gte, lt, lte }: KeyRange, key: Encoded): boolean {
 export class StoreIterator extends AbstractIterator<unknown, Encoded, Encoded> {
   readonly #cursor: Source;
   readonly #options: IteratorOptions;
-  /** Read ahead, in reverse order. */
+  /** Entries that were read ahead, in reverse order, so that `pop` yields the next. */
   #ahead: Entry[] = [];
   #isFirst = true;
-  /** In abstract-level, a seek outside the range ends the iterator until the next seek. */
+  /** True after a seek outside the range, which in abstract-level ends the iterator until the next seek. */
   #isOutside = false;
 
   constructor(database: unknown, options: IteratorOptions, cursor: Source) {

@@ -22,7 +22,7 @@ export type View = {
 
 export type LevelEngine<S extends Store> = {
   open(location: string): Promise<S>;
-  /** Null for an engine without snapshots. */
+  /** Takes a snapshot of the store. Null for an engine without snapshots. */
   readonly snapshot: ((store: S) => View) | null;
 };
 
@@ -38,7 +38,7 @@ const LEVEL_CODES: { readonly [code in StorageErrorCode]?: string } = {
   LOCKED: "LEVEL_LOCKED",
 };
 
-/** Throws the error with the code that users of abstract-level test for. */
+/** Rethrows an error, converting a StorageError's code to the LEVEL_* code that users of abstract-level test for. */
 function translate(error: unknown): never {
   const code = error instanceof StorageError ? LEVEL_CODES[error.code] : undefined;
   throw code === undefined ? error : Object.assign(new Error((error as Error).message, { cause: error }), { code });
@@ -131,7 +131,7 @@ export class StoreLevel<S extends Store, K, V> extends AbstractLevel<string | Bu
   }
 
   _iterator(options: RangeOptions): object {
-    // With a closed snapshot, the first call must fail and not this one.
+    // With a snapshot, open the cursor lazily: if the snapshot is closed, the first read must fail, not this call.
     let opened = options.snapshot === undefined ? this.#cursor(options) : undefined;
     const cursor = (): Cursor => (opened ??= this.#cursor(options));
     return new StoreIterator(this, options, {
@@ -168,7 +168,7 @@ export class StoreLevel<S extends Store, K, V> extends AbstractLevel<string | Bu
     return (snapshot?.view ?? this.#store!).iterator({ gt, gte, lt, lte, reverse });
   }
 
-  /** All keys are read from one snapshot, if the engine has them. */
+  /** Reads several keys, all from one snapshot if the engine supports snapshots. */
   async #read(keys: readonly Encoded[], { snapshot }: ReadOptions): Promise<(Uint8Array | undefined)[]> {
     const own = snapshot === undefined ? this.#engine.snapshot?.(this.#store!) : undefined;
     const view = snapshot?.view ?? own ?? this.#store!;

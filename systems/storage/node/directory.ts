@@ -19,10 +19,12 @@ const CODES: { readonly [code in StartErrorCode]?: StorageErrorCode } = {
   disk: "IO_ERROR",
 };
 
-/** An empty file beside `data`: the store was created, so an empty `data` means that it was lost. */
+/**
+ * The name of a marker file next to `data`. It shows that the store was created, so an empty `data` means lost files.
+ */
 const CREATED = "created";
 
-/** A call of zlib costs as much as this many bytes in JavaScript. */
+/** Below this many bytes, computing a CRC in JavaScript is faster than the overhead of calling zlib. */
 const NATIVE_BYTES_MIN = 160;
 
 /** Locks a directory, which is created if it is missing. Rejects with a StorageError. */
@@ -37,7 +39,7 @@ export async function openDirectory(directory: string, format: DataFormat, isDis
   }
 }
 
-/** Locks a directory and opens the store in it. The store must close the host when it is closed. */
+/** Locks a directory, and calls `open` to open the store in it. Closing the store must also close the host. */
 export async function openStore<S>(
   directory: string,
   format: DataFormat,
@@ -51,19 +53,20 @@ export async function openStore<S>(
     );
   const wasCreated = has(CREATED);
   if (wasCreated && has("data") && !has("seedbed.json")) throw damaged("seedbed.json is missing");
-  // The engines await every operation that another depends on, so a write need not wait for the sync of another file.
+  // Do not order disk operations: the engines await their own dependencies, so a write need not wait for another file's
+  // sync.
   const opened = await openDirectory(directory, format, false);
-  // After a broken invariant no call of the store would ever settle, so it becomes an unhandled rejection.
+  // Surface a violated invariant as an unhandled rejection, because the store's calls would otherwise hang forever.
   void opened.ended.then(({ kind, error }) => (kind === "violated" ? Promise.reject(error) : undefined));
   try {
     if (wasCreated && (await opened.host.disk.list("/")).length === 0) throw damaged("the files in data are gone");
     const store = await open(opened).catch((error: unknown) => {
-      // The engine knows its directory as "/".
+      // The engine sees its directory as "/", so put the real path into its error messages.
       if (error instanceof StorageError)
         error.message = error.message.replace(/(?<=^| )\//g, () => `${join(directory, "data")}/`);
       throw error;
     });
-    // If this fails or is lost, the next opening repeats it.
+    // Create the marker file. If this write fails or is lost, the next open repeats it.
     if (!wasCreated) await fs.promises.writeFile(join(directory, CREATED), "").catch(() => undefined);
     return store;
   } catch (error) {
@@ -72,7 +75,7 @@ export async function openStore<S>(
   }
 }
 
-/** The same function as `crc32OfRange`. */
+/** Computes the same CRC-32 as `crc32OfRange`, but uses zlib for long ranges. */
 export function nativeCrc32(bytes: Uint8Array, start: number, end: number, before: number): number {
   if (end - start < NATIVE_BYTES_MIN) return crc32OfRange(bytes, start, end, before);
   return zlib.crc32(end - start === bytes.length ? bytes : bytes.subarray(start, end), before);

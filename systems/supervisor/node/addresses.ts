@@ -1,13 +1,16 @@
 /**
- * Where local members listen. Clients use 127.0.0.1, with one port for each slot. Each task also has a loopback address
- * of its own, for its peers and for the supervisor, so that nothing meant for one task can reach a later one.
+ * The addresses of local members. Clients use 127.0.0.1, with one port for each slot (a place for one member). Each
+ * task also has a loopback address of its own, for its peers and for the supervisor, so that no message meant for one
+ * task can reach a later one.
  */
 import { bindTcp, portError } from "../../../runtime/real/bind.ts";
 import type { Address } from "../../../sim/host.ts";
 import type { Task } from "../driver.ts";
 import type { Layout } from "./task-file.ts";
 
-/** The spare slot takes the successor of a member that hangs. */
+/**
+ * Returns the names of the slots for members: one more than the cluster's size, so that a hung member can be replaced.
+ */
 export function slotsOf({ size }: Layout): string[] {
   return Array.from({ length: size + 1 }, (_, i) => `slot-${i}`);
 }
@@ -27,7 +30,7 @@ export function urlOf({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
 
-/** Rejects with StartError. */
+/** Rejects with StartError unless each TCP address can be bound. */
 export async function requireFree(addresses: readonly Address[]): Promise<void> {
   for (const { host, port } of addresses) {
     const binding = bindTcp(host, port);

@@ -1,4 +1,4 @@
-/** Single calls of etcd's gRPC API, on node:http2. Each has its own connection, and is never repeated. */
+/** Makes unary calls to etcd's gRPC API over node:http2. Each call has its own connection, and is never retried. */
 import * as http2 from "node:http2";
 import { METHODS, type Method, type RequestOf, type ResponseOf } from "../../etcd/handler.ts";
 import { make } from "../../etcd/messages.ts";
@@ -9,7 +9,7 @@ import { DecodeError } from "../../kit/decode-error.ts";
 export const CALL_MS_MAX = 3_000;
 const FRAME_HEADER_BYTES = 5;
 
-/** Null if the call fails or takes too long. */
+/** Calls one gRPC method. Returns the response, or null if the call fails or times out. */
 export async function call<M extends Method>(
   url: string,
   method: M,

@@ -1,11 +1,12 @@
 /**
- * The data directory of a stopped etcd: where its log ends, and a copy that starts as a new cluster of one member.
+ * Reads where the log of a stopped etcd ends, and copies its data directory so that the copy starts as a new cluster of
+ * one member.
  *
  * `etcd --force-new-cluster` is not used. It keeps the cluster id, and discards the entries above the stored commit
  * index, which include the last acknowledged writes.
  *
- * Instead, the copy's write-ahead log gets a new cluster id, commits every entry, and ends with changes that leave one
- * voter.
+ * Instead, the copy's write-ahead log gets a new cluster id, commits every entry, and ends with membership changes that
+ * leave one voter.
  */
 import { randomBytes } from "node:crypto";
 import fs from "node:fs";
@@ -17,7 +18,9 @@ import { DecodeError } from "../../kit/decode-error.ts";
 import type { LogPosition } from "../driver.ts";
 import { encodeFields, Fields, RECORD, WalReader, type WalRecord, WalWriter } from "./etcd-wal.ts";
 
-/** From raftpb. An entry is (type, term, index, data), and a change is (request, type, member, JSON). */
+/**
+ * Type numbers from etcd's raftpb. An entry is (type, term, index, data); a change is (request, type, member, JSON).
+ */
 const ENTRY = { normal: 0, change: 1 } as const;
 const CHANGE = { add: 0, remove: 1, update: 2 } as const;
 
@@ -26,11 +29,14 @@ type Log = {
   /** The highest term that the member has seen. */
   readonly term: number;
   readonly self: bigint;
-  /** All that a change in the log names. */
+  /** The ids of all members that any membership change in the log mentions. */
   readonly members: ReadonlySet<bigint>;
 };
 
-/** Null if there is no log. Throws DecodeError for a damaged one, and the errors of the file system. */
+/**
+ * Returns the last entry of a stopped etcd's log, or null if it has none. Throws DecodeError if the data is damaged,
+ * and passes on errors of the file system.
+ */
 export function etcdPosition(directory: string): LogPosition | null {
   if (!fs.existsSync(join(directory, "member/wal"))) return null;
   const { last } = readLog(directory);
@@ -76,7 +82,10 @@ export function reseedEtcd(source: string, target: string, peerUrl: string): num
   return commit;
 }
 
-/** etcd skips a change that does not apply, such as the promotion of a voter. */
+/**
+ * Returns membership changes that leave `self` as the only voter, at `peerUrl`. Redundant changes are harmless, because
+ * etcd skips those that do not apply, such as the promotion of a voter.
+ */
 function foundingChanges(self: bigint, members: ReadonlySet<bigint>, peerUrl: string): Bytes[] {
   const own = (type: number, more = ""): Bytes =>
     encodeFields(0, type, self, bytesOfText(`{"id":${self},"peerURLs":[${JSON.stringify(peerUrl)}]${more}}`));
@@ -84,7 +93,10 @@ function foundingChanges(self: bigint, members: ReadonlySet<bigint>, peerUrl: st
   return [own(CHANGE.add), own(CHANGE.add, ',"isPromote":true'), ...removals, own(CHANGE.update)];
 }
 
-/** The member's own removal becomes an empty entry, since it would stop the member. */
+/**
+ * Returns a log record for the new cluster, with new metadata. An entry that removes this member becomes an empty
+ * entry, because it would stop the member.
+ */
 function rewritten(record: WalRecord, self: bigint, metadata: Bytes): WalRecord {
   if (record.type === RECORD.metadata) return { ...record, data: metadata };
   if (record.type !== RECORD.entry) return record;
@@ -111,7 +123,7 @@ function readLog(directory: string): Log {
       if (type === RECORD.state) term = fields.number(1);
       if (type === RECORD.snapshot) snapshot = { term: fields.number(2), index: fields.number(1) };
       if (type !== RECORD.entry) continue;
-      // An entry replaces all from its index on.
+      // The last entry record wins, because it overwrites all earlier entries from its index on.
       entry = { term: fields.number(2), index: fields.number(3) };
       for (const id of changeOf(fields)?.ids(3) ?? []) members.add(id);
     }
@@ -131,7 +143,10 @@ function* filesOf(directory: string): Generator<{ name: string; records: Iterabl
   }
 }
 
-/** The voters and learners in snappb.Snapshot.data.metadata.conf_state. etcd sets a torn file aside, so it has none. */
+/**
+ * Returns the voters and learners in a snapshot file (snappb.Snapshot.data.metadata.conf_state). A torn file yields
+ * none, because etcd skips it too.
+ */
 function membersOfSnapshot(file: string): bigint[] {
   try {
     const inner = (fields: Fields, field: number): Fields => new Fields(fields.bytes(field));

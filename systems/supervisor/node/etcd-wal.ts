@@ -25,7 +25,10 @@ function crc32c(bytes: Bytes, before: number): number {
   return ~crc >>> 0;
 }
 
-/** A message without a schema: the values of each field, by its number. Throws DecodeError. */
+/**
+ * A Protocol Buffers message decoded without a schema, with its values by field number. Throws DecodeError if
+ * malformed.
+ */
 export class Fields {
   readonly #values: (bigint | number | Bytes)[][] = [];
 
@@ -49,7 +52,7 @@ export class Fields {
   }
 }
 
-/** The values are fields 1, 2, … */
+/** Encodes a Protocol Buffers message whose fields 1, 2, … have the given values. */
 export function encodeFields(...values: readonly (bigint | number | Bytes)[]): Bytes {
   const encoded = values.map((value, i) =>
     typeof value === "string"
@@ -59,11 +62,13 @@ export function encodeFields(...values: readonly (bigint | number | Bytes)[]): B
   return encoded.join("");
 }
 
-/** Reads the files of one log in their order. */
+/** Reads the records of an etcd write-ahead log. Its files must be passed in order, because the checksum spans them. */
 export class WalReader {
   #crc: number | null = null;
 
-  /** As in etcd, a torn record ends the last file. Any other damage throws DecodeError. */
+  /**
+   * Yields the records of one file. As in etcd, a torn record ends the last file; any other damage throws DecodeError.
+   */
   *records(file: Buffer, isLast: boolean): Generator<WalRecord> {
     for (let at = 0; at + HEAD_BYTES <= file.length && file.readBigUInt64LE(at) !== 0n; ) {
       const start = at + HEAD_BYTES;
@@ -94,8 +99,8 @@ export class WalReader {
 }
 
 /**
- * Files are allocated in advance, so a sector that was never written holds zeros. The data of a record runs to its end:
- * if it ends earlier, the length of the frame is damaged.
+ * True if an invalid record looks like an interrupted write: it is cut off, or has a sector of zeros (files are
+ * preallocated). If the record's own length disagrees with its frame's, the frame is damaged instead.
  */
 function isTorn(file: Buffer, start: number, end: number): boolean {
   const claimed = lengthOfRecord(file.toString("latin1", start, start + RECORD_HEAD_BYTES_MAX));
@@ -109,14 +114,14 @@ function isTorn(file: Buffer, start: number, end: number): boolean {
   return false;
 }
 
-/** From its first bytes; null if they are not those of a record with data. */
+/** Returns a record's length as derived from its first bytes, or null if they do not start a record with data. */
 function lengthOfRecord(head: Bytes): number | null {
   const reader = new WireReader(head);
   try {
     const [, type, , crc, tag, length] = Array.from({ length: 6 }, () => Number(reader.integer("a field")));
     if (tag !== 8 * 3 + LENGTH || length === 0) return null;
     const before = `${encodeFields(type!, crc!)}${varint(tag)}${varint(length!)}`;
-    // A length that was cut off is encoded differently.
+    // Compare with the re-encoded header, which differs if the length's varint was cut off.
     return head.startsWith(before) ? before.length + length! : null;
   } catch (error) {
     if (error instanceof DecodeError) return null;
@@ -124,7 +129,9 @@ function lengthOfRecord(head: Bytes): number | null {
   }
 }
 
-/** Encodes the files of one log in their order. */
+/**
+ * Encodes the records of an etcd write-ahead log. They must be passed in order, because the checksum spans all files.
+ */
 export class WalWriter {
   #crc = 0;
 

@@ -28,14 +28,14 @@ type Numbered = Pick<Task, "number">;
 const LOG_TAIL_BYTES = 1_024;
 
 export class LocalDriver implements Driver {
-  /** Why the latest launch has failed; "" if it has not. */
+  /** The message of the latest failed operation, or "" if none has failed since a member last started. */
   problem = "";
   readonly #host: Host;
   readonly #program: MemberProgram;
-  /** Holds the directories and logs of the members. */
+  /** The directory that holds the members' data directories and log files. */
   readonly #folder: string;
   readonly #processes: Processes = new Processes();
-  /** Tasks whose end would be news. */
+  /** The numbers of the tasks that are expected to be running. If one of them ends, that is logged. */
   readonly #expected: Set<number>;
   #file: TaskFile;
   #queue: Promise<unknown> = Promise.resolve();
@@ -74,7 +74,7 @@ export class LocalDriver implements Driver {
     });
   }
 
-  /** After a failure the task has not begun, and the scheduler tries again. */
+  /** Starts a member's process. After a failure the task counts as not started, and the scheduler tries again. */
   launch(task: Task, start: Start): Promise<void> {
     const launch = async (): Promise<void> => {
       if (this.#isClosed || task.number <= this.#file.highest) return;
@@ -107,7 +107,7 @@ export class LocalDriver implements Driver {
         `--initial-cluster-state=${start.kind === "join" ? "existing" : "new"}`,
       ];
       const before = this.#file;
-      // Stored first, so that no process runs that a later boot does not look for.
+      // Record the task before starting it, so that a later boot always knows to look for its process.
       await this.#record(task, { indexMin });
       await this.#processes.start(this.#wordOf(task), command, `${directory}.log`).catch(async (error: unknown) => {
         await this.#save(before);
@@ -126,7 +126,10 @@ export class LocalDriver implements Driver {
     );
   }
 
-  /** Data that may be the only copy of a write is renamed instead: if it was ever unreadable, or if no member runs. */
+  /**
+   * Stops a task and deletes its data. If the data may be the only copy of a write, because it was ever unreadable or
+   * no member runs, it is renamed to `.kept` instead.
+   */
   destroy(task: Task): Promise<boolean> {
     return this.#inTurn(`delete ${nameOf(task)}`, false, async () => {
       if (!(await this.#fence(task))) return false;
@@ -135,7 +138,7 @@ export class LocalDriver implements Driver {
         const { position } = await this.#remainsOf(task).catch(() => ({ position: null }));
         const isAlone = position !== null && this.#file.tasks.every((other) => this.pidOf(other) === null);
         const isKept = isAlone || this.#begun(task)?.wasUnreadable === true;
-        // A deletion that is interrupted must not leave what looks like a damaged member.
+        // Rename before deleting, so that an interrupted deletion does not leave what looks like a damaged member.
         fs.renameSync(directory, `${directory}.${isKept ? "kept" : "deleted"}`);
         if (isKept) this.#host.log(`Keeps ${directory}.kept, which may hold writes that no member has.`);
       }
@@ -149,7 +152,10 @@ export class LocalDriver implements Driver {
     });
   }
 
-  /** Starts no further member. False if one could not be killed. */
+  /**
+   * Prevents further launches, and kills all members unless `keepsMembers`. Returns false if a member could not be
+   * killed.
+   */
   close(keepsMembers: boolean): Promise<boolean> {
     this.#isClosed = true;
     return this.#inTurn("stop the members", false, async () => {
@@ -168,7 +174,7 @@ export class LocalDriver implements Driver {
   }
 
   async members(via: Task): Promise<readonly Member[] | null> {
-    // etcd answers the list from its own state, which is current after a linearizable read.
+    // Make a linearizable read first, because etcd serves the member list from local state, which may be stale.
     if ((await this.#call(via, "kv/range", { key: "\0", count_only: true })) === null) return null;
     const { members } = (await this.#call(via, "cluster/member/list")) ?? {};
     return members?.map(({ ID, peerURLs, isLearner }) => ({ id: ID, peerUrl: peerURLs.join(), isLearner })) ?? null;
@@ -186,7 +192,7 @@ export class LocalDriver implements Driver {
     await this.#call(via, "cluster/member/remove", { ID: id });
   }
 
-  /** Another program may listen where no member does. */
+  /** Calls a member, but only if its process is running, because another program could be listening at its address. */
   async #call<M extends Method>(
     task: Task,
     method: M,
@@ -200,7 +206,9 @@ export class LocalDriver implements Driver {
     return urlOf(addressesOf(this.#file, task).control);
   }
 
-  /** It marks the process, and gives each new cluster another id. */
+  /**
+   * Returns the task's unique command-line flag, which identifies its process and gives each new cluster its own id.
+   */
   #wordOf(task: Numbered): string {
     return `--initial-cluster-token=${this.#file.id}-${task.number}`;
   }
@@ -209,7 +217,10 @@ export class LocalDriver implements Driver {
     return this.#file.tasks.find(({ number }) => number === task.number);
   }
 
-  /** Members are changed without the host, whose disk alone notices that the lock of the directory was lost. */
+  /**
+   * Exits if the data directory's lock was lost. Only the host's disk detects that, and members are changed without it,
+   * so this makes a disk call first.
+   */
   #requireLock(): Promise<void> {
     return orExit(this.#host, () => this.#host.disk.syncDir("/"));
   }
@@ -221,7 +232,10 @@ export class LocalDriver implements Driver {
     return await this.#processes.kill(this.#wordOf(task));
   }
 
-  /** Damaged data counts as none. Rejects if it cannot be read at the moment. */
+  /**
+   * Returns where an ended task's log ends, or a null position if its data is damaged or incomplete. Rejects if the
+   * data is temporarily unreadable.
+   */
   async #remainsOf(task: Task): Promise<Remains> {
     try {
       const last = await this.#program.positionOf(this.directoryOf(task));
@@ -249,7 +263,10 @@ export class LocalDriver implements Driver {
     this.#file = file;
   }
 
-  /** One piece of work at a time. A failure is logged once, and resolves with `otherwise`. */
+  /**
+   * Runs `work` after all earlier work. On failure it resolves to `otherwise`, and logs the error unless it is a
+   * repeat.
+   */
   #inTurn<T>(what: string, otherwise: T, work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(work).catch((error: unknown) => {
       const problem = `Cannot ${what}: ${messageOf(error)}`;

@@ -7,13 +7,16 @@ import fs from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { codeOf } from "../../../runtime/real/errors.ts";
 
-/** `start` tells it from a later process with the same id. */
+/** A process. `start` is its start time, which distinguishes it from a later process with the same id. */
 type Process = { readonly pid: number; readonly start: string };
 
 const KILL_MS_MAX = 3_000;
 const LOOK_MS = 20;
 
-/** Null for a process that is gone or belongs to another user. Other errors must not pass for its end, and throw. */
+/**
+ * Reads a file in /proc/PID. Returns null if the process is gone or belongs to another user. Other errors are thrown,
+ * so that they are not mistaken for the process's end.
+ */
 function readProc(pid: number, file: string): string | null {
   try {
     return fs.readFileSync(`/proc/${pid}/${file}`, "utf8");
@@ -23,7 +26,7 @@ function readProc(pid: number, file: string): string | null {
   }
 }
 
-/** Null if it has ended. */
+/** Returns a process's start time from /proc, or null if the process has ended. */
 function startOf(pid: number): string | null {
   const status = readProc(pid, "stat");
   const fields = status?.slice(status.lastIndexOf(")") + 2).split(" ");
@@ -45,15 +48,18 @@ function search(word: string): Process[] {
 export class Processes {
   readonly #known: Map<string, readonly Process[]> = new Map();
 
-  /** `word` is among the arguments. Output goes to `logFile`. Rejects if the program cannot be started. */
+  /**
+   * Starts a detached process, whose arguments must include the identifying `word`. Its output goes to `logFile`.
+   * Rejects if the program cannot be started.
+   */
   async start(word: string, [program = "", ...words]: readonly string[], logFile: string): Promise<void> {
-    // etcd refuses a variable that a flag repeats.
+    // Remove ETCD_* variables, because etcd refuses to start if both a variable and a flag set the same option.
     const env = Object.fromEntries(
       Object.entries(process.env).filter(([name]) => !/^ETCD_(?!UNSUPPORTED_ARCH$)/.test(name)),
     );
     const log = fs.openSync(logFile, "a", 0o600);
     try {
-      // In a session of its own, it gets no signal from the supervisor's terminal.
+      // `detached` gives the child its own session, so that it gets no signals from the supervisor's terminal.
       const child = spawn(program, words, { env, detached: true, stdio: ["ignore", log, log] });
       child.unref();
       this.#known.set(word, processesOf(child.pid === undefined ? [] : [child.pid]));
@@ -63,7 +69,10 @@ export class Processes {
     }
   }
 
-  /** Null if none runs. There are several if the program is a script that starts another. */
+  /**
+   * Returns the id of a running process with `word` among its arguments, or null. Several may match if the program is a
+   * wrapper script.
+   */
   pidOf(word: string): number | null {
     const known = this.#known.get(word);
     let running = known?.filter(({ pid, start }) => startOf(pid) === start) ?? [];
@@ -72,7 +81,10 @@ export class Processes {
     return running[0]?.pid ?? null;
   }
 
-  /** Sends SIGKILL. True once none runs. */
+  /**
+   * Sends SIGKILL to every process with `word` among its arguments. Returns true once none runs, or false at the
+   * timeout.
+   */
   async kill(word: string): Promise<boolean> {
     for (let waitedMs = 0; waitedMs < KILL_MS_MAX; waitedMs += LOOK_MS) {
       const pid = this.pidOf(word);

@@ -1,4 +1,7 @@
-/** The two kinds of members. Both take etcd's flags and serve its gRPC API; their data directories differ. */
+/**
+ * The two programs that can run as members: `seedbed serve etcd` and etcd itself. Both take etcd's flags and serve its
+ * gRPC API, but their data directories differ.
+ */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { codeOf, messageOf, StartError } from "../../../runtime/real/errors.ts";
@@ -14,21 +17,26 @@ type Account = Omit<MemberStatus, "hasLeader">;
 
 export type MemberProgram = {
   readonly kind: "seedbed" | "etcd";
-  /** With the user's flags. */
+  /** The command that starts a member, including the user's `--member-flag` values. */
   readonly command: readonly string[];
-  /** Null if there is no log. Rejects if it is damaged or cannot be read. */
+  /**
+   * Returns the last entry of a stopped member's log, or null if it has none. Rejects if it is damaged or unreadable.
+   */
   positionOf(directory: string): Promise<LogPosition | null>;
-  /** Prepares a member at `target` that founds a cluster. A log that ends before `indexMin` lacks some of its data. */
+  /**
+   * Prepares `target` to start a new cluster from the data in `source`. Returns extra flags for that member, and
+   * `indexMin`: a log in the new cluster that ends before this index lacks some of the initial data.
+   */
   reseed(
     source: string,
     target: string,
     seed: { readonly peerUrl: string; readonly bump: number },
   ): Promise<{ flags: readonly string[]; indexMin: number }>;
-  /** What a running member knows without a quorum. */
+  /** Returns a running member's local view of the voters and its log, which needs no quorum. */
   accountOf(url: string): Promise<Account>;
 };
 
-/** The supervisor sets these, or could not work with them. */
+/** Flags that users may not pass to members, because the supervisor sets them itself or cannot work with them. */
 const RESERVED =
   /^(name|data-dir|wal-dir|config-file|restore-from|bump-revision|force-new-cluster|proxy|(listen|advertise|initial-(advertise|cluster)|discovery|peer)(-.*)?)$/;
 const CHECK_MS_MAX = 30_000;
@@ -37,7 +45,7 @@ function refuse(problem: string): never {
   throw new StartError("options", `--member-flag: ${problem}`);
 }
 
-/** Each is name=value. */
+/** Parses `--member-flag` values of the form name=value. Throws StartError for a malformed or reserved flag. */
 function flagsOf(texts: readonly string[]): (readonly [string, string])[] {
   return texts.map((text) => {
     const [, name, value = ""] = /^([a-z][a-z\d-]*)=(.+)$/.exec(text) ?? [];
@@ -47,7 +55,10 @@ function flagsOf(texts: readonly string[]): (readonly [string, string])[] {
   });
 }
 
-/** `serve` is the command line of `seedbed serve etcd`. Throws UsageError or StartError for a bad flag. */
+/**
+ * Returns the member program for `seedbed serve etcd`, whose command line is `serve`. Throws UsageError or StartError
+ * for a bad flag.
+ */
 export function seedbedProgram(serve: readonly string[], flags: readonly string[]): MemberProgram {
   const named = flagsOf(flags);
   for (const [i, [name]] of named.entries()) {
@@ -67,7 +78,7 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
       const saved = await saveStoppedMember(source, `${target}.backup`);
       if (saved === null) throw new Error(`${source} holds no log.`);
       const bumping = bump === 0 ? [] : [`--bump-revision=${bump}`, "--mark-compacted"];
-      // Members get the first state in one snapshot.
+      // No minimum index is needed, because new members receive the initial state in one snapshot.
       return { flags: [`--restore-from=${target}.backup`, ...bumping], indexMin: 0 };
     },
     accountOf: (url) =>
@@ -77,7 +88,9 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
   };
 }
 
-/** Rejects with StartError unless `binary` is an etcd that accepts the flags. */
+/**
+ * Returns the member program for real etcd. Rejects with StartError unless `binary` is etcd 3.4 and accepts the flags.
+ */
 export async function etcdProgram(binary: string, flags: readonly string[]): Promise<MemberProgram> {
   flagsOf(flags);
   const words = flags.map((flag) => `--${flag}`);
@@ -93,13 +106,13 @@ export async function etcdProgram(binary: string, flags: readonly string[]): Pro
   );
   const version = /^etcd Version: (\S+)/.exec(stdout)?.[1];
   if (version === undefined) throw failure("is not etcd: --version printed no version of etcd.");
-  // A reseed rewrites its log, and must not be the first to show that the format has changed.
+  // Reject other versions now. A reseed rewrites etcd's log, and must not be where a changed format first shows up.
   if (!version.startsWith("3.4.")) throw failure(`is etcd ${version}. Only etcd 3.4 is supported.`);
   return {
     kind: "etcd",
     command: [binary, "--logger=zap", "--log-level=warn", ...words],
     positionOf: async (directory) => etcdPosition(directory),
-    // Its revision is in the bbolt file, which is only copied, so there is no bump.
+    // The revision is not bumped, because real etcd stores it in the bbolt file, which a reseed only copies.
     reseed: async (source, target, { peerUrl }) => ({ flags: [], indexMin: reseedEtcd(source, target, peerUrl) }),
     accountOf: async (url) => {
       const { members } = (await call(url, "cluster/member/list")) ?? {};

@@ -19,20 +19,20 @@ import { type Layout, readTaskFile, TASK_FILE, writeTaskFile } from "./task-file
 export type SupervisorConfig = {
   readonly directory: string;
   readonly http: Address;
-  /** Further names by which clients may call `http`. */
+  /** Additional host names that requests to the HTTP endpoint may use in their Host header. */
   readonly allowedHosts: readonly string[];
   readonly program: MemberProgram;
   readonly size: number;
-  /** The first of the ports for clients. */
+  /** The first of the consecutive ports on which members serve clients. */
   readonly port: number;
   readonly timing: Partial<SchedulerTiming>;
-  /** Members keep running after a requested stop. */
+  /** If true, the members keep running after the supervisor is asked to stop. */
   readonly keepsMembers: boolean;
 };
 
 const MEMBERS = "members";
 
-/** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
+/** Starts the supervisor, and resolves once it is running. The process exits when it stops. Rejects with StartError. */
 export async function serveSupervisor(config: SupervisorConfig): Promise<void> {
   const { directory, program, size, port } = config;
   if (!fs.existsSync("/proc/self/cmdline")) throw new StartError("options", "The supervisor needs Linux's /proc.");
@@ -40,7 +40,7 @@ export async function serveSupervisor(config: SupervisorConfig): Promise<void> {
   const names = { allowed: config.allowedHosts, own: [config.http.host], flag: "--allow-host" };
   const listener = await listenHttp(config.http, null, names);
   try {
-    // At a later start its own members may hold them.
+    // Check the client ports only at the first start. Later, the supervisor's own members may still hold them.
     if (!fs.existsSync(join(directory, "seedbed.json")))
       await requireFree(slotsOf(layout).map((slot) => clientAddressOf(layout, slot)));
     if (!fs.existsSync(join(directory, TASK_FILE)) && fs.existsSync(join(directory, MEMBERS)))
@@ -57,7 +57,7 @@ export async function serveSupervisor(config: SupervisorConfig): Promise<void> {
 }
 
 async function verify(disk: Disk, directory: string, layout: Layout): Promise<void> {
-  // Only a write waits for a timer.
+  // No timers are needed, because only writes use them and this function only reads.
   const host = { disk, mark: () => undefined, timers: {} as DiskHost["timers"] };
   try {
     const file = await readTaskFile(host, directory);
@@ -81,20 +81,20 @@ async function run(host: Host, config: SupervisorConfig, layout: Layout, listene
   const { directory, program, size, timing, keepsMembers } = config;
   const file = await orExit(host, async () => {
     const known = (await readTaskFile(host, directory)) ?? { ...layout, id: randomUUID(), highest: 0, tasks: [] };
-    // The last boot may have ended before this version was durable.
+    // Write the file again, because the last boot may have ended before this version was durable.
     await writeTaskFile(host, known);
     return known;
   });
   const driver = new LocalDriver(host, program, resolve(directory, MEMBERS), file);
   host.onStop(() => {
     host.spawn("stop", async () => {
-      // The scheduler may end at any step, so its round is not waited for.
+      // Do not wait for the scheduler's round to finish, because the scheduler is safe to stop at any point.
       if (!(await driver.close(keepsMembers))) host.log("A member could not be stopped.");
       else host.exit(keepsMembers ? "the members keep running" : "the members were stopped");
     });
     return true;
   });
-  // A first boot that was killed may have stored nothing.
+  // Treat this as the first boot if no task has ever started, because a killed first boot may have stored nothing.
   const boot = { ...host.boot, isClusterFirst: file.highest === 0 };
   const scheduler = await startScheduler({ ...host, boot }, { ...timing, driver, size });
   const endpoints = slotsOf(layout).map((slot) => urlOf(clientAddressOf(layout, slot)));
@@ -115,7 +115,8 @@ async function run(host: Host, config: SupervisorConfig, layout: Layout, listene
 
 function statusOf(scheduler: Scheduler, driver: LocalDriver, layout: Layout): object {
   const { members, ...view } = scheduler.view();
-  // The phase is that of the last finished round, and the members may be more recent.
+  // Correct the phase if a member has just ended: the phase is from the last finished round, and `members` may be
+  // newer.
   const phase = view.phase === "complete" && members.length < layout.size ? "repairing" : view.phase;
   return {
     ...view,

@@ -48,21 +48,23 @@ export async function start(args: SupervisorArguments): Promise<number> {
   };
   const keyFlags = keyFlagsOf(args);
   if (etcd === undefined) requirePackages("serve supervisor", ["@grpc/grpc-js"]);
-  // Each member is a process of the command line.
+  // Each member runs as a separate `seedbed serve etcd` process.
   const serve = [process.execPath, ...ownProgram("../../../cli/main", import.meta.url), "serve", "etcd", ...keyFlags];
   const program = etcd === undefined ? seedbedProgram(serve, memberFlag) : await etcdProgram(etcd, memberFlag);
   await serveSupervisor({ directory, http, allowedHosts, program, size, port, timing, keepsMembers });
   return 0;
 }
 
-/** Each member reads the file when it starts. */
+/**
+ * Validates `--cluster-key-file`, and returns the flag that passes it to members, which each read the file at startup.
+ */
 function keyFlagsOf({ clusterKeyFile, etcd }: SupervisorArguments): string[] {
   if (clusterKeyFile === undefined) return [];
   if (etcd !== undefined) throw new UsageError("etcd itself has no cluster key, so omit --etcd or --cluster-key-file.");
   const keys = readClusterKey({ clusterKeyFile })!.split("\n");
   if (!statSync(clusterKeyFile).isFile())
     throw new UsageError("--cluster-key-file: each new member reads the key, so it must be in a regular file.");
-  // The members' own warnings go to their log files.
+  // Print the key warnings here, because the members' own warnings go only to their log files.
   for (const message of keyWarnings(keys))
     process.stderr.write(logLine({ time: new Date().toISOString(), level: "warn", host: "supervisor", message }));
   return [`--cluster-key-file=${resolve(clusterKeyFile)}`];

@@ -1,36 +1,44 @@
-/** The local driver's file: which tasks have begun. It is CRC-32 (4) | JSON; the data directory has the version. */
+/**
+ * The file in which the local driver records the tasks that have started. Its format is CRC-32 (4 bytes), then JSON.
+ * The format version is stored with the data directory.
+ */
 import { StartError } from "../../../runtime/real/errors.ts";
 import { concatenate } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { type DiskHost, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
 
-/** What a directory keeps from its first start. */
+/** The settings that are fixed when a supervisor's data directory is created. */
 export type Layout = { readonly kind: "seedbed" | "etcd"; readonly size: number; readonly port: number };
 
 export type Begun = {
   readonly number: number;
   readonly agent: string;
-  /** A log that ends earlier lacks some of the data that its cluster was founded with. */
+  /** If the task's log ends before this index, it lacks some of the data that its cluster was started with. */
   readonly indexMin: number;
-  /** Its data could not be ranked, so it is never deleted. */
+  /**
+   * True if the task's log could not be read at some point. Its data is then never deleted, because it may be the
+   * newest.
+   */
   readonly wasUnreadable: boolean;
 };
 
 export type TaskFile = Layout & {
-  /** Random. It marks the processes of this directory. */
+  /** A random id on the command line of each member, which identifies the processes that belong to this directory. */
   readonly id: string;
-  /** No task up to this number may start. */
+  /** The highest task number recorded so far. No task at or below it may start. */
   readonly highest: number;
   /** Tasks that were started or stopped, until they are destroyed. */
   readonly tasks: readonly Begun[];
 };
 
 const PLACE = { folder: "/local", name: "tasks" };
-/** Within the data directory. */
+/** The path of the task file, relative to the supervisor's data directory. */
 export const TASK_FILE: string = `data${PLACE.folder}/${PLACE.name}`;
 
-/** Null if there is none. Rejects with StartError or DiskError. */
+/**
+ * Reads the task file, or returns null if it does not exist. Rejects with StartError if it is damaged, or DiskError.
+ */
 export async function readTaskFile(host: DiskHost, directory: string): Promise<TaskFile | null> {
   const bytes = await readFile(host, `${PLACE.folder}/${PLACE.name}`);
   if (bytes === null) return null;

@@ -1,4 +1,6 @@
-/** The files and variables that `seedbed mysql` reads: its configuration, the first layout and the passwords. */
+/**
+ * Reads the inputs of `seedbed mysql`: its configuration file, the initial layout, and passwords from the environment.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
@@ -86,7 +88,7 @@ export function readLayout(file: string): Layout {
 
 export function checkedServer(server: string, where: string): string {
   if (parseServer(server) !== null) return server;
-  // What precedes an @ may be a password.
+  // Mask the text before an @ in the message, because it may be a password.
   throw new UsageError(`${where}: expected a server as host:port, found ${quoted(server.replace(/^.*@/s, "***@"))}.`);
 }
 

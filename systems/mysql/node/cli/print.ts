@@ -4,7 +4,9 @@ import type { Report } from "../../manager.ts";
 import { formatPosition } from "../../position.ts";
 import { type Loss, mustAcknowledge, type Pool, serversOf, type Topology } from "../../topology.ts";
 
-/** A server's status. The error is the reason why there is none, or why the server cannot connect to its source. */
+/**
+ * The result of probing a server. `error` says why `status` is null, or why the server cannot connect to its source.
+ */
 export type Probe = { readonly status: ServerStatus | null; readonly error: string | null };
 export type Probes = { readonly [server: string]: Probe };
 

@@ -4,7 +4,7 @@ import { quoted, UsageError } from "../../../../runtime/command/errors.ts";
 import type { Child, Request } from "../../topology.ts";
 import { checkedServer, ROLES } from "./files.ts";
 
-/** Each command defines the fields that its request needs. */
+/** The parsed arguments of all `seedbed mysql` operations. Each subcommand sets only the fields that it needs. */
 export type RequestArguments = {
   readonly pool?: string;
   readonly server?: string;

@@ -1,4 +1,4 @@
-/** Carries out `seedbed mysql`: runs the manager, and turns its results and errors into output and exit codes. */
+/** Implements `seedbed mysql`: runs the manager, and turns its results and errors into output and exit codes. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../../../runtime/command/errors.ts";
@@ -62,7 +62,7 @@ export function showCommand(args: Common): Promise<number> {
   });
 }
 
-/** This command needs no server and no password. */
+/** Writes and prints the routing configuration from the stored topology. It needs no server and no password. */
 export async function routingCommand(args: Pick<Common, "config">): Promise<number> {
   const config = readConfig(args.config);
   await checkFiles(config, "change");
@@ -98,7 +98,7 @@ function planOf(steps: readonly string[]): Output {
 type Use = "init" | "change" | "read";
 
 async function checkFiles({ store, routing }: Config, use: Use): Promise<void> {
-  // In this order, a manager that runs meanwhile cannot make the routing file look newer than the store.
+  // Read the routing file before the store, so that a concurrent manager cannot make it look newer than the store.
   const published = use === "read" ? 0 : versionIn(routing);
   const version = (await fileStore(store).read())?.version ?? 0;
   if (use === "init" && version > 0) throw new UsageError(`${store} already holds a topology.`);
