@@ -12,15 +12,15 @@ export class OrganizerMonitor implements Monitor<OrganizerRecords> {
   readonly listens: Monitor<OrganizerRecords>["listens"] = {
     "organizer-intent": (intent, moment) => this.#intend(intent, moment),
     "organizer-view": (view, moment) => this.#view(view, moment),
-    "organizer-saved": (have, { host }) => this.#owe(host, have),
+    "organizer-saved": (have, { host }) => this.#noteSaved(host, have),
     "organizer-synced": ({ peer, have }, moment) => this.#synced(peer, have, moment),
-    "host.up": (host) => void this.#owedAtBoot.set(host, new Map(this.#owed)),
+    "host.up": (host) => void this.#savedAtBoot.set(host, new Map(this.#saved)),
   };
   readonly #isDamaged: (host: string) => boolean;
   readonly #intents: Intent[] = [];
   /** For each device, the changes that were shown as saved on it, which it must never lose. */
-  readonly #owed: Map<string, Counts> = new Map();
-  readonly #owedAtBoot: Map<string, ReadonlyMap<string, Counts>> = new Map();
+  readonly #saved: Map<string, Counts> = new Map();
+  readonly #savedAtBoot: Map<string, ReadonlyMap<string, Counts>> = new Map();
   readonly #latest: Map<string, Counts> = new Map();
   /** The notes (as JSON) of the first view seen for each set of changes. Later views of the same set must match. */
   readonly #firstViews: Map<string, string> = new Map();
@@ -47,7 +47,7 @@ export class OrganizerMonitor implements Monitor<OrganizerRecords> {
 
   #view(view: View, moment: Moment): void {
     this.#latest.set(moment.host, view.have);
-    this.#demand(moment, moment.host, view.have, this.#owed.get(moment.host), "saved-edits-survive");
+    this.#requireChanges(moment, moment.host, view.have, this.#saved.get(moment.host), "saved-edits-survive");
     const key = keyOf(view.have);
     const notes = JSON.stringify(view.notes);
     const first = this.#firstViews.get(key);
@@ -60,20 +60,26 @@ export class OrganizerMonitor implements Monitor<OrganizerRecords> {
   }
 
   #synced(peer: string, have: Counts, moment: Moment): void {
-    this.#owe(peer, have);
-    this.#demand(moment, peer, this.#latest.get(peer) ?? new Map(), have, "synced-means-synced");
+    this.#noteSaved(peer, have);
+    this.#requireChanges(moment, peer, this.#latest.get(peer) ?? new Map(), have, "synced-means-synced");
     if (this.#isDamaged(peer)) return;
-    this.#demand(moment, moment.host, have, this.#owedAtBoot.get(moment.host)?.get(peer), "synced-means-synced");
+    this.#requireChanges(
+      moment,
+      moment.host,
+      have,
+      this.#savedAtBoot.get(moment.host)?.get(peer),
+      "synced-means-synced",
+    );
   }
 
-  #owe(host: string, have: Counts): void {
-    const owed = new Map(this.#owed.get(host));
-    for (const [actor, count] of have) owed.set(actor, Math.max(count, owed.get(actor) ?? 0));
-    this.#owed.set(host, owed);
+  #noteSaved(host: string, have: Counts): void {
+    const saved = new Map(this.#saved.get(host));
+    for (const [actor, count] of have) saved.set(actor, Math.max(count, saved.get(actor) ?? 0));
+    this.#saved.set(host, saved);
   }
 
-  #demand(moment: Moment, host: string, have: Counts, owed: Counts | undefined, property: string): void {
-    const missing = [...(owed ?? [])].find(([actor, sequence]) => !includes(have, { actor, sequence }));
+  #requireChanges(moment: Moment, host: string, have: Counts, saved: Counts | undefined, property: string): void {
+    const missing = [...(saved ?? [])].find(([actor, sequence]) => !includes(have, { actor, sequence }));
     if (missing !== undefined && !this.#isDamaged(host))
       this.#report(moment, property, `${host} lacks change ${missing[1]} of ${missing[0]}, which was shown as saved.`);
   }

@@ -6,7 +6,13 @@
 import type { Monitor } from "../monitor.ts";
 import { AppliedCommands } from "./applied-commands.ts";
 import type { RangeLayout } from "./layout.ts";
-import type { RangeReadRecord, RangeStepRecord, RangeTenureRecord, RangeWriteRecord, SpanRecord } from "./record.ts";
+import type {
+  RangeReadRecord,
+  RangeStepRecord,
+  RangeLeasePeriodRecord,
+  RangeWriteRecord,
+  SpanRecord,
+} from "./record.ts";
 import { Findings, isOverlapping, isWithin, type RangeRecords, showSpan } from "./records.ts";
 
 type Served = RangeReadRecord | RangeWriteRecord;
@@ -15,29 +21,33 @@ type Served = RangeReadRecord | RangeWriteRecord;
  * A period in which one node serves a range under one lease and generation. `latest` is the highest timestamp served in
  * the period, or -1 if there is none.
  */
-type Tenure = RangeTenureRecord & { readonly boot: number; latest: number; readonly successors: Tenure[] };
+type LeasePeriod = RangeLeasePeriodRecord & {
+  readonly boot: number;
+  latest: number;
+  readonly successors: LeasePeriod[];
+};
 
-const nameOf = ({ range, generation, lease }: Served | Tenure): string => `${range}/${generation}/${lease}`;
-const show = ({ host, range, lease }: Served | Tenure): string => `${host} (range ${range}, lease ${lease})`;
+const nameOf = ({ range, generation, lease }: Served | LeasePeriod): string => `${range}/${generation}/${lease}`;
+const show = ({ host, range, lease }: Served | LeasePeriod): string => `${host} (range ${range}, lease ${lease})`;
 
 /**
  * True if lease period `a` precedes `b`. For a given key, the generation orders the ranges that own it, and the lease
  * sequence number orders the leases of one range.
  */
-const isEarlier = (a: RangeTenureRecord, b: RangeTenureRecord): boolean =>
+const isEarlier = (a: RangeLeasePeriodRecord, b: RangeLeasePeriodRecord): boolean =>
   a.generation < b.generation || (a.generation === b.generation && a.lease < b.lease);
 
 export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
   readonly name = "ranges-leases";
   readonly listens: Monitor<RangeRecords>["listens"] = {
     "ranges.step": (step) => this.#step(step),
-    "ranges.tenure": (tenure, { incarnation }) => void (tenure.isOpen && this.#open(tenure, incarnation)),
+    "ranges.tenure": (period, { incarnation }) => void (period.isOpen && this.#open(period, incarnation)),
     "ranges.read": (read, { timeUs }) => this.#read(read, timeUs),
     "ranges.write": (write) => this.#write(write),
   };
   readonly #layout: RangeLayout;
   readonly #fastestClock: (timeUs: number) => number;
-  readonly #tenures: Map<string, Tenure> = new Map();
+  readonly #periods: Map<string, LeasePeriod> = new Map();
   /** The holder and the latest expiration of each lease, keyed by "range/sequence". */
   readonly #leases: Map<string, { readonly node: string | undefined; readonly end: number }> = new Map();
   readonly #writes: AppliedCommands = new AppliedCommands();
@@ -73,22 +83,22 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
     this.#leases.set(name, { node, end: lease.expiration });
   }
 
-  #open(record: RangeTenureRecord, boot: number): void {
-    const tenure: Tenure = { ...record, boot, latest: -1, successors: [] };
+  #open(record: RangeLeasePeriodRecord, boot: number): void {
+    const period: LeasePeriod = { ...record, boot, latest: -1, successors: [] };
     // A node may start serving again with the same lease and generation after a refused split or merge, but only within
     // the same boot.
-    const isResumed = (this.#tenures.get(nameOf(tenure))?.boot ?? boot) !== boot;
+    const isResumed = (this.#periods.get(nameOf(period))?.boot ?? boot) !== boot;
     this.require(
       !isResumed && this.#leases.get(`${record.range}/${record.lease}`)?.node === record.host,
-      () => `${show(tenure)} began to serve under a lease that is not its own, or is from an earlier boot.`,
+      () => `${show(period)} began to serve under a lease that is not its own, or is from an earlier boot.`,
     );
-    for (const other of this.#tenures.values()) {
-      if (!isOverlapping(other, tenure)) continue;
-      const [earlier, later] = isEarlier(tenure, other) ? [tenure, other] : [other, tenure];
+    for (const other of this.#periods.values()) {
+      if (!isOverlapping(other, period)) continue;
+      const [earlier, later] = isEarlier(period, other) ? [period, other] : [other, period];
       earlier.successors.push(later);
       this.#requireBelow(earlier, later);
     }
-    this.#tenures.set(nameOf(tenure), tenure);
+    this.#periods.set(nameOf(period), period);
   }
 
   #read(read: RangeReadRecord, timeUs: number): void {
@@ -120,18 +130,18 @@ export class LeaseMonitor extends Findings implements Monitor<RangeRecords> {
         owner?.frozenFor === null && isWithin(span, owner.descriptor),
         () => `range ${served.range} served a ${what} of ${showSpan(span)}, but it is frozen or does not own the keys.`,
       );
-    const tenure = this.#tenures.get(nameOf(served));
-    this.require(tenure !== undefined, () => `range ${served.range} served a ${what} outside any tenure.`);
-    if (tenure === undefined) return;
-    tenure.latest = Math.max(tenure.latest, served.timestamp);
-    for (const later of tenure.successors) {
+    const period = this.#periods.get(nameOf(served));
+    this.require(period !== undefined, () => `range ${served.range} served a ${what} outside any tenure.`);
+    if (period === undefined) return;
+    period.latest = Math.max(period.latest, served.timestamp);
+    for (const later of period.successors) {
       if (!spans.some((span) => isOverlapping(span, later))) continue;
-      this.require(later.latest < 0, () => `${show(tenure)} served a ${what} after its successor ${show(later)} had.`);
-      this.#requireBelow(tenure, later);
+      this.require(later.latest < 0, () => `${show(period)} served a ${what} after its successor ${show(later)} had.`);
+      this.#requireBelow(period, later);
     }
   }
 
-  #requireBelow(earlier: Tenure, later: Tenure): void {
+  #requireBelow(earlier: LeasePeriod, later: LeasePeriod): void {
     this.require(
       earlier.latest <= later.floor,
       () => `${show(earlier)} served a timestamp above the floor of its successor ${show(later)}.`,

@@ -48,7 +48,7 @@ export class LogsMonitor extends Findings implements Monitor<AppliedRecords<Reco
  * Checks the stored rows of all logs after archiving and cleanup should have finished. Returns a description of the
  * first problem, or null.
  */
-export function untidy(rows: ReadonlyMap<string, LogRow>, tailBytes: number): string | null {
+export function logRowsProblem(rows: ReadonlyMap<string, LogRow>, tailBytes: number): string | null {
   for (const [key, row] of rows) {
     const stem = stemOf(key);
     const { first, recent, next, swept, bytes } = tailOf(rows.get(stem + TAIL));

@@ -22,8 +22,8 @@ const step = (kind, index, descriptor, held, more = {}) => [
   "step",
   { kind, index, descriptor, lease: held, floor: 0, ...more },
 ];
-const read = (tenure, key, timestamp) => ["read", { ...tenure, spans: [{ start: key, end: `${key}\0` }], timestamp }];
-const write = (tenure, index, key, request) => ["write", { ...tenure, index, keys: [key], timestamp: 60, request }];
+const read = (period, key, timestamp) => ["read", { ...period, spans: [{ start: key, end: `${key}\0` }], timestamp }];
+const write = (period, index, key, request) => ["write", { ...period, index, keys: [key], timestamp: 60, request }];
 const replica = (kind, descriptor) => ["replica", { kind, host: "n1", store: 1, member: 1, descriptor }];
 const state = (host, checksum) => ["state", { host, range: 1, index: 8, checksum: () => checksum }];
 

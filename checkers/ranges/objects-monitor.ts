@@ -81,7 +81,7 @@ export class ObjectsMonitor extends Findings implements Monitor<AppliedRecords<R
  * Checks the rows of the object collection after garbage collection should have finished. Returns a description of the
  * first problem, or null.
  */
-export function uncollected(rows: ReadonlyMap<string, ObjectRow>): string | null {
+export function objectRowsProblem(rows: ReadonlyMap<string, ObjectRow>): string | null {
   const needed = new Set<string>();
   for (const [key, row] of rows) {
     if (row.kind !== "head") continue;

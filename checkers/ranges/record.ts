@@ -84,7 +84,7 @@ export type RangeStepRecord = RangeStep & {
 type Served = { readonly host: string; readonly range: number; readonly generation: number; readonly lease: number };
 
 /** The observation "ranges.tenure": a leaseholder starts (`isOpen`) or stops serving its range. */
-export type RangeTenureRecord = Served & SpanRecord & { readonly isOpen: boolean; readonly floor: number };
+export type RangeLeasePeriodRecord = Served & SpanRecord & { readonly isOpen: boolean; readonly floor: number };
 
 /** The observation "ranges.read": a leaseholder has served a read, from its state after the log entry `index`. */
 export type RangeReadRecord = Served & {

@@ -6,7 +6,7 @@ import type {
   RangeReplicaRecord,
   RangeStateRecord,
   RangeStepRecord,
-  RangeTenureRecord,
+  RangeLeasePeriodRecord,
   RangeWriteRecord,
   SpanRecord,
 } from "./record.ts";
@@ -37,7 +37,7 @@ export type RangeRecords = {
    * areas that it writes to.
    */
   readonly "ranges.receiving": { readonly range: number; readonly side: number };
-  readonly "ranges.tenure": RangeTenureRecord;
+  readonly "ranges.tenure": RangeLeasePeriodRecord;
   readonly "ranges.read": RangeReadRecord;
   readonly "ranges.write": RangeWriteRecord;
 };

@@ -3,7 +3,7 @@
  * transaction wrote the key without a lock.
  */
 import type { Moment } from "../monitor.ts";
-import type { RangeStepRecord, RangeTenureRecord } from "../ranges/record.ts";
+import type { RangeStepRecord, RangeLeasePeriodRecord } from "../ranges/record.ts";
 import { type RuleCheck, holds, quoted } from "./transaction-state.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockTableRecord, SpanRecord, WriteRecord } from "./record.ts";
@@ -38,7 +38,7 @@ export class LossRules {
     this.#prefix = prefix;
   }
 
-  tenure({ host, start, end }: RangeTenureRecord, boot: number): void {
+  tenure({ host, start, end }: RangeLeasePeriodRecord, boot: number): void {
     this.#events.push({ start, end, node: host, boot });
   }
 

@@ -2,7 +2,7 @@
  * The scenario for the log collection: appends, reads, trims and lagging subscribers, while each log is split across
  * ranges.
  */
-import { LogsMonitor, untidy } from "../../checkers/ranges/logs-monitor.ts";
+import { LogsMonitor, logRowsProblem } from "../../checkers/ranges/logs-monitor.ts";
 import { asKafkaHistory, checkLogOffsets } from "../../checkers/ranges/logs.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -76,7 +76,7 @@ export const rangesLogs: Scenario = rangesScenario({
   checks: CHECKS,
   watch: (control, { nodes, settings }, options) => {
     const live = inspectNodes(control);
-    const pending = (): string | null => untidy(rowsOf<LogRow>(live, PREFIXES.logs), settings.tailBytes);
+    const pending = (): string | null => logRowsProblem(rowsOf<LogRow>(live, PREFIXES.logs), settings.tailBytes);
     return {
       monitors: watchMonitors(control, nodes, options, [new LogsMonitor()]).monitors,
       silently: [{ name: "logs-tidy", withinUs: SETTLED_US_MAX, pending }],

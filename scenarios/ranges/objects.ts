@@ -1,5 +1,5 @@
 /** The scenario for the object collection, with clients that crash, stall or give up in the middle of an upload. */
-import { ObjectsMonitor, uncollected } from "../../checkers/ranges/objects-monitor.ts";
+import { ObjectsMonitor, objectRowsProblem } from "../../checkers/ranges/objects-monitor.ts";
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { linearizableAs } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -60,7 +60,7 @@ export const rangesObjects: Scenario = rangesScenario({
   checks: [linearizableAs(KV)],
   watch: (control, { nodes, settings }, options) => {
     const live = inspectNodes(control);
-    const pending = (): string | null => uncollected(rowsOf<ObjectRow>(live, PREFIXES.objects));
+    const pending = (): string | null => objectRowsProblem(rowsOf<ObjectRow>(live, PREFIXES.objects));
     return {
       monitors: watchMonitors(control, nodes, options, [new ObjectsMonitor(settings)]).monitors,
       silently: [{ name: "objects-collected", withinUs: SETTLED_US_MAX, pending }],

@@ -36,7 +36,7 @@ type View = {
    */
   readonly metadataGoal: { index?: number };
   /** The number of lease periods that have started and not ended, keyed by "host incarnation". */
-  readonly tenures: ReadonlyMap<string, number>;
+  readonly periods: ReadonlyMap<string, number>;
   /** The names of the running nodes that are not leaving the cluster. */
   readonly usable: readonly string[];
 };
@@ -46,7 +46,7 @@ type View = {
  * earlier conditions hold. The expensive checks come last.
  */
 const CONDITIONS: readonly ((view: View) => string | undefined)[] = [
-  (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, unrest(range, view))),
+  (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, unfinishedWork(range, view))),
   (view) => firstOf(view.descriptors, (range) => prefixed(`range ${range.id} `, misplacement(range, view))),
   strayReplica,
   wrongMetadata,
@@ -58,10 +58,10 @@ const CONDITIONS: readonly ((view: View) => string | undefined)[] = [
 
 export function settledRanges(control: Control, context: RangesContext, watched: Watched): Eventually {
   const metadataGoal = {};
-  const tenures = new Map<string, number>();
+  const periods = new Map<string, number>();
   listenTo<RangeRecords>(control, {
     "ranges.tenure": ({ host, isOpen }, { incarnation }) =>
-      void tenures.set(`${host} ${incarnation}`, (tenures.get(`${host} ${incarnation}`) ?? 0) + (isOpen ? 1 : -1)),
+      void periods.set(`${host} ${incarnation}`, (periods.get(`${host} ${incarnation}`) ?? 0) + (isOpen ? 1 : -1)),
   });
   const pending = (): string | null => {
     const nodes = watched.nodes();
@@ -75,7 +75,7 @@ export function settledRanges(control: Control, context: RangesContext, watched:
       replicas: nodes.flatMap(({ host, inspect }) => inspect().map((replica) => ({ ...replica, host }))),
       metadata,
       metadataGoal,
-      tenures,
+      periods,
       usable: nodes.map(({ host }) => host).filter((host) => metadata.get(`n${host}`)?.isLeaving !== true),
     };
     return firstOf(CONDITIONS, (condition) => condition(view)) ?? null;
@@ -95,7 +95,7 @@ function prefixed(prefix: string, problem: string | undefined): string | undefin
   return problem === undefined ? undefined : prefix + problem;
 }
 
-function unrest({ id, members }: DescriptorRecord, view: View): string | undefined {
+function unfinishedWork({ id, members }: DescriptorRecord, view: View): string | undefined {
   const replicas = view.replicas.filter(({ range }) => range === id);
   const leader = replicas.find(({ isLeader }) => isLeader);
   if (leader?.state == null) return "has no leader";
@@ -132,10 +132,10 @@ function strayReplica({ replicas, descriptors }: View): string | undefined {
   return stray && `${stray.host} keeps a replica of range ${stray.range}, which was merged`;
 }
 
-function leftovers({ control, nodes, replicas, tenures }: View): string | undefined {
+function leftovers({ control, nodes, replicas, periods }: View): string | undefined {
   return firstOf(nodes, ({ host, store }) => {
     const served = replicas.filter((replica) => replica.host === host && replica.isServing).length;
-    if ((tenures.get(`${host} ${control.host(host).incarnationNumber}`) ?? 0) > served)
+    if ((periods.get(`${host} ${control.host(host).incarnationNumber}`) ?? 0) > served)
       return `${host} has not ended its tenure of a range that it no longer leads`;
     const folders = replicas.filter((replica) => replica.host === host).map(({ folder }) => `${folder}/`);
     const isStray = ({ path }: { readonly path: string }): boolean =>

@@ -4,7 +4,7 @@
  */
 import { satisfies } from "../../run/named-checks.ts";
 import type { Check, Outcome, Scenario } from "../../run/scenario.ts";
-import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
+import { type AttemptContext, type TxnVariant, txnScenario } from "./base.ts";
 import { listed } from "./index.ts";
 import { readKeys } from "./reading.ts";
 import { keysOf, LOCKING, type TxnContext } from "./settings.ts";
@@ -18,9 +18,9 @@ const READ = { f: "read", value: null };
 const balanceOf = (value: string | null): number => (value === null ? OPENING_BALANCE : Number(value));
 const stored = (balance: number): string | null => (balance === OPENING_BALANCE ? null : String(balance));
 
-async function audit(performing: Performing): Promise<Outcome> {
-  const accounts = keysOf(performing.context);
-  const values = await readKeys(performing, accounts, performing.txn.isolation === "read-committed");
+async function audit(attempt: AttemptContext): Promise<Outcome> {
+  const accounts = keysOf(attempt.context);
+  const values = await readKeys(attempt, accounts, attempt.txn.isolation === "read-committed");
   return { type: "ok", value: Object.fromEntries(accounts.map((account, i) => [account, balanceOf(values[i]!)])) };
 }
 
@@ -28,7 +28,7 @@ async function audit(performing: Performing): Promise<Outcome> {
  * Moves an amount between two accounts. It uses the atomic `update` only under read committed: the stronger isolation
  * levels must protect a plain read followed by a write.
  */
-async function transfer({ from, to, amount }: Transfer, { txn, pause }: Performing): Promise<Outcome> {
+async function transfer({ from, to, amount }: Transfer, { txn, pause }: AttemptContext): Promise<Outcome> {
   const change = async (account: string, next: (balance: number) => number): Promise<unknown> => {
     if (txn.isolation === "read-committed") return txn.update(account, (value) => stored(next(balanceOf(value))));
     const value = stored(next(balanceOf(await txn.get(account))));
@@ -61,7 +61,7 @@ const BANK = {
       : { f: "transfer", value: { from: from!, to: to!, amount: random.between(1, 2) } };
   },
   asRead: () => READ,
-  perform: ({ f, value }, performing) => (f === "read" ? audit(performing) : transfer(value as Transfer, performing)),
+  perform: ({ f, value }, attempt) => (f === "read" ? audit(attempt) : transfer(value as Transfer, attempt)),
   finalRead: () => READ,
   checks: [keepsTotal],
 } satisfies Partial<TxnVariant>;

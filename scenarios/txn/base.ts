@@ -25,7 +25,7 @@ import { ALL_PATHS, watchTransactions } from "./watch.ts";
 import { watchLocks } from "./watch-locks.ts";
 
 /** The context passed to one attempt of a workload's transaction. `pause` sleeps for the application's think time. */
-export type Performing = {
+export type AttemptContext = {
   readonly txn: Operations;
   readonly host: Host;
   readonly context: TxnContext;
@@ -52,7 +52,7 @@ export type TxnVariant = Listing & {
   readonly hasMovingKeys?: boolean;
   readonly asRead: PaceOptions["asRead"];
   /** Runs one operation inside a transaction, and returns the outcome to record if the transaction commits. */
-  readonly perform: (operation: Planned, performing: Performing) => Promise<Outcome>;
+  readonly perform: (operation: Planned, attempt: AttemptContext) => Promise<Outcome>;
   readonly finalRead: (context: TxnContext) => Planned;
   readonly checks: readonly Check[];
   readonly sometimes?: (history: readonly HistoryEvent[], context: TxnContext) => { readonly [name: string]: boolean };

@@ -6,7 +6,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome, Scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
-import { type Performing, type TxnVariant, txnScenario } from "./base.ts";
+import { type AttemptContext, type TxnVariant, txnScenario } from "./base.ts";
 import { listed } from "./index.ts";
 import { allowedAnomalies, isolated, seesCompletedAppends } from "./isolation.ts";
 import { readKeys } from "./reading.ts";
@@ -21,8 +21,8 @@ const read = (key: string): Micro => ["r", key, null];
  * Executes the reads, writes and appends of one transaction. Values are stored as JSON. Consecutive reads of ascending
  * keys may be executed as one scan.
  */
-async function perform({ value }: { readonly value: PlainJson }, performing: Performing): Promise<Outcome> {
-  const { txn, pause } = performing;
+async function perform({ value }: { readonly value: PlainJson }, attempt: AttemptContext): Promise<Outcome> {
+  const { txn, pause } = attempt;
   const planned = value as unknown as readonly Micro[];
   const done: Micro[] = [];
   while (done.length < planned.length) {
@@ -33,7 +33,7 @@ async function perform({ value }: { readonly value: PlainJson }, performing: Per
       const rest = planned.slice(done.length);
       const end = rest.findIndex(([g, next], i) => g !== "r" || (i > 0 && next <= rest[i - 1]![1]));
       const keys = rest.slice(0, end < 0 ? undefined : end).map((micro) => micro[1]);
-      const values = await readKeys(performing, keys);
+      const values = await readKeys(attempt, keys);
       done.push(...keys.map((each, i): Micro => ["r", each, JSON.parse(values[i] ?? "null")]));
     } else done.push([f, key, argument]);
     await pause();

@@ -1,12 +1,12 @@
 /** Reads several keys in a transaction, with a randomly chosen access pattern. */
-import type { Performing } from "./base.ts";
+import type { AttemptContext } from "./base.ts";
 
 /**
  * Returns the values of `keys`, which must be in ascending order, using sequential reads, concurrent reads, or scans in
  * either direction. With `isAtomic` it uses one scan, which sees a single snapshot even under read committed.
  */
 export async function readKeys(
-  { txn, host, pause }: Performing,
+  { txn, host, pause }: AttemptContext,
   keys: readonly string[],
   isAtomic = false,
 ): Promise<(string | null)[]> {

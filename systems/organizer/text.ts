@@ -53,16 +53,17 @@ function listOf(ops: readonly TextOp[]): OriginList<string> {
  * `before`.
  */
 function splicesOf(before: string, after: string): Splice[] {
-  const [old, fresh]: string[][] = [before.match(TOKEN) ?? [], after.match(TOKEN) ?? []];
+  const old: string[] = before.match(TOKEN) ?? [];
+  const fresh: string[] = after.match(TOKEN) ?? [];
   let start = 0;
-  while (start < old!.length && old![start] === fresh![start]) start += 1;
-  const a = old!.slice(start);
-  const b = fresh!.slice(start);
+  while (start < old.length && old[start] === fresh[start]) start += 1;
+  const a = old.slice(start);
+  const b = fresh.slice(start);
   while (a.length > 0 && a.at(-1) === b.at(-1)) {
     a.pop();
     b.pop();
   }
-  let position = old!.slice(0, start).join("").length;
+  let position = old.slice(0, start).join("").length;
   if (a.length * b.length > CELLS_MAX) return [{ position, count: a.join("").length, text: b.join("") }];
   const common = commonLengths(a, b);
   const splices: Splice[] = [];

@@ -22,11 +22,11 @@ export const COUNTERS: Service<number, Add, number, Add> = {
   response: UINT,
   row: UINT,
   command: ADD,
-  open: (tenure) => ({
+  open: (period) => ({
     handle: ({ amount }, call) => {
       const spans = [spanOf(call.key)];
-      if (amount === 0) return tenure.read(spans, null, (rows) => rows.get(call.key) ?? 0);
-      return tenure.write(spans, () => ({ command: { key: call.key, amount } }), call);
+      if (amount === 0) return period.read(spans, null, (rows) => rows.get(call.key) ?? 0);
+      return period.write(spans, () => ({ command: { key: call.key, amount } }), call);
     },
   }),
   apply: (rows, { key, amount }) => {

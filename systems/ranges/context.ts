@@ -3,11 +3,11 @@ import type { RangeReadRecord, RangeStateRecord, RangeWriteRecord } from "../../
 import type { Channel, Host } from "../../sim/host.ts";
 import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { RaftOptions } from "../raft/options.ts";
-import type { Custody } from "./custody.ts";
+import type { ServedSpans } from "./served-spans.ts";
 import type { Engine } from "./engine/engine.ts";
 import type { RangeLimits } from "./options.ts";
 import type { NodeStatus } from "./protocols.ts";
-import type { Room } from "./room.ts";
+import type { DiskReserve } from "./disk-reserve.ts";
 import type { RangeRouter } from "./router.ts";
 import type { Services, StateCodec } from "./state.ts";
 import type { Wire } from "./wire.ts";
@@ -25,8 +25,8 @@ export type NodeContext = {
   readonly clock: HybridClock;
   readonly router: RangeRouter;
   readonly wire: Wire;
-  readonly custody: Custody;
-  readonly room: Room;
+  readonly servedSpans: ServedSpans;
+  readonly reserve: DiskReserve;
   readonly reads: Channel<RangeReadRecord>;
   readonly writes: Channel<RangeWriteRecord>;
   readonly states: Channel<RangeStateRecord>;

@@ -6,8 +6,8 @@ import type { Address } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { NodeContext } from "./context.ts";
 import { contains } from "./keys.ts";
-import type { Office } from "./office.ts";
-import type { Body } from "./parcel.ts";
+import type { RequestDispatcher } from "./request-dispatcher.ts";
+import type { Body } from "./body.ts";
 import { CONTROL, CONTROL_BYTES_MAX } from "./protocols.ts";
 import type { Replica } from "./replica.ts";
 import { MESSAGE_BYTES_MAX } from "./service.ts";
@@ -45,9 +45,14 @@ export function dispatchRequest(
  * Returns the request dispatcher of the given range if this node is serving that range and it contains the key.
  * Otherwise returns null.
  */
-export function officeOf({ services }: NodeContext, { replicas }: Store, range: number, key: Bytes): Office | null {
-  const office = replicas.get(range)?.leader?.holder.office;
-  return office && services.has(key.charCodeAt(0)) && contains(office.descriptor, key) ? office : null;
+export function dispatcherOf(
+  { services }: NodeContext,
+  { replicas }: Store,
+  range: number,
+  key: Bytes,
+): RequestDispatcher | null {
+  const dispatcher = replicas.get(range)?.leader?.holder.dispatcher;
+  return dispatcher && services.has(key.charCodeAt(0)) && contains(dispatcher.descriptor, key) ? dispatcher : null;
 }
 
 /**
@@ -60,8 +65,8 @@ function serve(context: NodeContext, store: Store, request: RequestMessage<Body>
   replica?.followRaft();
   const holder = replica?.leader?.holder;
   holder?.advance();
-  if (holder?.office != null) {
-    holder.office.serve(request, respond);
+  if (holder?.dispatcher != null) {
+    holder.dispatcher.serve(request, respond);
     return null;
   }
   const own = replica?.state?.descriptor;
@@ -94,7 +99,7 @@ function replicaFor({ replicas }: Store, { range, key }: RequestMessage<Body>): 
   const revisionOf = (replica: Replica | undefined): number =>
     replica?.state != null && contains(replica.state.descriptor, key) ? replica.state.descriptor.revision : 0;
   const named = replicas.get(range);
-  if (named?.leader?.holder.office != null && revisionOf(named) > 0) return named;
+  if (named?.leader?.holder.dispatcher != null && revisionOf(named) > 0) return named;
   let best: Replica | undefined;
   for (const replica of replicas.values()) if (revisionOf(replica) > revisionOf(best)) best = replica;
   return best;

@@ -11,11 +11,11 @@ const BLOBS: Service<Uint8Array, Uint8Array, Uint8Array, Uint8Array> = {
   response: BLOB,
   row: BLOB,
   command: BLOB,
-  open: (tenure) => ({
+  open: (period) => ({
     handle: (command, call) =>
       command.length === 0
-        ? tenure.read([], null, (rows) => rows.get(call.key)!)
-        : tenure.write([], () => ({ command }), call),
+        ? period.read([], null, (rows) => rows.get(call.key)!)
+        : period.write([], () => ({ command }), call),
   }),
   apply: (rows, command) => {
     rows.put(String.fromCharCode(command[0]!), command);

@@ -21,7 +21,7 @@ function conflicts(a: Claim, b: Claim): boolean {
 
 export class Latches {
   /**
-   * The number of `Tenure.hold` calls that are waiting or running. The range does not split while this is above zero.
+   * The number of `LeasePeriod.hold` calls that are waiting or running. The range does not split while this is above zero.
    */
   holdCount = 0;
   /** Returns the current timestamp if the lease is valid now, otherwise null. */

@@ -15,7 +15,7 @@ import { Reshaping } from "./reshaping.ts";
 import type { RangeState } from "./state.ts";
 
 /** The interface through which a range's leader queries and removes replicas on its own node. */
-export type Neighbourhood = {
+export type LocalReplicas = {
   /** True if this node has seen that the range's Raft group has elected a leader. */
   isFounded(range: number): boolean;
   dismiss(range: number, member: number, fate: "removed" | "retired"): void;
@@ -25,15 +25,15 @@ export class Leader {
   readonly holder: Leaseholder;
   readonly members: Members;
   readonly #reshaping: Reshaping;
-  readonly #neighbourhood: Neighbourhood;
+  readonly #localReplicas: LocalReplicas;
   /** The revision of the descriptor last published to the metadata range in this term, or 0. */
   #published = 0;
 
-  constructor(context: NodeContext, state: RangeState, raft: RaftNode, neighbourhood: Neighbourhood) {
+  constructor(context: NodeContext, state: RangeState, raft: RaftNode, localReplicas: LocalReplicas) {
     this.holder = new Leaseholder({ context, state, raft, control: (request, key) => this.#control(request, key) });
     this.members = new Members(this.holder);
     this.#reshaping = new Reshaping(this.holder);
-    this.#neighbourhood = neighbourhood;
+    this.#localReplicas = localReplicas;
   }
 
   tick(): void {
@@ -42,12 +42,12 @@ export class Leader {
     holder.advance();
     if (descriptor.revision !== this.#published) holder.job("publish", () => this.#publish());
     if (freeze !== null) holder.job("merge", () => this.#finishMerge());
-    if (child !== null && this.#neighbourhood.isFounded(child.descriptor.id))
+    if (child !== null && this.#localReplicas.isFounded(child.descriptor.id))
       holder.job("founded", () => holder.commit({ kind: "founded" }));
     if (holder.context.engine !== null) holder.expireResults();
     this.members.tick();
-    if (holder.office !== null) this.#reshaping.tick(holder.office.load);
-    holder.office?.tick();
+    if (holder.dispatcher !== null) this.#reshaping.tick(holder.dispatcher.load);
+    holder.dispatcher?.tick();
   }
 
   async #publish(): Promise<void> {
@@ -63,18 +63,18 @@ export class Leader {
     const { id: range, members } = state.descriptor;
     for (const { id: member, node } of members)
       if (member !== raft.id) context.wire.send(node, { kind: "dismiss", range, member, fate: "retired" });
-    this.#neighbourhood.dismiss(range, raft.id, "retired");
+    this.#localReplicas.dismiss(range, raft.id, "retired");
   }
 
   async #control(request: ControlRequest, key: Bytes): Promise<ControlResponse> {
-    const { state, office, raft } = this.holder;
+    const { state, dispatcher, raft } = this.holder;
     if (request.kind === "voters") {
       const voters = state.descriptor.members.filter(({ id }) => raft.appliedConfiguration.voters.includes(id));
       return { kind: "voters", nodes: voters.map(({ node }) => node) };
     }
     if (request.kind !== "describe")
       return { kind: "verdict", verdict: (await this.#decide(request, key)) ? "yes" : "no" };
-    const isQuiet = office?.load.isQuiet ?? false;
+    const isQuiet = dispatcher?.load.isQuiet ?? false;
     return { kind: "description", descriptor: state.descriptor, bytes: state.rows.bytes, isQuiet };
   }
 
@@ -85,7 +85,7 @@ export class Leader {
   async #decide(request: Exclude<ControlRequest, { kind: "describe" | "voters" }>, key: Bytes): Promise<boolean> {
     // Wait for a valid lease, so that the state is current. A merge offer needs no lease: it is decided by generations,
     // which is correct even on stale state.
-    if (request.kind !== "absorb") await this.holder.office?.confirm();
+    if (request.kind !== "absorb") await this.holder.dispatcher?.confirm();
     const { descriptor } = this.holder.state;
     switch (request.kind) {
       case "split": {

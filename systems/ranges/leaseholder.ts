@@ -14,17 +14,17 @@ import type { NodeContext } from "./context.ts";
 import { ignoreExpected } from "./errors.ts";
 import { breakInvariant } from "./invariants.ts";
 import type { Outcome } from "./machine.ts";
-import { Office, type OfficeInit } from "./office.ts";
+import { RequestDispatcher, type DispatcherInit } from "./request-dispatcher.ts";
 import type { RangeState } from "./state.ts";
 
-export type LeaseholderInit = Pick<OfficeInit, "context" | "state" | "control"> & { readonly raft: RaftNode };
+export type LeaseholderInit = Pick<DispatcherInit, "context" | "state" | "control"> & { readonly raft: RaftNode };
 
 export class Leaseholder {
   readonly context: NodeContext;
   /** The replica's state. A leader never installs a snapshot, so this object is not replaced during the term. */
   readonly state: RangeState;
   readonly raft: RaftNode;
-  readonly #control: OfficeInit["control"];
+  readonly #control: DispatcherInit["control"];
   readonly #term: number;
   /** Callbacks for the proposed commands that are not yet applied, by Raft log index. */
   readonly #proposals: Map<number, (outcome: Outcome) => void> = new Map();
@@ -34,7 +34,7 @@ export class Leaseholder {
    * lease.
    */
   #sequence: number | null = null;
-  #office: Office | null = null;
+  #dispatcher: RequestDispatcher | null = null;
   /**
    * True while a command that ended the lease period (a split, freeze, merge or release) is proposed but not yet
    * applied.
@@ -54,8 +54,8 @@ export class Leaseholder {
   get isCurrent(): boolean {
     return !this.#isEnded && this.raft.isLeader && this.raft.term === this.#term;
   }
-  get office(): Office | null {
-    return this.#office;
+  get dispatcher(): RequestDispatcher | null {
+    return this.#dispatcher;
   }
 
   /**
@@ -64,10 +64,10 @@ export class Leaseholder {
    */
   advance(): void {
     const { state, context } = this;
-    if (this.#office !== null || this.#isClosing || !this.isCurrent) return;
+    if (this.#dispatcher !== null || this.#isClosing || !this.isCurrent) return;
     if (state.freeze !== null || this.raft.isTransferring) return;
     if (this.#sequence !== state.lease.sequence) this.job("lease", () => this.#acquire());
-    else if (context.clock.update(state.floor)) this.#openOffice();
+    else if (context.clock.update(state.floor)) this.#openDispatcher();
   }
 
   /**
@@ -75,10 +75,10 @@ export class Leaseholder {
    * extended, so an idle range would otherwise keep them.
    */
   expireResults(): void {
-    const { clock, limits, room } = this.context;
+    const { clock, limits, reserve } = this.context;
     const now = clock.now();
     const isDue = this.state.results.oldestIssued < this.#terms(now).horizon - limits.resultUs;
-    if (isDue && this.#office !== null && room.allowsChores) this.job("extend", () => this.#extend(now));
+    if (isDue && this.#dispatcher !== null && reserve.allowsBackgroundWork) this.job("extend", () => this.#extend(now));
   }
 
   /** Starts a background job, unless a job of the same name is running or this leader's term is over. */
@@ -100,10 +100,10 @@ export class Leaseholder {
    * timestamp served. Returns null if nothing was proposed, or else a promise of whether the command took effect.
    */
   closeWith(step: Step): Promise<boolean> | null {
-    const proposal = this.#office === null ? null : this.#propose(step, this.context.clock.now());
+    const proposal = this.#dispatcher === null ? null : this.#propose(step, this.context.clock.now());
     if (proposal === null) return null;
     this.#isClosing = true;
-    this.#closeOffice();
+    this.#closeDispatcher();
     return proposal.then((outcome) => {
       this.#isClosing = false;
       this.advance();
@@ -133,14 +133,14 @@ export class Leaseholder {
 
   end(): void {
     this.#isEnded = true;
-    this.#closeOffice();
+    this.#closeDispatcher();
     for (const resolve of this.#proposals.values()) resolve(null);
     this.#proposals.clear();
   }
 
-  #openOffice(): void {
+  #openDispatcher(): void {
     try {
-      this.#office = new Office({
+      this.#dispatcher = new RequestDispatcher({
         context: this.context,
         state: this.state,
         control: this.#control,
@@ -154,10 +154,10 @@ export class Leaseholder {
     }
   }
 
-  #closeOffice(): void {
-    const office = this.#office;
-    this.#office = null;
-    office?.close();
+  #closeDispatcher(): void {
+    const dispatcher = this.#dispatcher;
+    this.#dispatcher = null;
+    dispatcher?.close();
   }
 
   #propose(action: Write | Step, timestamp: Timestamp): Promise<Outcome> | null {
@@ -211,6 +211,6 @@ export class Leaseholder {
   }
 
   async #extend(now: Timestamp): Promise<void> {
-    if (await this.commit({ kind: "extend", ...this.#terms(now) }, now)) this.#office?.latches.advance();
+    if (await this.commit({ kind: "extend", ...this.#terms(now) }, now)) this.#dispatcher?.latches.advance();
   }
 }

@@ -8,7 +8,7 @@
 import { isQuorum, membersOf } from "../raft/configuration.ts";
 import { type Member, memberOf } from "./descriptor.ts";
 import type { Leaseholder } from "./leaseholder.ts";
-import { type Move, repairOf, type Situation } from "./placement.ts";
+import { type Move, repairOf, type PlacementInput } from "./placement.ts";
 import { type Change, underWayOf } from "./state.ts";
 
 /**
@@ -31,7 +31,7 @@ export class Members {
     this.#holder = holder;
   }
 
-  get situation(): Situation {
+  get placementInput(): PlacementInput {
     const { state, context } = this.#holder;
     return { descriptor: state.descriptor, nodes: context.nodes, random: context.host.random };
   }
@@ -102,7 +102,7 @@ export class Members {
 
   #repair(): void {
     const { limits, host } = this.#holder.context;
-    const move = repairOf(this.situation, limits.replicas, (member) => this.#healthOf(member));
+    const move = repairOf(this.placementInput, limits.replicas, (member) => this.#healthOf(member));
     if (move === null) return;
     const health = move.remove === 0 ? "missing" : this.#healthOf({ id: move.remove });
     this.#holder.job("members", async () => {

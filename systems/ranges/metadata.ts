@@ -9,7 +9,7 @@ import { RangesError } from "./errors.ts";
 import { overlaps, type Span } from "./keys.ts";
 import { NODES_MAX, type RangeLimits } from "./options.ts";
 import { METADATA, type MetadataRequest, type MetadataResponse, type NodeStatus } from "./protocols.ts";
-import type { Handler, ReadRows, Rows, Service, Tenure } from "./service.ts";
+import type { Handler, ReadRows, Rows, Service, LeasePeriod } from "./service.ts";
 
 type Row =
   | { readonly kind: "range"; readonly descriptor: Descriptor }
@@ -25,7 +25,7 @@ const MISSED_REPORTS = 3;
 
 /** Returns the service of the metadata range. Its modifying requests also serve as its replicated commands. */
 export function metadataService(limits: RangeLimits): Service<Row, MetadataRequest, MetadataResponse, MetadataRequest> {
-  return { ...METADATA, row: ROW, command: METADATA.request, open: (tenure) => open(tenure, limits), apply };
+  return { ...METADATA, row: ROW, command: METADATA.request, open: (period) => open(period, limits), apply };
 }
 
 /**
@@ -107,7 +107,7 @@ function statusesOf(rows: ReadRows<Row>, reports: ReadonlyMap<string, Report>, l
   return nodes;
 }
 
-function checkRoom(rows: ReadRows<Row>, name: string): void {
+function checkNodeLimit(rows: ReadRows<Row>, name: string): void {
   if (nodeOf(rows, name) !== undefined) return;
   let count = 0;
   rows.scan(NODES, () => ++count < NODES_MAX);
@@ -115,10 +115,10 @@ function checkRoom(rows: ReadRows<Row>, name: string): void {
 }
 
 function open(
-  tenure: Tenure<Row, MetadataResponse, MetadataRequest>,
+  period: LeasePeriod<Row, MetadataResponse, MetadataRequest>,
   { reportUs }: RangeLimits,
 ): Handler<MetadataRequest, MetadataResponse> {
-  const { clock } = tenure.host;
+  const { clock } = period.host;
   const openedUs = clock.monotonicUs();
   const reports = new Map<string, Report>();
   const nodes = (rows: ReadRows<Row>): MetadataResponse => {
@@ -132,25 +132,25 @@ function open(
   };
   const report = async (command: MetadataRequest & { kind: "report" }): Promise<MetadataResponse> => {
     const { name, store, leases } = command;
-    checkRoom(tenure.rows, name);
-    if (nodeOf(tenure.rows, name)?.store !== store) await tenure.write([], () => ({ command }));
+    checkNodeLimit(period.rows, name);
+    if (nodeOf(period.rows, name)?.store !== store) await period.write([], () => ({ command }));
     reports.set(name, { atUs: clock.monotonicUs(), leases });
-    return tenure.read([], null, nodes);
+    return period.read([], null, nodes);
   };
   return {
     handle: (command, call) => {
       switch (command.kind) {
         case "look-up":
-          return tenure.read([], null, (rows) => lookUp(rows, command.key, command.limit));
+          return period.read([], null, (rows) => lookUp(rows, command.key, command.limit));
         case "nodes":
-          return tenure.read([], null, nodes);
+          return period.read([], null, nodes);
         case "report":
           return report(command);
         case "allocate":
           // Retries are not deduplicated: a retry allocates another range id, which only leaves an unused id.
-          return tenure.write([], () => ({ command }));
+          return period.write([], () => ({ command }));
         case "publish":
-          return tenure.write([], (rows) =>
+          return period.write([], (rows) =>
             command.descriptors.some((one) => replacedBy(rows, one) !== null) ? { command } : { response: DONE },
           );
         case "set-leaving": {
@@ -158,7 +158,7 @@ function open(
             if (nodeOf(rows, command.name) !== undefined) return { command };
             throw new RangesError("invalid", `The cluster has no node ${JSON.stringify(command.name)}.`);
           };
-          return tenure.write([], build, call);
+          return period.write([], build, call);
         }
       }
     },

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { COUNTERS } from "./cluster.fixture.ts";
 import type { Step } from "./command.ts";
-import { Custody } from "./custody.ts";
+import { ServedSpans } from "./served-spans.ts";
 import { type Descriptor, fateOf } from "./descriptor.ts";
 import { contains, keyBefore, spanOf } from "./keys.ts";
 import { type Claim, Latches } from "./latches.ts";
@@ -157,19 +157,19 @@ test("the key before a key, and invalid limits", () => {
 });
 
 test("a node inherits keys only if every lease since its last tenure was its own", () => {
-  const custody = new Custody();
+  const servedSpans = new ServedSpans();
   const at = (id: number, start: string, end: string | null, sequence: number): RangeState => {
     const state = emptyState({ ...WHOLE, id, start, end }, 0, 0);
     return { ...state, lease: { ...state.lease, sequence } };
   };
-  const opened = [1, 2, 4].map((sequence) => custody.open(at(2, "a", null, sequence)));
+  const opened = [1, 2, 4].map((sequence) => servedSpans.open(at(2, "a", null, sequence)));
   expect(opened).toEqual([null, { start: "a", end: null }, null]);
-  custody.noteSplit(at(2, "a", null, 4), "m", 3);
-  expect(custody.open(at(3, "m", null, 1))).toEqual({ start: "m", end: null });
+  servedSpans.noteSplit(at(2, "a", null, 4), "m", 3);
+  expect(servedSpans.open(at(3, "m", null, 1))).toEqual({ start: "m", end: null });
   const ends = [2, 1].map((sequence) => {
-    custody.open(at(2, "a", "m", 4));
-    custody.noteMerge(at(2, "a", "m", 4), at(3, "m", null, sequence));
-    return custody.open(at(2, "a", null, 4))!.end;
+    servedSpans.open(at(2, "a", "m", 4));
+    servedSpans.noteMerge(at(2, "a", "m", 4), at(3, "m", null, sequence));
+    return servedSpans.open(at(2, "a", null, 4))!.end;
   });
   expect(ends).toEqual(["m", null]);
 });

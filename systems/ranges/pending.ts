@@ -5,7 +5,7 @@ import type { Descriptor } from "./descriptor.ts";
 import { MAY_TAKE_EFFECT, RangesError } from "./errors.ts";
 import { KEY, serviceSpan, WHOLE_KEY } from "./keys.ts";
 import { checkInteger } from "./options.ts";
-import { type Body, Parcel, unpack } from "./parcel.ts";
+import { type Body, LocalBody, unpack } from "./body.ts";
 import { CONTROL, CONTROL_BYTES_MAX } from "./protocols.ts";
 import { MESSAGE_BYTES_MAX, type Protocol, type Routed } from "./service.ts";
 import type { Reply, RequestMessage } from "./wire.ts";
@@ -39,7 +39,7 @@ export function bodyOf<Request>(
   try {
     checkInteger("timeoutUs", timeoutUs, 1);
     (isControl ? WHOLE_KEY : KEY).size(key);
-    const body = new Parcel(protocol.request, request);
+    const body = new LocalBody(protocol.request, request);
     if (body.length > bytesMax) throw new RangeError(`It has ${body.length} bytes; the limit is ${bytesMax}.`);
     return body;
   } catch (error) {

@@ -8,7 +8,7 @@ import type { NodeStatus } from "./protocols.ts";
 
 export type Move = { readonly add: Place | null; readonly remove: number };
 
-export type Situation = {
+export type PlacementInput = {
   readonly descriptor: Descriptor;
   readonly nodes: readonly NodeStatus[];
   readonly random: Pick<HostRandom, "pick">;
@@ -22,7 +22,7 @@ export function placeOf({ name, store }: NodeStatus): Place {
   return { node: name, store };
 }
 
-function vacanciesOf({ descriptor, nodes }: Situation): NodeStatus[] {
+function candidateNodesOf({ descriptor, nodes }: PlacementInput): NodeStatus[] {
   return nodes.filter((node) => isUsable(node) && memberOn(descriptor, node.name) === undefined);
 }
 
@@ -37,11 +37,11 @@ function meanOf(nodes: readonly NodeStatus[], count: "replicas" | "leases"): num
  * range is fully replicated without it.
  */
 export function repairOf(
-  situation: Situation,
+  placementInput: PlacementInput,
   replicas: number,
   healthOf: (member: Member) => "up" | "dead" | "gone",
 ): Move | null {
-  const { descriptor, nodes, random } = situation;
+  const { descriptor, nodes, random } = placementInput;
   const { members } = descriptor;
   const gone = members.find((member) => healthOf(member) === "gone");
   if (gone !== undefined) return { add: null, remove: gone.id };
@@ -50,12 +50,12 @@ export function repairOf(
     members.find(({ node }) => nodes.some(({ name, isLeaving }) => isLeaving && name === node));
   if (members.length > replicas) return { add: null, remove: (unwanted ?? members.at(-1)!).id };
   if (members.length === replicas && unwanted === undefined) return null;
-  const vacancies = vacanciesOf(situation);
-  if (vacancies.length === 0) return null;
+  const candidates = candidateNodesOf(placementInput);
+  if (candidates.length === 0) return null;
   // Pick the emptier of two random nodes. Many leaders choose at once from the same counts, and would otherwise all
   // pick the same node.
-  const a = random.pick(vacancies);
-  const b = random.pick(vacancies);
+  const a = random.pick(candidates);
+  const b = random.pick(candidates);
   return { add: placeOf(a.replicas <= b.replicas ? a : b), remove: members.length < replicas ? 0 : unwanted!.id };
 }
 
@@ -63,13 +63,15 @@ export function repairOf(
  * Returns a move of one replica from a node with more replicas than the mean to a node with fewer, or null if no move
  * reduces the imbalance.
  */
-export function replicaMoveOf(situation: Situation): Move | null {
-  const { descriptor, nodes, random } = situation;
+export function replicaMoveOf(placementInput: PlacementInput): Move | null {
+  const { descriptor, nodes, random } = placementInput;
   const mean = meanOf(nodes, "replicas");
   const holders = nodes.filter((node) => isUsable(node) && memberOn(descriptor, node.name) !== undefined);
   const [fullest] = holders.sort((a, b) => b.replicas - a.replicas);
   if (fullest === undefined || fullest.replicas <= mean) return null;
-  const targets = vacanciesOf(situation).filter(({ replicas }) => replicas < mean && replicas + 2 <= fullest.replicas);
+  const targets = candidateNodesOf(placementInput).filter(
+    ({ replicas }) => replicas < mean && replicas + 2 <= fullest.replicas,
+  );
   if (targets.length === 0) return null;
   return { add: placeOf(random.pick(targets)), remove: memberOn(descriptor, fullest.name)!.id };
 }
@@ -79,7 +81,7 @@ export function replicaMoveOf(situation: Situation): Move | null {
  * target normally has at least two leases fewer. A node above the rounded-up mean accepts a target with just one fewer,
  * so that the surplus can spread to nodes with which it shares no range.
  */
-export function leaseTargetOf({ descriptor, nodes, random }: Situation, self: string, own: number): Member | null {
+export function leaseTargetOf({ descriptor, nodes, random }: PlacementInput, self: string, own: number): Member | null {
   const countMax = own > Math.ceil(meanOf(nodes, "leases")) ? own - 1 : own - 2;
   const peers = nodes.filter((node) => node.name !== self && isUsable(node) && memberOn(descriptor, node.name));
   const least = Math.min(countMax, ...peers.map(({ leases }) => leases));

@@ -24,7 +24,7 @@ import { type RaftNode, startRaftNode } from "../raft/node.ts";
 import type { NodeContext } from "./context.ts";
 import { type Descriptor, memberOf } from "./descriptor.ts";
 import { StoredMachine } from "./engine/stored-machine.ts";
-import { Leader, type Neighbourhood } from "./leader.ts";
+import { Leader, type LocalReplicas } from "./leader.ts";
 import { RangeMachine } from "./machine.ts";
 import type { Holding } from "./registry.ts";
 import { type RangeState, underWayOf } from "./state.ts";
@@ -41,7 +41,7 @@ export class Replica {
   readonly joined: Descriptor;
   readonly folder: string;
   readonly #context: NodeContext;
-  readonly #neighbourhood: Neighbourhood;
+  readonly #localReplicas: LocalReplicas;
   readonly #machine: RangeMachine;
   readonly #stored: StoredMachine | null;
   readonly #nested: NestedHost;
@@ -55,13 +55,13 @@ export class Replica {
   #leader: Leader | null = null;
   #damage: string | null = null;
 
-  constructor(context: NodeContext, { joined, member }: Holding, folder: string, neighbourhood: Neighbourhood) {
+  constructor(context: NodeContext, { joined, member }: Holding, folder: string, localReplicas: LocalReplicas) {
     this.range = joined.id;
     this.member = member;
     this.joined = joined;
     this.folder = folder;
     this.#context = context;
-    this.#neighbourhood = neighbourhood;
+    this.#localReplicas = localReplicas;
     this.#machine = new RangeMachine(context, (entry, outcome) => this.#leader?.holder.applied(entry, outcome));
     const owner = { range: this.range, member, requestSave: () => this.#raft?.requestSnapshot() };
     this.#stored = context.engine === null ? null : new StoredMachine(context, context.engine, this.#machine, owner);
@@ -88,7 +88,7 @@ export class Replica {
    * True if this replica knows a leader, or is a leader with a responsive quorum. The quorum test matters without
    * CheckQuorum, where an isolated leader never steps down.
    */
-  get isInTouch(): boolean {
+  get hasLeaderContact(): boolean {
     const raft = this.#raft;
     return raft?.isLeader === true ? this.#leader?.members.hasQuorum === true : (raft?.leader ?? 0) !== 0;
   }
@@ -154,7 +154,7 @@ export class Replica {
       this.#leader = null;
     }
     if (this.#leader !== null || raft?.isLeader !== true || raft.appliedTerm !== raft.term) return;
-    this.#leader = new Leader(this.#context, this.state!, raft, this.#neighbourhood);
+    this.#leader = new Leader(this.#context, this.state!, raft, this.#localReplicas);
     this.#leader.holder.advance();
   }
 
@@ -177,7 +177,7 @@ export class Replica {
     const { range, member, folder, state } = this;
     const { voters = [], learners = [] } = this.#raft?.configuration ?? {};
     const isLeader = this.#raft?.isLeader ?? false;
-    const isServing = isLeader && this.#leader?.holder.office != null;
+    const isServing = isLeader && this.#leader?.holder.dispatcher != null;
     const common = { range, member, label: this.#label, folder, isLeader, isServing, voters, learners };
     if (state === null) return { ...common, state };
     const { descriptor, lease, index, rows } = state;

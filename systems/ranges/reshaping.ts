@@ -58,7 +58,7 @@ export class Reshaping {
   async split(key: Bytes): Promise<boolean> {
     const { context, state } = this.#holder;
     const isPossible = (): boolean =>
-      !this.#holder.office?.latches.holdCount &&
+      !this.#holder.dispatcher?.latches.holdCount &&
       underWayOf(state) === null &&
       key > state.descriptor.start &&
       contains(state.descriptor, key);
@@ -67,7 +67,7 @@ export class Reshaping {
     if (response.kind !== "id" || response.id > RANGE_ID_MAX || !isPossible()) return false;
     const closing = this.#holder.closeWith({ kind: "split", key, right: response.id });
     if (closing === null) return false;
-    context.custody.noteSplit(state, key, response.id);
+    context.servedSpans.noteSplit(state, key, response.id);
     context.host.mark("ranges.split-proposed");
     return closing;
   }
@@ -116,7 +116,7 @@ export class Reshaping {
       return state.next !== right.descriptor.id;
     const closing = canMerge(state, right) ? this.#holder.closeWith({ kind: "merge", right: bytes }) : null;
     if (closing !== null) {
-      context.custody.noteMerge(state, right);
+      context.servedSpans.noteMerge(state, right);
       context.host.mark("ranges.merge-proposed");
     }
     if (!(await closing)) throw new RetryError("The merge is not decided.");

@@ -10,8 +10,8 @@ import { DATA_START, type Descriptor } from "./descriptor.ts";
 import { ignoreExpected, RangesError } from "./errors.ts";
 import { contains, type Span, serviceSpan, wholeKey } from "./keys.ts";
 import { NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
-import type { Office } from "./office.ts";
-import { type Body, bytesOf } from "./parcel.ts";
+import type { RequestDispatcher } from "./request-dispatcher.ts";
+import { type Body, bytesOf } from "./body.ts";
 import { bodyOf, type Pending, resultOf } from "./pending.ts";
 import { CONTROL, METADATA } from "./protocols.ts";
 import { type Route, RouteCache } from "./route-cache.ts";
@@ -39,14 +39,14 @@ const PAUSE_US_FIRST = 2_000;
 const HOPS_MAX = 3;
 
 /** The range node that hosts this router, which the router can call directly. */
-type Home = {
+type LocalNode = {
   readonly name: string;
   serve(request: RequestMessage<Body>, respond: Respond): void;
   /**
    * Returns the request dispatcher for a key in a single-node cluster, where requests need no timeouts or other nodes.
    * Returns null in any other cluster, or if the range is not being served.
    */
-  soleOffice(range: number, key: Bytes): Office | null;
+  soleDispatcher(range: number, key: Bytes): RequestDispatcher | null;
 };
 
 export class RangeRouter implements Router {
@@ -60,7 +60,7 @@ export class RangeRouter implements Router {
   readonly #pending: Map<string, Pending> = new Map();
   readonly #name: string;
   readonly #directWaits: Deadlines;
-  #home: Home | null = null;
+  #localNode: LocalNode | null = null;
   #count = 0;
   #replies = 0;
   #isClosed = false;
@@ -82,8 +82,8 @@ export class RangeRouter implements Router {
   }
 
   /** Attaches the router to the node that hosts it. Requests to that node then become direct calls. */
-  settle(home: Home): void {
-    this.#home = home;
+  attach(localNode: LocalNode): void {
+    this.#localNode = localNode;
   }
 
   async send<Request, Response>(
@@ -102,11 +102,11 @@ export class RangeRouter implements Router {
     const issued = this.clock.now();
     // In a single-node cluster, call the service directly, without a timeout, unless the caller passed options.
     const range = options === undefined && service !== CONTROL.prefix && !this.#isClosed ? this.cached(key) : undefined;
-    const office = range && this.#home?.soleOffice(range.id, key);
-    if (office) {
+    const dispatcher = range && this.#localNode?.soleDispatcher(range.id, key);
+    if (dispatcher) {
       try {
-        const response = (await office.call(service, body, { id, issued, key: own })) as Response;
-        return { response, range: office.descriptor.id, bounds: serviceSpan(service, office.descriptor) };
+        const response = (await dispatcher.call(service, body, { id, issued, key: own })) as Response;
+        return { response, range: dispatcher.descriptor.id, bounds: serviceSpan(service, dispatcher.descriptor) };
       } catch (error) {
         if (error instanceof RangesError && error.code === "invalid") throw error;
         // After a retryable error, fall through and resend under the same id. Any other error is thrown in a host task,
@@ -248,13 +248,13 @@ export class RangeRouter implements Router {
     const { kind, id, service, key, issued, offsetUsMax } = pending.request;
     const range = known?.id ?? 0;
     const revision = known?.revision ?? 0;
-    const home = this.#home?.name === to ? this.#home : null;
-    const body = home === null ? bytesOf(pending.request.body) : pending.request.body;
+    const localNode = this.#localNode?.name === to ? this.#localNode : null;
+    const body = localNode === null ? bytesOf(pending.request.body) : pending.request.body;
     const request = { kind, id, to, service, key, issued, offsetUsMax, range, revision, body };
-    if (home === null) this.#wire.send(to, request as RequestMessage);
+    if (localNode === null) this.#wire.send(to, request as RequestMessage);
     // Defer the local call, because the sender may be one of this node's own handlers.
-    else void Promise.resolve().then(() => home.serve(request, this.#receive));
-    return this.#wait(pending, this.#settings.attemptUs, home === null ? this.#host.timers : this.#directWaits);
+    else void Promise.resolve().then(() => localNode.serve(request, this.#receive));
+    return this.#wait(pending, this.#settings.attemptUs, localNode === null ? this.#host.timers : this.#directWaits);
   }
 
   #wait(pending: Pending, durationUs: number, timers: Pick<Deadlines, "after"> = this.#host.timers): Promise<void> {

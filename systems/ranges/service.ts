@@ -27,7 +27,7 @@ export type Service<Row, Request, Response, Command> = Protocol<Request, Respons
    * Creates the service's request handler. Called whenever a node starts serving a range that may hold keys of this
    * service.
    */
-  open(tenure: Tenure<Row, Response, Command>): Handler<Request, Response>;
+  open(period: LeasePeriod<Row, Response, Command>): Handler<Request, Response>;
   /** Runs a committed command on every replica. It must be deterministic and must not throw. */
   apply(rows: Rows<Row>, command: Command, at: Applying): Response;
   /**
@@ -85,7 +85,7 @@ export type Call = { readonly key: Bytes; readonly id: string; readonly issued: 
  * RetryError. They reject with RangesError "invalid" for a span outside `bounds`. The range store sets all optional
  * fields, but a test double need not.
  */
-export type Tenure<Row, Response, Command> = {
+export type LeasePeriod<Row, Response, Command> = {
   readonly range: number;
   readonly bounds: Span;
   /**

@@ -4,9 +4,9 @@ import type { Address, Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
 import type { HybridClock } from "../kit/hybrid-clock.ts";
 import type { NodeContext } from "./context.ts";
-import { Custody } from "./custody.ts";
+import { ServedSpans } from "./served-spans.ts";
 import { DATA_START } from "./descriptor.ts";
-import { dispatch, dispatchRequest, officeOf } from "./dispatch.ts";
+import { dispatch, dispatchRequest, dispatcherOf } from "./dispatch.ts";
 import { Engine } from "./engine/engine.ts";
 import { type EngineSettings, engineSettingsOf } from "./engine/options.ts";
 import { firstRanges } from "./first-ranges.ts";
@@ -15,12 +15,12 @@ import { metadataService } from "./metadata.ts";
 import { checkNodeName, limitsOf, type RangeLimits, type RangeNodeOptions, raftOptionsOf } from "./options.ts";
 import { CONTROL } from "./protocols.ts";
 import { FOLDER, Registry } from "./registry.ts";
-import { Room } from "./room.ts";
+import { DiskReserve } from "./disk-reserve.ts";
 import { RangeRouter } from "./router.ts";
 import type { AnyService, Router } from "./service.ts";
 import { type Services, StateCodec } from "./state.ts";
 import { Store } from "./store.ts";
-import { Upkeep } from "./upkeep.ts";
+import { Maintenance } from "./maintenance.ts";
 import { addressOf, NO_WIRE, openWire, type WireMessage } from "./wire.ts";
 
 const BOOT_POLL_US = 2_000;
@@ -81,8 +81,8 @@ export async function bootNode(
     clock: router.clock,
     router,
     wire: isSole ? NO_WIRE : openWire(host, addressOf(name, options).port, options, onMessage),
-    custody: new Custody(),
-    room: new Room(host.disk),
+    servedSpans: new ServedSpans(),
+    reserve: new DiskReserve(host.disk),
     reads: host.channel("ranges.read"),
     writes: host.channel("ranges.write"),
     states: host.channel("ranges.state"),
@@ -103,17 +103,17 @@ export async function bootNode(
   }
   isBooted = true;
   if (options.hasDirectPath === true)
-    router.settle({
+    router.attach({
       name,
       serve: (request, respond) => dispatchRequest(context, store, request, respond),
-      soleOffice: (range, key) => (isSole ? officeOf(context, store, range, key) : null),
+      soleDispatcher: (range, key) => (isSole ? dispatcherOf(context, store, range, key) : null),
     });
   if (isSole) await untilServing(host, store);
-  const upkeep = new Upkeep(context, store, registry);
-  upkeep.start();
+  const maintenance = new Maintenance(context, store, registry);
+  maintenance.start();
   const inspect = (): ReplicaView[] => [...store.replicas.values()].map((replica) => replica.view());
   host.observe("ranges.node", (): RangeNodeRecord => ({ host: host.name, store: registry.store, inspect }));
-  return { name, router, inspect, problem: () => upkeep.problem };
+  return { name, router, inspect, problem: () => maintenance.problem };
 }
 
 /**
@@ -148,7 +148,7 @@ async function untilServing(host: Host, { replicas }: Store): Promise<void> {
     if (replica.raft === null) throw new RangeError(`${replica.folder} is damaged.`);
     for (
       replica.followRaft();
-      replica.leader?.holder.office == null && replica.state?.freeze === null;
+      replica.leader?.holder.dispatcher == null && replica.state?.freeze === null;
       replica.followRaft()
     )
       await host.timers.sleep(BOOT_POLL_US);

@@ -40,8 +40,8 @@ type Head = {
   index: number;
   // Invariant: a lease starts after the previous one has expired or was released, and only its holder shortens it.
   lease: Lease;
-  // A timestamp at or above everything served in earlier lease periods. Invariant: it never decreases, and lease.start
-  // <= floor.
+  // A timestamp at or above everything served in earlier lease periods.
+  // Invariant: it never decreases, and lease.start <= floor.
   floor: Timestamp;
   // Invariant: at most one of `child` (a split), `freeze` (a merge) and `change` (of members) is in progress.
   /**

@@ -5,7 +5,7 @@ import { makeFolders, removeTree } from "../kit/folders.ts";
 import type { NodeContext } from "./context.ts";
 import { type Descriptor, memberOf } from "./descriptor.ts";
 import { removeOrphans, removeRange } from "./engine/layout.ts";
-import type { Neighbourhood } from "./leader.ts";
+import type { LocalReplicas } from "./leader.ts";
 import { FOLDER, type Holding, type Registry } from "./registry.ts";
 import { FIRST_TERM, Replica } from "./replica.ts";
 import type { Child } from "./state.ts";
@@ -13,7 +13,7 @@ import type { Child } from "./state.ts";
 /** Maximum number of replicas that replay their logs concurrently at boot, on a node with a storage engine. */
 const STARTING_MAX = 32;
 
-export class Store implements Neighbourhood {
+export class Store implements LocalReplicas {
   /**
    * This node's replicas, by range id. A damaged replica stays here, without a Raft node, until its range removes it.
    */
@@ -124,7 +124,7 @@ export class Store implements Neighbourhood {
   async #destroy(replica: Replica, fate: "removed" | "retired"): Promise<void> {
     const { range, member, folder } = replica;
     this.replicas.delete(range);
-    this.#context.custody.forget(range);
+    this.#context.servedSpans.forget(range);
     await replica.stop();
     this.#registry.holdings.delete(range);
     this.#registry.tombstones.set(range, member);

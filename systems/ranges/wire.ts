@@ -16,7 +16,7 @@ import type { Envelope } from "../raft/message.ts";
 import { DESCRIPTOR, type Descriptor, NODE_NAME } from "./descriptor.ts";
 import { WHOLE_KEY } from "./keys.ts";
 import { PORT_DEFAULT, type RouterOptions } from "./options.ts";
-import type { Body } from "./parcel.ts";
+import type { Body } from "./body.ts";
 import { versioned } from "./version.ts";
 
 /** The fields that match a reply to its request: the request's id, and the node name to which the client sent it. */

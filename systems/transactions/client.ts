@@ -43,11 +43,11 @@ export function transactionClient(
   router: Router,
   options: TransactionClientOptions = {},
 ): TransactionClient {
-  return listingClient(host, router, options, null);
+  return trackingClient(host, router, options, null);
 }
 
 /** Returns a transaction client that registers its open transactions in `open`, unless that is null. */
-export function listingClient(
+export function trackingClient(
   host: Host,
   router: Router,
   options: TransactionClientOptions,

@@ -19,7 +19,7 @@ import { place } from "./serve-writes.ts";
 import { TimestampCache } from "./timestamp-cache.ts";
 import { ALL_KEYS, sizeOfWrite } from "./write-buffer.ts";
 
-export type PartedCommit = {
+export type MultipartCommit = {
   readonly txn: Bytes;
   /** The transaction's writes in ascending key order, divided into parts that each fit one command. */
   readonly parts: readonly (readonly GuardedWrite[])[];
@@ -38,28 +38,28 @@ const COPIES = 3;
  * Commits a large transaction in several commands. Resolves with the commit timestamp, or with null if it had no effect
  * and the caller must use two-phase commit.
  */
-export async function commitInParts(holder: Leaseholder, commit: PartedCommit): Promise<Timestamp | null> {
-  const { tenure, locks } = holder;
+export async function commitInParts(holder: Leaseholder, commit: MultipartCommit): Promise<Timestamp | null> {
+  const { period, locks } = holder;
   const { txn, parts } = commit;
   let bytes = 0;
   for (const writes of parts) for (const write of writes) bytes += sizeOfWrite(write);
   // Decline unless one range holds all keys and the disk has room. On a full disk the commit would stall while its
   // latches block readers.
-  if (!covers(tenure.bounds, ALL_KEYS) || !hasRoom(tenure.host.disk, RESERVE_BYTES + COPIES * bytes)) return null;
+  if (!covers(period.bounds, ALL_KEYS) || !hasRoom(period.host.disk, RESERVE_BYTES + COPIES * bytes)) return null;
   const keys = edgesOf(parts);
   const run = async (): Promise<Timestamp | null> => {
     for (const writes of parts) {
       locks.noteWrites(txn, writes);
-      await tenure.host.timers.sleep(0);
+      await period.host.timers.sleep(0);
     }
-    const timestamp = tenure.clock.now();
+    const timestamp = period.clock.now();
     await commit.verify(timestamp);
     // The record never expires, so that background cleanup does not abort it.
     const expires = Number.MAX_SAFE_INTEGER;
     const owner = { id: txn, priority: timestamp, anchor: PARTS_KEY, expires, isPushable: false };
     return writeParts(holder, parts, { owner, status: "pending", timestamp, expires, keys });
   };
-  return (await tenure.hold!([spanOf(PARTS_KEY), ...spansOf(keys)], run).catch(ignoreExpected)) ?? null;
+  return (await period.hold!([spanOf(PARTS_KEY), ...spansOf(keys)], run).catch(ignoreExpected)) ?? null;
 }
 
 /**
@@ -67,16 +67,16 @@ export async function commitInParts(holder: Leaseholder, commit: PartedCommit): 
  * period.
  */
 export function recoverParts(holder: Leaseholder): void {
-  const { tenure } = holder;
-  const record = covers(tenure.bounds, ALL_KEYS) ? tenure.rows.get(PARTS_KEY)?.record : null;
+  const { period } = holder;
+  const record = covers(period.bounds, ALL_KEYS) ? period.rows.get(PARTS_KEY)?.record : null;
   if (!record) return;
-  tenure.host.mark("txn.parts-recovered");
-  void tenure.hold!([spanOf(PARTS_KEY), ...spansOf(record.keys)], () => undo(holder, record)).catch(ignoreExpected);
+  period.host.mark("txn.parts-recovered");
+  void period.hold!([spanOf(PARTS_KEY), ...spansOf(record.keys)], () => undo(holder, record)).catch(ignoreExpected);
 }
 
 async function writeParts(
   holder: Leaseholder,
-  parts: PartedCommit["parts"],
+  parts: MultipartCommit["parts"],
   record: TransactionRecord,
 ): Promise<Timestamp | null> {
   const { timestamp } = record;
@@ -90,7 +90,7 @@ async function writeParts(
       place(unread, rows, command) === timestamp ? { command } : { response: { kind: "declined" } },
     );
     if (kind === "declined") return undo(holder, record).then(() => null);
-    holder.tenure.host.mark("txn.part-written");
+    holder.period.host.mark("txn.part-written");
   }
   const ended = await write(holder, () => ({ command: { kind: "parts", record: null } })).catch(ignoreExpected);
   if (ended === undefined) throw new AmbiguousCommitError();
@@ -123,7 +123,7 @@ async function undo(holder: Leaseholder, record: TransactionRecord): Promise<voi
  * held for as long as the commit's record exists.
  */
 async function write(holder: Leaseholder, build: Parameters<typeof writeChecked>[2]): Promise<Response> {
-  for (const { tenure } = holder; tenure.isOpen(); await tenure.host.timers.sleep(RETRY_US)) {
+  for (const { period } = holder; period.isOpen(); await period.host.timers.sleep(RETRY_US)) {
     const response = await writeChecked(holder, [], build).catch(ignoreExpected);
     if (response !== undefined) return response;
   }
@@ -134,7 +134,7 @@ async function write(holder: Leaseholder, build: Parameters<typeof writeChecked>
  * Covers the written keys with at most `SPANS_MAX` spans, and returns the first and last key of each. Spans are divided
  * where adjacent keys share the shortest prefix, such as between two SQL tables.
  */
-function edgesOf(parts: PartedCommit["parts"]): Bytes[] {
+function edgesOf(parts: MultipartCommit["parts"]): Bytes[] {
   const first = parts[0]![0]!.key;
   let gaps: { readonly shared: number; readonly keys: readonly Bytes[] }[] = [];
   let sharedMax = Infinity;

@@ -8,11 +8,11 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { RangesError } from "../ranges/errors.ts";
 import { contains, type Span } from "../ranges/keys.ts";
 import type { CommitLocks } from "./commit-locks.ts";
-import { type Coordinator, observeStep, Patience } from "./coordinator.ts";
+import { type Coordinator, observeStep, WaitDeadline } from "./coordinator.ts";
 import { AmbiguousCommitError, TransactionRetryError } from "./errors.ts";
 import { ANCHOR_BYTES_MAX, type Blocker, type GuardedWrite, type Owner, PROTOCOL, recordKeyOf } from "./protocol.ts";
 import type { Footprint, Request, Response } from "./protocol.ts";
-import { bestEffort, obstaclesOf, push } from "./recovery.ts";
+import { bestEffort, groupBlockers, push } from "./recovery.ts";
 import { batchesOf, expected, resolveSpans, scatter, send } from "./scatter.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { sizeOfWrite } from "./write-buffer.ts";
@@ -38,7 +38,7 @@ export class Commit {
   readonly #writes: readonly GuardedWrite[];
   readonly #snapshot: Snapshot | null;
   readonly #locks: CommitLocks | undefined;
-  #patience: Patience;
+  #deadline: WaitDeadline;
   #timestamp: Timestamp;
   #heartbeat: Timer | null = null;
   /**
@@ -53,7 +53,7 @@ export class Commit {
     this.#timestamp = timestamp;
     this.#snapshot = snapshot;
     this.#locks = locks;
-    this.#patience = new Patience(coordinator);
+    this.#deadline = new WaitDeadline(coordinator);
   }
 
   /**
@@ -86,13 +86,13 @@ export class Commit {
     const reads = this.#snapshot?.spans() ?? [];
     const txn = this.#coordinator.self.id;
     const locking = this.#locks && (await this.#locks.forOnePhase(bounds, this.#timestamp));
-    for (; ; this.#patience.check()) {
+    for (; ; this.#deadline.check()) {
       const request = { kind: "one-phase", txn, timestamp: this.#timestamp, writes, reads, locking } as const;
       const response = await this.#sendDeciding(writes[0]!.key, request);
       if (response.kind === "declined") return null;
       if (response.kind === "refused") throw new TransactionRetryError(response.reason);
       if (response.kind !== "blocked") return expected(response, "status").timestamp;
-      await this.#getPast(response.blockers);
+      await this.#clearBlockers(response.blockers);
     }
   }
 
@@ -112,7 +112,7 @@ export class Commit {
           ({ key }) => key,
           (key, writes) => this.#writeIntents(owner, key, writes),
         );
-        if (batches.length > 1) this.#patience = new Patience(this.#coordinator);
+        if (batches.length > 1) this.#deadline = new WaitDeadline(this.#coordinator);
       }
       host.mark("txn.prepared");
       const timestamp = await this.#commitRecord(owner, footprint);
@@ -136,7 +136,7 @@ export class Commit {
 
   /** Writes intents in the range that holds `key`, and returns the writes that belong to later ranges. */
   async #writeIntents(owner: Owner, key: Bytes, writes: readonly GuardedWrite[]): Promise<GuardedWrite[]> {
-    for (; ; this.#patience.check()) {
+    for (; ; this.#deadline.check()) {
       if (this.#isLost) throw new TransactionRetryError("aborted");
       const request = { kind: "intents", owner, timestamp: this.#timestamp, writes } as const;
       const response = await send(this.#coordinator.router, key, request);
@@ -146,14 +146,14 @@ export class Commit {
         this.#timestamp = Math.max(this.#timestamp, timestamp);
         return writes.filter((write) => end !== null && write.key >= end);
       }
-      await this.#getPast(response.blockers);
+      await this.#clearBlockers(response.blockers);
     }
   }
 
   async #commitRecord(owner: Owner, footprint: Footprint): Promise<Timestamp> {
-    for (let timestamp = this.#timestamp; ; this.#patience.check()) {
+    for (let timestamp = this.#timestamp; ; this.#deadline.check()) {
       if (this.#snapshot !== null && this.#snapshot.timestamp < timestamp)
-        await this.#snapshot.advance(timestamp, this.#patience);
+        await this.#snapshot.advance(timestamp, this.#deadline);
       if (this.#locks !== undefined) await this.#locks.forRecord(timestamp);
       const response = await this.#sendDeciding(recordKeyOf(owner), { kind: "commit", owner, timestamp, ...footprint });
       const record = expected(response, "status");
@@ -179,10 +179,10 @@ export class Commit {
    * Clears other transactions' intents that block a write: aborts their owners if those are younger, and resolves the
    * intents. Backs off if an owner is still pending.
    */
-  async #getPast(blockers: readonly Blocker[]): Promise<void> {
+  async #clearBlockers(blockers: readonly Blocker[]): Promise<void> {
     const { router, self } = this.#coordinator;
-    const pending = await Promise.all(obstaclesOf(blockers).map((obstacle) => push(router, obstacle, self, null)));
-    if (pending.some((lowest) => lowest !== null)) await this.#patience.pause();
+    const pending = await Promise.all(groupBlockers(blockers).map((blocking) => push(router, blocking, self, null)));
+    if (pending.some((lowest) => lowest !== null)) await this.#deadline.pause();
   }
 
   /**

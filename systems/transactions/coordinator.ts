@@ -42,7 +42,7 @@ export function backOff(host: Host, count: number): Promise<void> {
 }
 
 /** The deadline and backoff of one read or commit while it waits for conflicting transactions. */
-export class Patience {
+export class WaitDeadline {
   readonly #host: Host;
   readonly #untilUs: number;
   #pauses = 0;

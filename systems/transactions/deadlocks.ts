@@ -8,7 +8,7 @@
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { demand, type Leaseholder } from "./leaseholder.ts";
+import { requireValid, type Leaseholder } from "./leaseholder.ts";
 import { EDGES_MAX, type LockName } from "./lock-messages.ts";
 import type { RequestOf, Response } from "./protocol.ts";
 
@@ -25,24 +25,24 @@ type Wait = RequestOf<"report"> & {
    */
   readonly first: Timestamp;
   readonly due: Timestamp;
-  readonly heardUs: number;
+  readonly reportedUs: number;
 };
 
 export class DeadlockDetector {
-  readonly #tenure: Leaseholder["tenure"];
+  readonly #period: Leaseholder["period"];
   /** The current wait of each session, by session id, with the most recently reported last. */
   readonly #waits = new Map<Bytes, Wait>();
 
-  constructor({ tenure }: Leaseholder) {
-    this.#tenure = tenure;
+  constructor({ period }: Leaseholder) {
+    this.#period = period;
   }
 
   serve(report: RequestOf<"report">): Promise<Response> {
-    demand(Math.max(report.blockers.length, report.admitted.length) <= EDGES_MAX, "A report is too large.");
-    return this.#tenure.read([], null, (): Response => {
-      const ticket = this.#tenure.clock.now();
+    requireValid(Math.max(report.blockers.length, report.admitted.length) <= EDGES_MAX, "A report is too large.");
+    return this.#period.read([], null, (): Response => {
+      const ticket = this.#period.clock.now();
       const wait = this.#enter(report, ticket);
-      const verdict = wait?.isChecking ? this.#judge(wait) : "wait";
+      const verdict = wait?.isChecking ? this.#verdictFor(wait) : "wait";
       return { kind: "verdict", verdict, ticket, questions: this.#questionsFor(report.waiter.session) };
     });
   }
@@ -52,9 +52,9 @@ export class DeadlockDetector {
    * table is full.
    */
   #enter(report: RequestOf<"report">, now: Timestamp): Wait | null {
-    const heardUs = this.#tenure.host.clock.monotonicUs();
+    const reportedUs = this.#period.host.clock.monotonicUs();
     for (const [session, wait] of this.#waits) {
-      if (heardUs - wait.heardUs < REPORT_LIFE_US) break;
+      if (reportedUs - wait.reportedUs < REPORT_LIFE_US) break;
       this.#waits.delete(session);
     }
     const { session, number } = report.waiter;
@@ -62,7 +62,7 @@ export class DeadlockDetector {
     if (known === undefined ? this.#waits.size >= WAITS_MAX : known.waiter.number > number) return null;
     const same = known?.waiter.number === number ? known : undefined;
     const start = same?.start ?? now - report.waitedUs;
-    const wait = { ...report, start, first: same?.first ?? now, due: same?.isChecking ? same.due : now, heardUs };
+    const wait = { ...report, start, first: same?.first ?? now, due: same?.isChecking ? same.due : now, reportedUs };
     this.#waits.delete(session);
     this.#waits.set(session, wait);
     return wait;
@@ -72,7 +72,7 @@ export class DeadlockDetector {
    * Decides whether a session keeps waiting or is a deadlock victim. If it is in a cycle only because of its place in a
    * lock's queue, no victim is needed: it overtakes the waiters ahead of it.
    */
-  #judge(wait: Wait): "wait" | "overtake" | "deadlock" {
+  #verdictFor(wait: Wait): "wait" | "overtake" | "deadlock" {
     if (wait.isQueued) return this.#cycleThrough(wait, () => true) === null ? "wait" : "overtake";
     const cycle = this.#cycleThrough(wait, (next, { number }) => !next.isQueued && next.admitted.includes(number));
     if (cycle === null) return "wait";

@@ -4,11 +4,11 @@ import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { EngineOptions } from "../ranges/options.ts";
 import type { Router } from "../ranges/service.ts";
 import { SOLE_TIMEOUT_US, startSoleNode } from "../ranges/sole.ts";
-import { type TransactionClient, type TransactionClientOptions, listingClient } from "./client.ts";
+import { type TransactionClient, type TransactionClientOptions, trackingClient } from "./client.ts";
 import { commitInParts, recoverParts } from "./commit-in-parts.ts";
 import type { Leaseholder } from "./leaseholder.ts";
 import { OpenTransactions } from "./open-transactions.ts";
-import { serviceKeeping } from "./service.ts";
+import { serviceWithRetention } from "./service.ts";
 
 export type EmbeddedStore = { readonly router: Router; readonly db: TransactionClient };
 
@@ -45,6 +45,6 @@ export async function startEmbeddedStore(
     recoverParts(holder);
     open.commitInParts = (commit) => commitInParts(holder, commit);
   };
-  const { router } = await startSoleNode(host, [serviceKeeping(SERVICE_LIMITS, oldestNeeded, onOpen)], engine);
-  return { router, db: listingClient(host, router, { ...CLIENT_LIMITS, ...options }, open) };
+  const { router } = await startSoleNode(host, [serviceWithRetention(SERVICE_LIMITS, oldestNeeded, onOpen)], engine);
+  return { router, db: trackingClient(host, router, { ...CLIENT_LIMITS, ...options }, open) };
 }

@@ -31,7 +31,7 @@ test.each([
 ])("a command ends the boot in place of being proposed: %s", (problem, row, command) => {
   const host = { always: vi.fn(), exit: vi.fn() };
   const rows = { threshold: 10, get: () => ({ ...EMPTY_ROW, ...row }) };
-  const holder = { tenure: { host, range: 1, write: (_, build) => build(rows, NOW) }, limits: { retentionUs: 20 } };
+  const holder = { period: { host, range: 1, write: (_, build) => build(rows, NOW) }, limits: { retentionUs: 20 } };
   expect(() => writeChecked(holder, [], () => ({ command }))).toThrow(problem);
   expect(host.always).toHaveBeenCalledWith(false, "transactions-invariant", expect.anything());
   expect(host.exit).toHaveBeenCalledOnce();

@@ -19,18 +19,18 @@ export function stopBroken(host: Host, problem: string): never {
   throw new Error(reason);
 }
 
-/** Calls `Tenure.write`, but first checks that the command preserves the row invariants. A violation exits the node. */
+/** Calls `LeasePeriod.write`, but first checks that the command preserves the row invariants. A violation exits the node. */
 export function writeChecked(
-  { tenure, limits }: Leaseholder,
-  ...[spans, build, call]: Parameters<Leaseholder["tenure"]["write"]>
+  { period, limits }: Leaseholder,
+  ...[spans, build, call]: Parameters<Leaseholder["period"]["write"]>
 ): Promise<Response> {
   const checked: typeof build = (rows, now) => {
     const built = build(rows, now);
     const problem =
       "command" in built ? problemOf(rows, built.command, { now, retentionUs: limits.retentionUs }) : null;
-    return problem === null ? built : stopBroken(tenure.host, `in range ${tenure.range}, ${problem}`);
+    return problem === null ? built : stopBroken(period.host, `in range ${period.range}, ${problem}`);
   };
-  return tenure.write(spans, checked, call);
+  return period.write(spans, checked, call);
 }
 
 type Times = { readonly now: Timestamp; readonly retentionUs: number };

@@ -4,7 +4,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../ranges/errors.ts";
 import { contains } from "../ranges/keys.ts";
-import type { Tenure } from "../ranges/service.ts";
+import type { LeasePeriod } from "../ranges/service.ts";
 import type { Command } from "./commands.ts";
 import type { LockTable } from "./lock-table.ts";
 import type { ServiceLimits } from "./options.ts";
@@ -13,7 +13,7 @@ import type { Row } from "./rows.ts";
 import type { TimestampCache } from "./timestamp-cache.ts";
 
 export type Leaseholder = {
-  readonly tenure: Tenure<Row, Response, Command>;
+  readonly period: LeasePeriod<Row, Response, Command>;
   readonly limits: ServiceLimits;
   readonly cache: TimestampCache;
   /** A random id of this node's clock, which changes with each boot. */
@@ -32,28 +32,28 @@ export const BLOCKERS_MAX = 32;
  */
 const LIFE_US_MAX = 600_000_000;
 
-export function observeServed({ tenure }: Leaseholder, record: () => ServedRecord): void {
-  tenure.host.observe("txn.served", record);
+export function observeServed({ period }: Leaseholder, record: () => ServedRecord): void {
+  period.host.observe("txn.served", record);
 }
 
 /**
  * Advances the node's clock to a timestamp that is about to be stored. Throws RetryError if that is further ahead than
  * the clock offset allows.
  */
-export function admit({ tenure }: Leaseholder, timestamp: Timestamp): void {
-  if (!tenure.clock.update(timestamp)) throw new RetryError("A timestamp is beyond the bound on the clock offset.");
+export function advanceClock({ period }: Leaseholder, timestamp: Timestamp): void {
+  if (!period.clock.update(timestamp)) throw new RetryError("A timestamp is beyond the bound on the clock offset.");
 }
 
-export function demandNearExpiry({ tenure }: Leaseholder, expires: Timestamp): void {
-  demand(expires <= tenure.clock.now() + LIFE_US_MAX, "A transaction must expire within ten minutes.");
+export function requireNearExpiry({ period }: Leaseholder, expires: Timestamp): void {
+  requireValid(expires <= period.clock.now() + LIFE_US_MAX, "A transaction must expire within ten minutes.");
 }
 
-export function demand(condition: boolean, message: string): void {
+export function requireValid(condition: boolean, message: string): void {
   if (!condition) throw new RangesError("invalid", message);
 }
 
-export function demandAscending(keys: readonly Bytes[]): void {
-  demand(
+export function requireAscending(keys: readonly Bytes[]): void {
+  requireValid(
     keys.every((key, i) => i === 0 || keys[i - 1]! < key),
     "The keys of a request must ascend.",
   );
@@ -63,9 +63,9 @@ export function demandAscending(keys: readonly Bytes[]): void {
  * Returns the items of a request whose keys this range holds. Throws unless the keys ascend and the first is in the
  * range.
  */
-export function heldItems<T>({ tenure }: Leaseholder, items: readonly T[], keyOf: (item: T) => Bytes): T[] {
+export function heldItems<T>({ period }: Leaseholder, items: readonly T[], keyOf: (item: T) => Bytes): T[] {
   const keys = items.map(keyOf);
-  demandAscending(keys);
-  demand(keys.length > 0 && contains(tenure.bounds, keys[0]!), "A request must be routed by its first key.");
-  return items.filter((item) => contains(tenure.bounds, keyOf(item)));
+  requireAscending(keys);
+  requireValid(keys.length > 0 && contains(period.bounds, keys[0]!), "A request must be routed by its first key.");
+  return items.filter((item) => contains(period.bounds, keyOf(item)));
 }

@@ -4,14 +4,14 @@
  */
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import { Patience } from "./coordinator.ts";
+import { WaitDeadline } from "./coordinator.ts";
 import { asFailure, LockError, TransactionLimitError, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import { type Granted, LOCK_KEYS_MAX, RANKS } from "./lock-messages.ts";
 import { LockWait } from "./lock-wait.ts";
 import type { Grant, Locker } from "./locker.ts";
 import type { LockMode, Waiting } from "./locking.ts";
 import type { Blocker, RequestOf, Response } from "./protocol.ts";
-import { obstaclesOf, push } from "./recovery.ts";
+import { groupBlockers, push } from "./recovery.ts";
 import { expected, send } from "./scatter.ts";
 
 export type Wanted = {
@@ -59,7 +59,7 @@ export class LockCall {
    * Set while write intents block the next key: the time at which they were first encountered, and the deadline for
    * waiting.
    */
-  #delay: { readonly cutoff: Timestamp; readonly patience: Patience } | null = null;
+  #delay: { readonly cutoff: Timestamp; readonly deadline: WaitDeadline } | null = null;
   #stopListening: (() => void) | undefined;
   #reject: ((error: unknown) => void) | null = null;
 
@@ -127,10 +127,10 @@ export class LockCall {
       });
       if (!this.isRunning) return;
       if (response.kind === "refused") throw refusalOf(response.reason);
-      if (response.kind === "blocked") await this.#getPast(response.blockers);
+      if (response.kind === "blocked") await this.#clearBlockers(response.blockers);
       else if (response.kind !== "waiting") this.#accept(expected(response, "granted"));
       else if (this.#wait === null) this.#wait = new LockWait(this.#locker, keys[0]!, mode, waiting);
-      else await this.#wait.goOn(response);
+      else await this.#wait.continueWaiting(response);
     }
     if (!this.isRunning) return;
     this.#end();
@@ -172,14 +172,14 @@ export class LockCall {
    * Waits for the transactions whose intents block a lock, and resolves those intents. This cannot deadlock, because a
    * transaction with intents is committing and waits for no lock.
    */
-  async #getPast(blockers: readonly Blocker[]): Promise<void> {
+  async #clearBlockers(blockers: readonly Blocker[]): Promise<void> {
     const { client } = this.#locker;
     const { router } = client;
-    const { patience } = (this.#delay ??= { cutoff: router.clock.now(), patience: new Patience(client) });
+    const { deadline } = (this.#delay ??= { cutoff: router.clock.now(), deadline: new WaitDeadline(client) });
     client.host.mark("txn.lock-meets-intent");
-    const pending = await Promise.all(obstaclesOf(blockers).map((obstacle) => push(router, obstacle, null, null)));
-    if (pending.some((lowest) => lowest !== null)) await patience.pause();
-    patience.check();
+    const pending = await Promise.all(groupBlockers(blockers).map((blocking) => push(router, blocking, null, null)));
+    if (pending.some((lowest) => lowest !== null)) await deadline.pause();
+    deadline.check();
   }
 }
 

@@ -6,7 +6,7 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
-import { Patience } from "./coordinator.ts";
+import { WaitDeadline } from "./coordinator.ts";
 import { asFailure, LockError, TransactionRetryError } from "./errors.ts";
 import { type Granted, LOCK_KEYS_MAX, RANKS } from "./lock-messages.ts";
 import type { Grant } from "./locker.ts";
@@ -71,7 +71,7 @@ export class LockRecovery {
         mode,
       );
     const { snapshot } = next.statement() as Statement;
-    await snapshot.adopt(this.reads.spans(), first.coordinator.self.priority, new Patience(next.coordinator));
+    await snapshot.adopt(this.reads.spans(), first.coordinator.self.priority, new WaitDeadline(next.coordinator));
     // Also compare the versions of the written keys. The refresh alone would miss a write from a slow clock, whose
     // timestamp is below the transaction's start.
     await this.#compare(next, grants.filter(isImplied), null);

@@ -64,7 +64,7 @@ export class LockTable {
    * Renews a session, applies its lock releases, and returns its entry. Returns null if the session is new and the
    * table is full.
    */
-  hear(state: LockerState, released: readonly number[] = []): LockHolder | null {
+  renew(state: LockerState, released: readonly number[] = []): LockHolder | null {
     const holder = this.#sessions.get(state.session) ?? this.#enter(state);
     if (holder === null) return null;
     const known = holder.state;
@@ -123,7 +123,7 @@ export class LockTable {
   }
 
   /** Resolves when the session's waiting request leaves its queue, or after `waitUs` at the latest. */
-  turnOf(holder: LockHolder, waitUs: number): Promise<void> {
+  waitForGrant(holder: LockHolder, waitUs: number): Promise<void> {
     holder.wake?.();
     if (holder.waiter?.since !== 0) return Promise.resolve();
     return new Promise((resolve) => {

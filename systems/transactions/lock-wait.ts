@@ -57,7 +57,7 @@ export class LockWait {
    * Called when a request has waited and the key is still locked. Rejects with LockError after a deadlock or timeout,
    * and otherwise reports the wait to the deadlock detector.
    */
-  async goOn(blocked: Blocked): Promise<void> {
+  async continueWaiting(blocked: Blocked): Promise<void> {
     const { host } = this.#locker.client;
     if (this.#last.verdict === "deadlock") {
       this.#locker.observe(() => ({ kind: "deadlock" }));

@@ -96,7 +96,7 @@ export class Locker {
     const locks = this.transactionLocks;
     this.#transactionFloor = this.next;
     if (locks.size === 0) return;
-    if (!isReleased) for (const places of byNode(locks.values())) void this.#tell(places, [], RELEASE_ATTEMPTS_MAX);
+    if (!isReleased) for (const places of byNode(locks.values())) void this.#sendKeep(places, [], RELEASE_ATTEMPTS_MAX);
     this.observe(() => ({ kind: "released", numbers: [...locks.keys()] }));
     locks.clear();
   }
@@ -140,7 +140,7 @@ export class Locker {
     const { host, limits } = this.client;
     const held = [...this.transactionLocks.values(), ...this.sessionLocks.values()];
     this.#timer = held.length === 0 ? null : host.timers.after(limits.heartbeatUs, () => this.#beat());
-    for (const places of byNode(held)) void this.#tell(places, [], 1);
+    for (const places of byNode(held)) void this.#sendKeep(places, [], 1);
     return this.sessionLocks.size > 0 ? this.#onHeartbeat() : undefined;
   }
 
@@ -150,7 +150,7 @@ export class Locker {
     for (const places of byNode(releasing)) {
       for (const batch of batchesOf(places, () => 1, RELEASED_MAX)) {
         const numbers = batch.map(({ number }) => number);
-        void this.#tell(batch, numbers, RELEASE_ATTEMPTS_MAX);
+        void this.#sendKeep(batch, numbers, RELEASE_ATTEMPTS_MAX);
       }
     }
   }
@@ -159,7 +159,7 @@ export class Locker {
    * Sends a heartbeat with lock releases to the node that holds these locks. Requests are routed by key, so it tries
    * the locks' keys until one leads to that node.
    */
-  async #tell(places: readonly Place[], released: readonly number[], attempts: number): Promise<void> {
+  async #sendKeep(places: readonly Place[], released: readonly number[], attempts: number): Promise<void> {
     const { host, router, limits } = this.client;
     for (let rest = places; rest.length > 0; ) {
       const request = { kind: "keep", locker: this.state(), released } as const;

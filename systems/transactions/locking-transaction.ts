@@ -5,7 +5,7 @@ import { contains } from "../ranges/keys.ts";
 import type { Cancellation } from "./cancellation.ts";
 import { Commit, type Committing } from "./commit.ts";
 import { CommitLocks } from "./commit-locks.ts";
-import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordinator.ts";
+import { type Coordinator, noteOutcome, observeStep, WaitDeadline } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, encodeValue } from "./encoding.ts";
 import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import { HeldKeys } from "./held-keys.ts";
@@ -72,14 +72,14 @@ export class LockingAttempt implements LockingTransaction, Reads {
   }
 
   statement(signal?: Cancellation): Reader {
-    this.demandOpen();
+    this.requireOpen();
     const kept = this.isolation === "read-committed" ? undefined : this.#statement?.snapshot;
     this.#statement = new Statement(this, kept ?? new Snapshot(this.coordinator, this.#recovery?.reads), signal);
     return this.#statement;
   }
 
   latest(signal?: Cancellation): Reader {
-    this.demandOpen();
+    this.requireOpen();
     if (this.#aside === null) {
       const { id, priority } = this.coordinator.self;
       this.#aside = { ...this.coordinator, self: { id: `${id}+`, priority } };
@@ -96,22 +96,22 @@ export class LockingAttempt implements LockingTransaction, Reads {
   }
 
   put(key: string, value: string): void {
-    this.demandOpen();
+    this.requireOpen();
     this.writes.set(encodeKey(key, this.encoding), encodeValue(value, this.encoding), null);
   }
 
   delete(key: string): void {
-    this.demandOpen();
+    this.requireOpen();
     this.writes.set(encodeKey(key, this.encoding), null, null);
   }
 
   savepoint(): Savepoint {
-    this.demandOpen();
+    this.requireOpen();
     return { txn: this.coordinator.self.id, epoch: this.writes.mark(), lock: this.#session.locker.next };
   }
 
   rollbackTo({ txn, epoch, lock }: Savepoint): void {
-    this.demandOpen();
+    this.requireOpen();
     if (txn !== this.coordinator.self.id) throw new TransactionUsageError("The savepoint is another transaction's.");
     this.#session.interrupt(txn);
     this.writes.rollBack(epoch);
@@ -123,8 +123,8 @@ export class LockingAttempt implements LockingTransaction, Reads {
   }
 
   async commitOnce(sessionLocks: Iterable<Grant>): Promise<Timestamp> {
-    this.demandOpen();
-    this.#session.demandNoCall();
+    this.requireOpen();
+    this.#session.requireNoCall();
     const { snapshot } = this.#statement ?? (this.statement() as Statement);
     this.#isOpen = false;
     const { locker } = this.#session;
@@ -159,7 +159,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
     this.#end("aborted", 0, false);
   }
 
-  demandOpen(): void {
+  requireOpen(): void {
     if (!this.#isOpen) throw this.#failure ?? new TransactionUsageError("The transaction has ended.");
   }
 
@@ -183,7 +183,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
     }
     const floor = coordinator.open?.commitFloor(coordinator.self) ?? coordinator.router.clock.now();
     const lowest = Math.max(floor, this.#seen, this.#latest?.timestamp ?? 0);
-    if (lowest > snapshot.timestamp) await snapshot.advance(lowest, new Patience(coordinator));
+    if (lowest > snapshot.timestamp) await snapshot.advance(lowest, new WaitDeadline(coordinator));
     return new Commit(coordinator, { writes, timestamp: snapshot.timestamp, snapshot, locks }).run();
   }
 
@@ -195,7 +195,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
   }
 
   async #lock(texts: readonly string[], mode: LockMode | null, waiting: Waiting): Promise<(Locked | null)[]> {
-    this.demandOpen();
+    this.requireOpen();
     checkWaiting(waiting);
     const all = texts.map((text) => encodeKey(text, this.encoding));
     const sorted = all.every((key, at) => at === 0 || all[at - 1]! < key) ? all : [...new Set(all)].sort();
@@ -212,7 +212,7 @@ export class LockingAttempt implements LockingTransaction, Reads {
     if (keys.length > 0) {
       try {
         const answers = await this.#acquire({ txn: this.coordinator.self.id, keys, mode, waiting });
-        this.demandOpen();
+        this.requireOpen();
         answers.forEach((answer, i) => {
           results[keys[i]!.at] = answer && this.#locked(keys[i]!.key, answer, answer.grant);
         });

@@ -1,6 +1,6 @@
 /** Tracks the open transactions of an embedded store's only client, and the order of their snapshots. */
 import type { Timestamp } from "../kit/hybrid-clock.ts";
-import type { PartedCommit } from "./commit-in-parts.ts";
+import type { MultipartCommit } from "./commit-in-parts.ts";
 import type { Contender } from "./protocol.ts";
 
 type Link = { readonly limit: Timestamp; older: Link | null; newer: Link | null };
@@ -10,7 +10,7 @@ export class OpenTransactions {
    * Commits a large transaction by calling the embedded store directly. Resolves with the commit timestamp, or with
    * null if two phases are needed.
    */
-  commitInParts: (commit: PartedCommit) => Promise<Timestamp | null> = async () => null;
+  commitInParts: (commit: MultipartCommit) => Promise<Timestamp | null> = async () => null;
   /** The open transactions, each with the list node of its latest snapshot, or null if it has taken none. */
   readonly #links = new Map<Contender, Link | null>();
   // The head of a linked list of snapshots, newest first. Invariant: it has exactly the nodes in `#links`, and their

@@ -10,17 +10,17 @@ import { type Blocker, type Contender, type Owner, recordKeyOf } from "./protoco
 import { expected, resolveIntents, send } from "./scatter.ts";
 
 /** The blocking intents of one transaction: their keys, and the highest of their timestamps. */
-export type Obstacle = { readonly owner: Owner; readonly keys: readonly Bytes[]; readonly timestamp: Timestamp };
+export type BlockingIntents = { readonly owner: Owner; readonly keys: readonly Bytes[]; readonly timestamp: Timestamp };
 
-export function obstaclesOf(blockers: readonly Blocker[]): Obstacle[] {
+export function groupBlockers(blockers: readonly Blocker[]): BlockingIntents[] {
   const byId = new Map<Bytes, { owner: Owner; keys: Set<Bytes>; timestamp: Timestamp }>();
   for (const { key, owner, timestamp } of blockers) {
-    const obstacle = byId.get(owner.id) ?? { owner, keys: new Set(), timestamp };
-    obstacle.keys.add(key);
-    obstacle.timestamp = Math.max(obstacle.timestamp, timestamp);
-    byId.set(owner.id, obstacle);
+    const blocking = byId.get(owner.id) ?? { owner, keys: new Set(), timestamp };
+    blocking.keys.add(key);
+    blocking.timestamp = Math.max(blocking.timestamp, timestamp);
+    byId.set(owner.id, blocking);
   }
-  return [...byId.values()].map((obstacle) => ({ ...obstacle, keys: [...obstacle.keys].sort(compareBytes) }));
+  return [...byId.values()].map((blocking) => ({ ...blocking, keys: [...blocking.keys].sort(compareBytes) }));
 }
 
 /**
@@ -29,13 +29,13 @@ export function obstaclesOf(blockers: readonly Blocker[]): Obstacle[] {
  */
 export async function push(
   router: Router,
-  obstacle: Obstacle,
+  blocking: BlockingIntents,
   by: Contender | null,
   timestamp: Timestamp | null,
 ): Promise<Timestamp | null> {
-  const { owner, keys } = obstacle;
+  const { owner, keys } = blocking;
   const record = expected(await send(router, recordKeyOf(owner), { kind: "push", owner, by, timestamp }), "status");
-  if (record.status === "pending") return Math.max(record.timestamp, obstacle.timestamp);
+  if (record.status === "pending") return Math.max(record.timestamp, blocking.timestamp);
   await resolveIntents(router, owner.id, record.status === "committed" ? record.timestamp : null, keys);
   return null;
 }

@@ -10,7 +10,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, type Span, spanOf } from "../ranges/keys.ts";
 import type { ReadRows } from "../ranges/service.ts";
-import { BLOCKERS_MAX, demand, heldItems, type Leaseholder } from "./leaseholder.ts";
+import { BLOCKERS_MAX, requireValid, heldItems, type Leaseholder } from "./leaseholder.ts";
 import { EDGES_MAX, type Granted, type HeldLock, LOCK_KEYS_MAX, type LockerState } from "./lock-messages.ts";
 import { WAIT_US_MAX } from "./lock-messages.ts";
 import type { Claim } from "./lock-queue.ts";
@@ -34,13 +34,13 @@ type Keys = RequestOf<"lock">["keys"];
  * requests. The lease is checked again after the wait.
  */
 export async function serveLock(holder: Leaseholder, request: RequestOf<"lock">): Promise<Response> {
-  const { tenure, locks } = holder;
+  const { period, locks } = holder;
   const { locker, waitUs } = request;
-  demandLife(locker);
-  demand(request.keys.length <= LOCK_KEYS_MAX, `A request can lock at most ${LOCK_KEYS_MAX} keys.`);
-  demand((waitUs ?? 0) <= WAIT_US_MAX, "A request would wait for too long.");
+  requireValidLife(locker);
+  requireValid(request.keys.length <= LOCK_KEYS_MAX, `A request can lock at most ${LOCK_KEYS_MAX} keys.`);
+  requireValid((waitUs ?? 0) <= WAIT_US_MAX, "A request would wait for too long.");
   const keys = heldItems(holder, request.keys, ({ key }) => key);
-  demand(
+  requireValid(
     keys.every(({ key }) => key.length <= TRANSACTION_LIMITS.keyBytes),
     "A key is too long.",
   );
@@ -49,23 +49,23 @@ export async function serveLock(holder: Leaseholder, request: RequestOf<"lock">)
       ? [{ start: keys[0]!.key, end: `${keys.at(-1)!.key}\0` }]
       : keys.map(({ key }) => spanOf(key));
   const attempt = (rows: ReadRows<Row>): Response => answer(holder, rows, request, keys);
-  const response = await tenure.read(spans, null, attempt);
+  const response = await period.read(spans, null, attempt);
   if (response.kind !== "waiting" || waitUs === 0) return response;
-  if (2 * (holder.waitingRequests + 1) > (tenure.requestsMax ?? Infinity)) return { ...response, isPostponed: true };
-  const session = locks.hear(locker);
+  if (2 * (holder.waitingRequests + 1) > (period.requestsMax ?? Infinity)) return { ...response, isPostponed: true };
+  const session = locks.renew(locker);
   holder.waitingRequests += 1;
-  if (session !== null) await locks.turnOf(session, waitUs!);
+  if (session !== null) await locks.waitForGrant(session, waitUs!);
   holder.waitingRequests -= 1;
-  return tenure.read(spans, null, attempt);
+  return period.read(spans, null, attempt);
 }
 
 function answer(holder: Leaseholder, rows: ReadRows<Row>, request: RequestOf<"lock">, keys: Keys): Response {
-  const { locks, tenure, node } = holder;
+  const { locks, period, node } = holder;
   const { locker, txn, mode, isWrite, isOvertaking, waitUs, cutoff } = request;
-  const session = locks.hear(locker);
+  const session = locks.renew(locker);
   if (session === null) return { kind: "refused", reason: "overloaded" };
   if (session.state.answered > locker.answered) return { kind: "declined" };
-  const now = tenure.clock.now();
+  const now = period.clock.now();
   const grants: (Granted | null)[] = [];
   let bytes = 0;
   rows.prefetch?.(keys);
@@ -113,28 +113,28 @@ function blocked(rows: ReadRows<Row>, keys: Keys): Response {
  * ranges of this node.
  */
 export async function serveKeep({ locks, node }: Leaseholder, request: RequestOf<"keep">): Promise<Response> {
-  demandLife(request.locker);
-  locks.hear(request.locker, request.released);
+  requireValidLife(request.locker);
+  locks.renew(request.locker, request.released);
   return { kind: "kept", node };
 }
 
 export function serveVerify(holder: Leaseholder, request: RequestOf<"verify">): Promise<Response> {
-  const { tenure, locks } = holder;
+  const { period, locks } = holder;
   const { locker, txn, timestamp } = request;
-  demandLife(locker);
-  const held = request.locks.filter(({ key }) => contains(tenure.bounds, key));
-  demand(
+  requireValidLife(locker);
+  const held = request.locks.filter(({ key }) => contains(period.bounds, key));
+  requireValid(
     held.every((lock, place) => lock === request.locks[place]),
     "The locks of the range must come first.",
   );
-  return tenure.read([], timestamp, (): Response => {
+  return period.read([], timestamp, (): Response => {
     // If this request is a retry, the first copy may already have verified and released the locks.
     const isRepeated = locks.hasEnded(locker.session, txn);
     const lost = held.flatMap((lock, place) => (isRepeated || locks.isHeld(locker.session, lock) ? [] : [place]));
     if (timestamp !== null && lost.length === 0) protect(holder, txn, held, timestamp);
-    const session = held.length === request.locks.length ? locks.hear(locker) : null;
+    const session = held.length === request.locks.length ? locks.renew(locker) : null;
     if (session !== null && request.isEnding && lost.length === 0) session.ended = txn;
-    return { kind: "verified", end: tenure.bounds.end, lost };
+    return { kind: "verified", end: period.bounds.end, lost };
   });
 }
 
@@ -150,9 +150,9 @@ export function checkLocks(
   const { locking } = request;
   if (locking === undefined) return null;
   const { locker, locks, hasOthers } = locking;
-  demandLife(locker);
+  requireValidLife(locker);
   if (hasOthers && timestamp > request.timestamp) return { kind: "declined" };
-  if (!locks.every(({ key }) => contains(holder.tenure.bounds, key))) return { kind: "declined" };
+  if (!locks.every(({ key }) => contains(holder.period.bounds, key))) return { kind: "declined" };
   const isHeld = locks.every((lock) => holder.locks.isHeld(locker.session, lock));
   return isHeld ? null : { kind: "refused", reason: "lock-lost" };
 }
@@ -167,7 +167,7 @@ export function releasing(
 ): Promise<Response> {
   if (locking === undefined) return outcome;
   return outcome.then((response) => {
-    if (response.kind === "status") holder.locks.hear(locking.locker);
+    if (response.kind === "status") holder.locks.renew(locking.locker);
     return response;
   });
 }
@@ -180,6 +180,6 @@ export function protect({ cache }: Leaseholder, txn: Bytes, locks: readonly Held
   for (const { key } of locks) cache.add(spanOf(key), timestamp, txn);
 }
 
-function demandLife({ lifeUs }: LockerState): void {
-  demand(lifeUs > 0 && lifeUs <= LIFE_US_MAX, "A session must expire within ten minutes.");
+function requireValidLife({ lifeUs }: LockerState): void {
+  requireValid(lifeUs > 0 && lifeUs <= LIFE_US_MAX, "A session must expire within ten minutes.");
 }

@@ -6,7 +6,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { contains, intersection, type Span } from "../ranges/keys.ts";
 import type { Call, ReadRows } from "../ranges/service.ts";
-import { BLOCKERS_MAX, demand, heldItems, type Leaseholder, observeServed } from "./leaseholder.ts";
+import { BLOCKERS_MAX, requireValid, heldItems, type Leaseholder, observeServed } from "./leaseholder.ts";
 import type { Blocker, Entry, Observation, RequestOf, Response } from "./protocol.ts";
 import { type Row, type Version, versionAt } from "./rows.ts";
 
@@ -17,21 +17,21 @@ const PAGE_ROWS = 4_096;
 type Page = { entries: Entry[]; blockers: Blocker[]; uncertain: Timestamp; span: Span };
 
 export function serveRead(holder: Leaseholder, request: RequestOf<"read">, call: Call): Promise<Response> {
-  const { tenure, cache } = holder;
+  const { period, cache } = holder;
   const { txn, timestamp, limit } = request;
-  demand(contains(request.span, call.key), "A read must be routed by one of its keys.");
-  const held = intersection(request.span, tenure.bounds);
-  return tenure.read([held], timestamp, (rows): Response => {
+  requireValid(contains(request.span, call.key), "A read must be routed by one of its keys.");
+  const held = intersection(request.span, period.bounds);
+  return period.read([held], timestamp, (rows): Response => {
     if (timestamp < rows.threshold) return { kind: "refused", reason: "too-old" };
     const observation = observationOf(holder, request);
     // Values written in earlier lease periods were stamped by other nodes' clocks, so this node's observed timestamp
     // does not bound them. The floor does.
-    const writtenMax = Math.max(observation.timestamp, tenure.floor);
+    const writtenMax = Math.max(observation.timestamp, period.floor);
     const { entries, blockers, uncertain, span } = readPage(rows, held, request, writtenMax);
     if (uncertain > 0) return { kind: "uncertain", timestamp: uncertain, observation };
     if (blockers.length > 0) return { kind: "blocked", blockers };
     cache.add(span, timestamp, txn);
-    observeServed(holder, () => ({ kind: "read", txn, range: tenure.range, span, timestamp, limit, rows: entries }));
+    observeServed(holder, () => ({ kind: "read", txn, range: period.range, span, timestamp, limit, rows: entries }));
     return { kind: "entries", entries, span, observation };
   });
 }
@@ -40,8 +40,8 @@ export function serveRead(holder: Leaseholder, request: RequestOf<"read">, call:
  * Returns this node's clock reading from the snapshot's first visit here. A value that the node wrote later cannot
  * precede the snapshot, so it is not uncertain.
  */
-function observationOf({ node, tenure }: Leaseholder, { observations }: RequestOf<"read">): Observation {
-  return observations.find((each) => each.node === node) ?? { node, timestamp: tenure.clock.now() };
+function observationOf({ node, period }: Leaseholder, { observations }: RequestOf<"read">): Observation {
+  return observations.find((each) => each.node === node) ?? { node, timestamp: period.clock.now() };
 }
 
 function readPage(rows: ReadRows<Row>, span: Span, request: RequestOf<"read">, writtenMax: Timestamp): Page {
@@ -70,9 +70,9 @@ function readPage(rows: ReadRows<Row>, span: Span, request: RequestOf<"read">, w
 }
 
 export function serveRefresh(holder: Leaseholder, request: RequestOf<"refresh">): Promise<Response> {
-  const { bounds } = holder.tenure;
+  const { bounds } = holder.period;
   const spans = heldItems(holder, request.spans, ({ start }) => start).map((span) => intersection(span, bounds));
-  return holder.tenure.read(
+  return holder.period.read(
     spans,
     request.timestamp,
     (rows): Response => refresh(holder, rows, { ...request, spans }) ?? { kind: "done", end: bounds.end, timestamp: 0 },
@@ -103,7 +103,7 @@ export function refresh(
   if (blockers.length > 0) return { kind: "blocked", blockers };
   for (const span of spans) {
     holder.cache.add(span, timestamp, txn);
-    observeServed(holder, () => ({ kind: "refresh", txn, range: holder.tenure.range, span, from, timestamp }));
+    observeServed(holder, () => ({ kind: "refresh", txn, range: holder.period.range, span, from, timestamp }));
   }
   return null;
 }

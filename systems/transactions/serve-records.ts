@@ -12,7 +12,7 @@ import { contains, spanOf } from "../ranges/keys.ts";
 import type { Call } from "../ranges/service.ts";
 import { statusOf } from "./commands.ts";
 import { writeChecked } from "./invariants.ts";
-import { admit, demandNearExpiry, type Leaseholder, observeServed } from "./leaseholder.ts";
+import { advanceClock, requireNearExpiry, type Leaseholder, observeServed } from "./leaseholder.ts";
 import { type Contender, type Owner, type RequestOf, type Response, recordKeyOf } from "./protocol.ts";
 import type { TransactionRecord } from "./rows.ts";
 
@@ -27,7 +27,7 @@ type Access = {
 };
 
 export function serveHeartbeat(holder: Leaseholder, { owner, expires }: RequestOf<"heartbeat">): Promise<Response> {
-  demandNearExpiry(holder, expires);
+  requireNearExpiry(holder, expires);
   return changePending(holder, { owner, by: owner.id }, (record) =>
     expires > record.expires ? { cause: "heartbeat", expires } : null,
   );
@@ -39,9 +39,9 @@ export function serveHeartbeat(holder: Leaseholder, { owner, expires }: RequestO
  */
 export function serveCommit(holder: Leaseholder, request: RequestOf<"commit">, call: Call): Promise<Response> {
   const { owner, timestamp, spans } = request;
-  admit(holder, timestamp);
-  const keys = request.keys.filter((key) => contains(holder.tenure.bounds, key));
-  const others = request.keys.filter((key) => !contains(holder.tenure.bounds, key));
+  advanceClock(holder, timestamp);
+  const keys = request.keys.filter((key) => contains(holder.period.bounds, key));
+  const others = request.keys.filter((key) => !contains(holder.period.bounds, key));
   return changePending(holder, { owner, by: owner.id, keys, call }, (record) => {
     if (record.timestamp > timestamp && !owner.isPushable) return null;
     return {
@@ -56,7 +56,7 @@ export function serveCommit(holder: Leaseholder, request: RequestOf<"commit">, c
 
 export function serveRollback(holder: Leaseholder, request: RequestOf<"rollback">): Promise<Response> {
   const { owner } = request;
-  const keys = request.keys.filter((key) => contains(holder.tenure.bounds, key));
+  const keys = request.keys.filter((key) => contains(holder.period.bounds, key));
   return changePending(holder, { owner, by: owner.id, keys }, () => ({ cause: "rollback", status: "aborted" }));
 }
 
@@ -65,7 +65,7 @@ export function serveRollback(holder: Leaseholder, request: RequestOf<"rollback"
  * only a younger one waits, so there is no deadlock.
  */
 export function servePush(holder: Leaseholder, { owner, by, timestamp }: RequestOf<"push">): Promise<Response> {
-  admit(holder, timestamp ?? 0);
+  advanceClock(holder, timestamp ?? 0);
   return changePending(holder, { owner, by: by?.id ?? "" }, (record, now) => {
     if (now >= record.expires) return { cause: "expired", status: "aborted" };
     if (by === null) return null;
@@ -88,8 +88,8 @@ function changePending(
   { owner, by, keys = [], call }: Access,
   decide: (record: TransactionRecord, now: Timestamp) => Change | null,
 ): Promise<Response> {
-  demandNearExpiry(holder, owner.expires);
-  const { tenure } = holder;
+  requireNearExpiry(holder, owner.expires);
+  const { period } = holder;
   const key = recordKeyOf(owner);
   return writeChecked(
     holder,
@@ -97,7 +97,7 @@ function changePending(
     (rows, now) => {
       const stored = rows.get(key)?.record ?? null;
       if (stored === null && now >= owner.expires) {
-        observeServed(holder, () => ({ kind: "missing", txn: owner.id, range: tenure.range, at: now }));
+        observeServed(holder, () => ({ kind: "missing", txn: owner.id, range: period.range, at: now }));
         return { response: { kind: "status", status: "aborted", timestamp: 0 } };
       }
       const record = stored ?? { owner, status: "pending", timestamp: 0, expires: owner.expires, keys: [] };

@@ -2,7 +2,7 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import { intersection } from "../ranges/keys.ts";
 import { type Call, scanPending } from "../ranges/service.ts";
-import { demand, type Leaseholder } from "./leaseholder.ts";
+import { requireValid, type Leaseholder } from "./leaseholder.ts";
 import type { RequestOf, Response } from "./protocol.ts";
 import { bytesOfValues } from "./rows.ts";
 import { serveResolve } from "./serve-writes.ts";
@@ -21,16 +21,16 @@ export async function serveResolveSpan(
   request: RequestOf<"resolve-span">,
   call: Call,
 ): Promise<Response> {
-  const { tenure } = holder;
+  const { period } = holder;
   const { txn, timestamp } = request;
-  demand(request.span.start === call.key, "A request must be routed by its first key.");
-  const span = intersection(request.span, tenure.bounds);
+  requireValid(request.span.start === call.key, "A request must be routed by its first key.");
+  const span = intersection(request.span, period.bounds);
   const keys: Bytes[] = [];
-  let { end } = tenure.bounds;
+  let { end } = period.bounds;
   let bytes = 0;
   let valueBytes = 0;
   let visited = 0;
-  await tenure.read([span], null, (rows) =>
+  await period.read([span], null, (rows) =>
     scanPending(rows, span, (key, row) => {
       const isFull = visited++ === ROWS_MAX || bytes >= KEY_BYTES_MAX || valueBytes >= VALUE_BYTES_MAX;
       valueBytes += bytesOfValues(row);

@@ -5,7 +5,14 @@ import { covers, spanOf } from "../ranges/keys.ts";
 import type { Call, ReadRows } from "../ranges/service.ts";
 import type { Command } from "./commands.ts";
 import { writeChecked } from "./invariants.ts";
-import { admit, BLOCKERS_MAX, demandNearExpiry, heldItems, type Leaseholder, observeServed } from "./leaseholder.ts";
+import {
+  advanceClock,
+  BLOCKERS_MAX,
+  requireNearExpiry,
+  heldItems,
+  type Leaseholder,
+  observeServed,
+} from "./leaseholder.ts";
 import { sessionOf } from "./lock-table.ts";
 import type { Blocker, GuardedWrite, RequestOf, Response, Write } from "./protocol.ts";
 import { EMPTY_ROW, type Row } from "./rows.ts";
@@ -17,7 +24,7 @@ type Writing = { readonly txn: Bytes; readonly timestamp: Timestamp; readonly wr
 /** Writes a transaction's intents in this range. That is idempotent, so the request needs no deduplication. */
 export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">): Promise<Response> {
   const { owner } = request;
-  demandNearExpiry(holder, owner.expires);
+  requireNearExpiry(holder, owner.expires);
   const held = heldItems(holder, request.writes, ({ key }) => key);
   return writeChecked(
     holder,
@@ -31,7 +38,7 @@ export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">)
         if (intent?.owner.id === owner.id) timestamp = Math.max(timestamp, intent.timestamp);
         else writes.push(write);
       }
-      if (writes.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp } };
+      if (writes.length === 0) return { response: { kind: "done", end: holder.period.bounds.end, timestamp } };
       const placed = place(holder, rows, { txn: owner.id, timestamp, writes });
       if (typeof placed !== "number") return { response: noteBlockers(holder, owner.id, placed) };
       holder.locks.noteWrites(owner.id, writes);
@@ -47,7 +54,7 @@ export function serveIntents(holder: Leaseholder, request: RequestOf<"intents">)
 export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase">, call: Call): Promise<Response> {
   const { txn, writes, reads, timestamp: from } = request;
   const heldWrites = heldItems(holder, writes, ({ key }) => key);
-  const heldReads = reads.filter((span) => covers(holder.tenure.bounds, span));
+  const heldReads = reads.filter((span) => covers(holder.period.bounds, span));
   const decide = (rows: ReadRows<Row>): Timestamp | Response => {
     if (heldWrites.length < writes.length) return { kind: "declined" };
     const timestamp = place(holder, rows, request);
@@ -73,11 +80,11 @@ export function serveOnePhase(holder: Leaseholder, request: RequestOf<"one-phase
 export function serveResolve(holder: Leaseholder, request: RequestOf<"resolve">): Promise<Response> {
   const { txn, timestamp } = request;
   const held = heldItems(holder, request.keys, (key) => key);
-  admit(holder, timestamp ?? 0);
+  advanceClock(holder, timestamp ?? 0);
   return writeChecked(holder, held.map(spanOf), (rows) => {
     rows.prefetch?.(held);
     const keys = held.filter((key) => rows.get(key)?.intent?.owner.id === txn);
-    if (keys.length === 0) return { response: { kind: "done", end: holder.tenure.bounds.end, timestamp: 0 } };
+    if (keys.length === 0) return { response: { kind: "done", end: holder.period.bounds.end, timestamp: 0 } };
     return { command: { kind: "resolve", txn, timestamp, keys } };
   });
 }
@@ -105,13 +112,13 @@ export function place(holder: Leaseholder, rows: ReadRows<Row>, writing: Writing
     timestamp = Math.max(timestamp, newest + 1, holder.cache.highestRead(key, writing.txn) + 1);
   }
   if (blockers.length > 0) return { kind: "blocked", blockers: blockers.slice(0, BLOCKERS_MAX) };
-  admit(holder, timestamp);
+  advanceClock(holder, timestamp);
   return timestamp;
 }
 
 function noteBlockers(holder: Leaseholder, txn: Bytes, response: Response): Response {
   for (const { owner } of response.kind === "blocked" ? response.blockers : [])
-    observeServed(holder, () => ({ kind: "blocked", txn, range: holder.tenure.range, by: owner.id }));
+    observeServed(holder, () => ({ kind: "blocked", txn, range: holder.period.range, by: owner.id }));
   return response;
 }
 

@@ -4,7 +4,7 @@ import { contains } from "../ranges/keys.ts";
 import type { AnyService, Call, Service } from "../ranges/service.ts";
 import { applyCommand, COMMAND, type Command } from "./commands.ts";
 import { DeadlockDetector } from "./deadlocks.ts";
-import { demand, demandAscending, type Leaseholder } from "./leaseholder.ts";
+import { requireValid, requireAscending, type Leaseholder } from "./leaseholder.ts";
 import { LockTable } from "./lock-table.ts";
 import { type ServiceLimits, serviceLimitsOf } from "./options.ts";
 import { PROTOCOL, type Request, type RequestOf, type Response, TRANSACTION_LIMITS } from "./protocol.ts";
@@ -22,14 +22,14 @@ import { TimestampCache } from "./timestamp-cache.ts";
  * invalid option.
  */
 export function transactionService(options: Partial<ServiceLimits> = {}): AnyService {
-  return serviceKeeping(options, (now) => now);
+  return serviceWithRetention(options, (now) => now);
 }
 
 /**
  * Returns a transaction service that also keeps the versions needed from `oldestNeeded` on. An embedded store uses this
  * to protect its open transactions.
  */
-export function serviceKeeping(
+export function serviceWithRetention(
   options: Partial<ServiceLimits>,
   oldestNeeded: OldestNeeded,
   onOpen?: (holder: Leaseholder) => void,
@@ -46,15 +46,15 @@ export function serviceKeeping(
     apply: applyCommand,
     isPending,
     addsData: ({ kind }) => kind === "one-phase" || kind === "intents",
-    open: (tenure) => {
-      const { clock, host } = tenure;
+    open: (period) => {
+      const { clock, host } = period;
       const node = nodes.get(clock) ?? host.random.uint32() * 0x10_0000 + host.random.below(0x10_0000);
       nodes.set(clock, node);
       const locks = tables.get(clock) ?? new LockTable(host, clock, limits.locksMax);
       tables.set(clock, locks);
-      locks.open(tenure.bounds, tenure.inherited);
-      const cache = new TimestampCache(tenure.floor, limits.cacheEntriesMax);
-      const holder = { tenure, limits, node, cache, locks, waitingRequests: 0 };
+      locks.open(period.bounds, period.inherited);
+      const cache = new TimestampCache(period.floor, limits.cacheEntriesMax);
+      const holder = { period, limits, node, cache, locks, waitingRequests: 0 };
       const sweeper = new Sweeper(holder, oldestNeeded);
       const detector = new DeadlockDetector(holder);
       const nodeCaches = caches.get(clock) ?? new Set();
@@ -120,8 +120,8 @@ async function serveEnd(
   call: Call,
 ): Promise<Response> {
   const { owner, keys, spans } = request;
-  demandAscending(keys);
-  demand(
+  requireAscending(keys);
+  requireValid(
     spans?.every(({ start }) => start.length <= TRANSACTION_LIMITS.keyBytes) ?? true,
     "A span of intents must start at a key.",
   );
@@ -131,7 +131,7 @@ async function serveEnd(
   if (response.kind !== "status") return response;
   if (response.status === "aborted" && request.kind === "rollback") sweeper.finish(owner, null, request);
   if (response.status === "committed" && request.kind === "commit") {
-    const others = keys.filter((key) => !contains(holder.tenure.bounds, key));
+    const others = keys.filter((key) => !contains(holder.period.bounds, key));
     sweeper.finish(owner, response.timestamp, { keys: others, spans });
   }
   return response;

@@ -17,7 +17,7 @@ import { type Isolation, isolationOf } from "./transaction.ts";
  * A session-level lock. `count` is the number of unmatched `lock` calls, and `missed` the number of heartbeats since a
  * leaseholder last confirmed the lock.
  */
-type Kept = { readonly grant: Grant; count: number; missed: number };
+type SessionLock = { readonly grant: Grant; count: number; missed: number };
 
 export class LockingSession implements Session {
   readonly locker: Locker;
@@ -25,7 +25,7 @@ export class LockingSession implements Session {
   readonly recoversLocks: boolean;
   readonly #onLockLost: SessionOptions["onLockLost"];
   /** The session-level locks by key, with one entry per mode. */
-  readonly #kept = new Map<Bytes, Kept[]>();
+  readonly #kept = new Map<Bytes, SessionLock[]>();
   #transaction: LockingAttempt | null = null;
   #transactions = 0;
   #call: LockCall | null = null;
@@ -49,7 +49,7 @@ export class LockingSession implements Session {
   }
 
   begin(options: { readonly isolation?: Isolation } = {}): LockingTransaction {
-    this.#demandOpen();
+    this.#requireOpen();
     if (this.#transaction?.isOver === false)
       throw new TransactionUsageError("The session's transaction has not ended.");
     return this.attempt(isolationOf(options));
@@ -62,7 +62,7 @@ export class LockingSession implements Session {
   }
 
   async lock(text: string, mode: LockMode, waiting: Waiting = {}): Promise<boolean> {
-    this.#demandOpen();
+    this.#requireOpen();
     checkMode(mode);
     checkWaiting(waiting);
     const key = encodeKey(text, this.encoding);
@@ -72,7 +72,7 @@ export class LockingSession implements Session {
       return true;
     }
     const [answer] = await this.acquire({ txn: "", keys: [{ key, grant: undefined }], mode, waiting });
-    this.#demandOpen();
+    this.#requireOpen();
     if (!answer) return false;
     this.#kept.set(key, [...(this.#kept.get(key) ?? []), { grant: answer.grant!, count: 1, missed: 0 }]);
     return true;
@@ -108,7 +108,7 @@ export class LockingSession implements Session {
   /** Starts a lock call. Throws if the session already has one in progress, or would exceed its limit of locks. */
   acquire(wanted: Wanted): Promise<readonly Answer[]> {
     const { transactionLocks, sessionLocks } = this.locker;
-    this.demandNoCall();
+    this.requireNoCall();
     wanted.waiting.signal?.check();
     if (transactionLocks.size + sessionLocks.size + wanted.keys.length > TRANSACTION_LIMITS.locks)
       throw new TransactionLimitError(`A session can hold at most ${TRANSACTION_LIMITS.locks} locks.`);
@@ -116,7 +116,7 @@ export class LockingSession implements Session {
     return this.#call.answers;
   }
 
-  demandNoCall(): void {
+  requireNoCall(): void {
     if (this.#call?.isRunning) throw new TransactionUsageError("Await the session's last call for locks.");
   }
 
@@ -148,11 +148,11 @@ export class LockingSession implements Session {
     this.#onLockLost?.(decodeText(key, this.encoding));
   }
 
-  #find(key: Bytes, mode: LockMode): Kept | undefined {
+  #find(key: Bytes, mode: LockMode): SessionLock | undefined {
     return this.#kept.get(key)?.find(({ grant }) => grant.mode === mode);
   }
 
-  #demandOpen(): void {
+  #requireOpen(): void {
     if (this.#isClosed) throw new TransactionUsageError("The session is closed.");
   }
 }

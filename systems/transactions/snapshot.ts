@@ -7,11 +7,11 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { KEY_BYTES_MAX, keyBefore, type Span } from "../ranges/keys.ts";
 import type { Cancellation } from "./cancellation.ts";
-import { type Coordinator, observeStep, type Patience } from "./coordinator.ts";
+import { type Coordinator, observeStep, type WaitDeadline } from "./coordinator.ts";
 import { TransactionRetryError } from "./errors.ts";
 import type { Blocker, Entry, Observation, Response } from "./protocol.ts";
 import { ReadSet } from "./read-set.ts";
-import { obstaclesOf, push } from "./recovery.ts";
+import { groupBlockers, push } from "./recovery.ts";
 import { expected, scatter, send } from "./scatter.ts";
 
 export type Reading = { readonly span: Span; readonly entriesMax: number; readonly isBackward: boolean };
@@ -60,10 +60,10 @@ export class Snapshot {
   }
 
   /** Reads a non-empty span, one range after another. Several reads may run concurrently. */
-  async read({ span, entriesMax, isBackward }: Reading, patience: Patience): Promise<Entry[]> {
+  async read({ span, entriesMax, isBackward }: Reading, deadline: WaitDeadline): Promise<Entry[]> {
     const entries: Entry[] = [];
     for (let rest: Span | null = span; rest !== null && entries.length < entriesMax; ) {
-      const page = await this.readPage({ span: rest, entriesMax: entriesMax - entries.length, isBackward }, patience);
+      const page = await this.readPage({ span: rest, entriesMax: entriesMax - entries.length, isBackward }, deadline);
       entries.push(...page.entries);
       rest = restOf(rest, page.span, isBackward);
     }
@@ -74,13 +74,13 @@ export class Snapshot {
    * Moves the snapshot up to `timestamp`. Rejects with TransactionRetryError if anything read so far has changed by
    * then.
    */
-  async advance(timestamp: Timestamp, patience: Patience): Promise<void> {
+  async advance(timestamp: Timestamp, deadline: WaitDeadline): Promise<void> {
     const { router } = this.#coordinator;
     await scatter(
       router,
       this.spans(),
       ({ start }) => start,
-      (key, spans) => this.#refresh(key, spans, timestamp, patience),
+      (key, spans) => this.#refresh(key, spans, timestamp, deadline),
     );
     router.clock.update(timestamp);
     this.#timestamp = timestamp;
@@ -91,21 +91,21 @@ export class Snapshot {
    * Takes over reads that another transaction made at or after `from`, and checks that they are still valid. Must be
    * called before this snapshot's own reads. Rejects with TransactionRetryError if any has changed.
    */
-  adopt(spans: readonly Span[], from: Timestamp, patience: Patience): Promise<void> {
+  adopt(spans: readonly Span[], from: Timestamp, deadline: WaitDeadline): Promise<void> {
     const timestamp = this.#timestamp;
     this.#timestamp = from;
     for (const span of spans) this.#reads.add(span);
-    return this.advance(timestamp, patience);
+    return this.advance(timestamp, deadline);
   }
 
   /**
    * Reads the first page of a non-empty span. `signal` cancels waits for a response or another transaction, but not a
    * move of the snapshot's timestamp.
    */
-  async readPage(reading: Reading, patience: Patience, signal?: Cancellation): Promise<Page> {
+  async readPage(reading: Reading, deadline: WaitDeadline, signal?: Cancellation): Promise<Page> {
     const { router, self } = this.#coordinator;
     const wait = <T>(work: Promise<T>): Promise<T> => signal?.interrupt(work) ?? work;
-    for (; ; patience.check()) {
+    for (; ; deadline.check()) {
       while (this.#advancing !== null) await this.#advancing;
       signal?.check();
       const timestamp = this.#timestamp;
@@ -125,8 +125,8 @@ export class Snapshot {
       if (response.kind === "entries" || response.kind === "uncertain") this.#remember(response.observation);
       // Retry if a concurrent read is moving or has moved the snapshot, because its refresh does not cover this read.
       if (this.#advancing !== null || this.#timestamp !== timestamp) continue;
-      if (response.kind === "blocked") await wait(this.#getPast(response.blockers, timestamp, patience));
-      else if (response.kind === "uncertain") await this.#leaveUncertainty(response.timestamp, patience);
+      if (response.kind === "blocked") await wait(this.#clearBlockers(response.blockers, timestamp, deadline));
+      else if (response.kind === "uncertain") await this.#leaveUncertainty(response.timestamp, deadline);
       else return this.#accept(expected(response, "entries"));
     }
   }
@@ -142,9 +142,9 @@ export class Snapshot {
    * Moves the snapshot up to an uncertain version's timestamp. If that fails, `#advancing` stays set, so that all other
    * reads fail too.
    */
-  #leaveUncertainty(timestamp: Timestamp, patience: Patience): Promise<void> {
+  #leaveUncertainty(timestamp: Timestamp, deadline: WaitDeadline): Promise<void> {
     this.#coordinator.host.mark("txn.uncertain");
-    this.#advancing = this.advance(timestamp, patience).then(() => {
+    this.#advancing = this.advance(timestamp, deadline).then(() => {
       this.#advancing = null;
     });
     return this.#advancing;
@@ -154,15 +154,15 @@ export class Snapshot {
    * Refreshes the spans in the range that holds `key`, and returns the spans or parts of spans that lie in later
    * ranges.
    */
-  async #refresh(key: Bytes, spans: readonly Span[], timestamp: Timestamp, patience: Patience): Promise<Span[]> {
+  async #refresh(key: Bytes, spans: readonly Span[], timestamp: Timestamp, deadline: WaitDeadline): Promise<Span[]> {
     const { router, self } = this.#coordinator;
     const from = this.#timestamp;
-    for (; ; patience.check()) {
+    for (; ; deadline.check()) {
       const skipped = this.#pendingAbove(timestamp);
       const response = await send(router, key, { kind: "refresh", txn: self.id, spans, from, timestamp, skipped });
       if (response.kind === "refused") throw new TransactionRetryError(response.reason);
       if (response.kind !== "blocked") return beyond(spans, expected(response, "done").end);
-      await this.#getPast(response.blockers, timestamp, patience);
+      await this.#clearBlockers(response.blockers, timestamp, deadline);
     }
   }
 
@@ -170,18 +170,18 @@ export class Snapshot {
    * Clears intents that block a read: resolves them if their transactions have ended, or pushes those above
    * `timestamp`. Backs off if an intent still blocks.
    */
-  async #getPast(blockers: readonly Blocker[], timestamp: Timestamp, patience: Patience): Promise<void> {
+  async #clearBlockers(blockers: readonly Blocker[], timestamp: Timestamp, deadline: WaitDeadline): Promise<void> {
     const { router, self } = this.#coordinator;
-    const cleared = obstaclesOf(blockers).map(async (obstacle) => {
+    const cleared = groupBlockers(blockers).map(async (blocking) => {
       // Do not push the owner of an intent in the uncertainty interval: that intent matters only if it has already
       // committed.
-      const lowest = await push(router, obstacle, obstacle.timestamp > timestamp ? null : self, timestamp + 1);
+      const lowest = await push(router, blocking, blocking.timestamp > timestamp ? null : self, timestamp + 1);
       if (lowest === null) return true;
       if (this.#pending.size === REMEMBERED_MAX) this.#pending.clear();
-      this.#pending.set(obstacle.owner.id, lowest);
+      this.#pending.set(blocking.owner.id, lowest);
       return lowest > timestamp;
     });
-    if ((await Promise.all(cleared)).includes(false)) await patience.pause();
+    if ((await Promise.all(cleared)).includes(false)) await deadline.pause();
   }
 
   #pendingAbove(timestamp: Timestamp): Bytes[] {

@@ -5,7 +5,7 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import { spanOf } from "../ranges/keys.ts";
 import type { Cancellation } from "./cancellation.ts";
-import { type Coordinator, Patience } from "./coordinator.ts";
+import { type Coordinator, WaitDeadline } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, type ScanOptions, spanOfScan } from "./encoding.ts";
 import { TransactionUsageError } from "./errors.ts";
 import type { KeyValue, Reader } from "./locking.ts";
@@ -18,7 +18,7 @@ export type Reads = {
   readonly coordinator: Coordinator;
   readonly encoding: Encoding;
   readonly writes: WriteBuffer;
-  demandOpen(): void;
+  requireOpen(): void;
   /** Called when a read has failed. Returns the error to throw to the caller. */
   fail(error: unknown): unknown;
 };
@@ -47,7 +47,7 @@ export class Statement implements Reader {
 
   async get(text: string): Promise<string | null> {
     const { encoding, writes } = this.#reads;
-    this.#reads.demandOpen();
+    this.#reads.requireOpen();
     const key = encodeKey(text, encoding);
     const reading = { span: spanOf(key), entriesMax: 1, isBackward: false };
     const value = (writes.get(key, this.epoch) ?? (await this.#read(reading)).entries[0])?.value ?? null;
@@ -74,7 +74,7 @@ export class Statement implements Reader {
     let size = Math.min(firstPageSize, left, PAGE_SIZE_MAX);
     let rest = span.end !== null && span.end <= span.start ? null : span;
     for (; rest !== null && left > 0; size = Math.min(4 * size, PAGE_SIZE_MAX)) {
-      this.#reads.demandOpen();
+      this.#reads.requireOpen();
       const page = await this.#read({ span: rest, entriesMax: size, isBackward });
       const entries = this.#overlay(page, isBackward);
       for (let at = 0; at < entries.length && left > 0; at += PAGE_SIZE_MAX) {
@@ -95,7 +95,7 @@ export class Statement implements Reader {
 
   async #read(reading: Reading): Promise<Page> {
     try {
-      return await this.snapshot.readPage(reading, new Patience(this.#reads.coordinator), this.#signal);
+      return await this.snapshot.readPage(reading, new WaitDeadline(this.#reads.coordinator), this.#signal);
     } catch (error) {
       throw error === this.#signal?.reason ? error : this.#reads.fail(error);
     }

@@ -10,7 +10,7 @@ import type { Command } from "./commands.ts";
 import { writeChecked } from "./invariants.ts";
 import type { Leaseholder } from "./leaseholder.ts";
 import { type Blocker, type Footprint, type Owner, recordKeyOf } from "./protocol.ts";
-import { bestEffort, obstaclesOf, push } from "./recovery.ts";
+import { bestEffort, groupBlockers, push } from "./recovery.ts";
 import { bytesOfValues, hasGarbage, isPending, type Row, type TransactionRecord } from "./rows.ts";
 import { resolveIntents, resolveSpans } from "./scatter.ts";
 
@@ -57,7 +57,7 @@ export class Sweeper {
 
   /** Starts resolving the intents of a transaction that committed at `timestamp`, or was aborted if that is null. */
   finish(owner: Owner, timestamp: Timestamp | null, { keys, spans = [] }: Footprint): void {
-    const { router, rows } = this.#holder.tenure;
+    const { router, rows } = this.#holder.period;
     this.#start(`finish ${owner.id}`, async () => {
       await resolveIntents(router, owner.id, timestamp, keys);
       await resolveSpans(router, owner.id, timestamp, spans);
@@ -66,7 +66,7 @@ export class Sweeper {
   }
 
   async tick(): Promise<void> {
-    const { host, index } = this.#holder.tenure;
+    const { host, index } = this.#holder.period;
     if (this.#cursor === null) {
       if (host.clock.monotonicUs() < this.#dueUs || this.#tidyIndex === index) return;
       this.#tidyIndex = index ?? null;
@@ -74,23 +74,23 @@ export class Sweeper {
     await this.#step();
     while (this.#cursor !== null) {
       await host.timers.sleep(STEP_PAUSE_US);
-      if (!this.#holder.tenure.isOpen()) return;
+      if (!this.#holder.period.isOpen()) return;
       await this.#step();
     }
   }
 
   async #step(): Promise<void> {
-    const { tenure, limits } = this.#holder;
-    this.#dueUs = tenure.host.clock.monotonicUs() + limits.sweepUs;
-    const now = tenure.clock.now();
+    const { period, limits } = this.#holder;
+    this.#dueUs = period.host.clock.monotonicUs() + limits.sweepUs;
+    const now = period.clock.now();
     const threshold = Math.min(now - limits.retentionUs, this.#oldestNeeded(now));
     const { garbage, removable, unfinished, intents } = this.#search(now, threshold);
     for (const { owner, status, timestamp, keys, spans } of unfinished) {
       if (status === "committed") this.finish(owner, timestamp, { keys, spans });
-      else this.#start(`expire ${owner.id}`, () => push(tenure.router, { owner, keys, timestamp }, null, null));
+      else this.#start(`expire ${owner.id}`, () => push(period.router, { owner, keys, timestamp }, null, null));
     }
-    for (const obstacle of obstaclesOf(intents))
-      this.#start(`recover ${obstacle.owner.id}`, () => push(tenure.router, obstacle, null, null));
+    for (const blocking of groupBlockers(intents))
+      this.#start(`recover ${blocking.owner.id}`, () => push(period.router, blocking, null, null));
     await Promise.all([
       this.#write({ kind: "remove", keys: removable }),
       this.#write({ kind: "collect", threshold, keys: garbage }),
@@ -98,7 +98,7 @@ export class Sweeper {
   }
 
   #search(now: Timestamp, threshold: Timestamp): Found {
-    const { bounds, rows } = this.#holder.tenure;
+    const { bounds, rows } = this.#holder.period;
     const found: Found = { garbage: [], removable: [], unfinished: [], intents: [] };
     const span = { start: this.#cursor ?? bounds.start, end: bounds.end };
     let visited = 0;
@@ -138,7 +138,7 @@ export class Sweeper {
   #start(name: string, work: () => Promise<unknown>): void {
     if (this.#tasks.has(name) || this.#tasks.size >= TASKS_MAX) return;
     this.#tasks.add(name);
-    this.#holder.tenure.host.spawn("txn-sweep", async () => {
+    this.#holder.period.host.spawn("txn-sweep", async () => {
       await bestEffort(work());
       this.#tasks.delete(name);
     });

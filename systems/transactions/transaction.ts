@@ -23,7 +23,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
 import { Commit } from "./commit.ts";
-import { type Coordinator, noteOutcome, observeStep, Patience } from "./coordinator.ts";
+import { type Coordinator, noteOutcome, observeStep, WaitDeadline } from "./coordinator.ts";
 import { decodeText, type Encoding, encodeKey, encodeValue, type ScanOptions, spanOfScan } from "./encoding.ts";
 import { AmbiguousCommitError, asFailure, TransactionRetryError, TransactionUsageError } from "./errors.ts";
 import type { Entry } from "./protocol.ts";
@@ -97,7 +97,7 @@ export class Attempt implements Transaction {
   }
 
   async scan(options: ScanOptions = {}): Promise<{ readonly key: string; readonly value: string }[]> {
-    this.#demandOpen();
+    this.#requireOpen();
     const span = spanOfScan(options, this.#encoding);
     const { limit = Number.MAX_SAFE_INTEGER } = options;
     const isBackward = Boolean(options.isBackward);
@@ -129,7 +129,7 @@ export class Attempt implements Transaction {
   }
 
   async commit(): Promise<Timestamp> {
-    this.#demandOpen();
+    this.#requireOpen();
     if (this.#readsRunning > 0) throw new TransactionUsageError("Await every read before the commit.");
     this.#isOpen = false;
     try {
@@ -160,12 +160,12 @@ export class Attempt implements Transaction {
     const mustRefresh = this.isolation === "serializable" && snapshot!.spans().length > 0;
     const { open, self } = this.#coordinator;
     const lowest = Math.max(timestamp, open?.commitFloor(self) ?? 0);
-    if (mustRefresh && lowest > timestamp) await snapshot!.advance(lowest, new Patience(this.#coordinator));
+    if (mustRefresh && lowest > timestamp) await snapshot!.advance(lowest, new WaitDeadline(this.#coordinator));
     return new Commit(this.#coordinator, { writes, timestamp: lowest, snapshot: mustRefresh ? snapshot : null }).run();
   }
 
   #write(key: Bytes, value: Bytes | null, since: Timestamp | null): void {
-    this.#demandOpen();
+    this.#requireOpen();
     this.#writes.set(key, value, since);
   }
 
@@ -174,7 +174,7 @@ export class Attempt implements Transaction {
    * write.
    */
   async #readKey(key: Bytes): Promise<{ readonly value: Bytes | null; readonly since: Timestamp | null }> {
-    this.#demandOpen();
+    this.#requireOpen();
     const own = this.#writes.get(key);
     if (own !== undefined) return { value: own.value, since: null };
     const { entries, timestamp } = await this.#read({ span: spanOf(key), entriesMax: 1, isBackward: false });
@@ -182,13 +182,13 @@ export class Attempt implements Transaction {
   }
 
   async #read(reading: Reading): Promise<{ readonly entries: Entry[]; readonly timestamp: Timestamp }> {
-    const patience = new Patience(this.#coordinator);
+    const deadline = new WaitDeadline(this.#coordinator);
     this.#readsRunning += 1;
     try {
-      for (; ; patience.check()) {
+      for (; ; deadline.check()) {
         const snapshot = this.#snapshot ?? new Snapshot(this.#coordinator);
         try {
-          return { entries: await snapshot.read(reading, patience), timestamp: snapshot.timestamp };
+          return { entries: await snapshot.read(reading, deadline), timestamp: snapshot.timestamp };
         } catch (error) {
           // Under read committed, restart a scan whose refresh hit a conflict, since no other read depends on its
           // snapshot.
@@ -209,7 +209,7 @@ export class Attempt implements Transaction {
     return value === null ? null : decodeText(value, this.#encoding);
   }
 
-  #demandOpen(): void {
+  #requireOpen(): void {
     if (!this.#isOpen) throw this.#failure ?? new TransactionUsageError("The transaction has ended.");
   }
 }

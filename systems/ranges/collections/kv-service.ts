@@ -44,18 +44,18 @@ export function kvService(): Service<Bytes, KvRequest, KvResponse, KvCommand> {
     row: VALUE,
     command: struct<KvCommand>({ key: KEY, change: union<Change>(CHANGES) }),
     addsData: ({ kind }) => kind === "set" || kind === "swap",
-    open: (tenure) => ({
+    open: (period) => ({
       handle: (request, call) => {
         const { key } = call;
         if (request.kind === "get")
-          return tenure.read([spanOf(key)], null, (rows) => ({ kind: "value", value: rows.get(key) ?? null }));
+          return period.read([spanOf(key)], null, (rows) => ({ kind: "value", value: rows.get(key) ?? null }));
         if (request.kind === "scan") {
-          const span = intersection(tenure.bounds, { start: key, end: request.end });
-          return tenure.read([span], null, (rows) => readPage(rows, span, request));
+          const span = intersection(period.bounds, { start: key, end: request.end });
+          return period.read([span], null, (rows) => readPage(rows, span, request));
         }
         // Even a swap whose comparison fails goes through the Raft log, so that its result is recorded and a delayed
         // duplicate cannot succeed.
-        return tenure.write([], () => ({ command: { key, change: request } }), call);
+        return period.write([], () => ({ command: { key, change: request } }), call);
       },
     }),
     apply: (rows, { key, change }) => {

@@ -7,7 +7,7 @@ import type { Timestamp } from "../../kit/hybrid-clock.ts";
 import { RangesError, RetryError } from "../errors.ts";
 import { intersection, type Span } from "../keys.ts";
 import { checkInteger } from "../options.ts";
-import { type Call, type Handler, type ReadRows, type Service, scanPending, type Tenure } from "../service.ts";
+import { type Call, type Handler, type ReadRows, type Service, scanPending, type LeasePeriod } from "../service.ts";
 import { expectKind, ORDINAL_MAX, ordinalOf, PAGE_BYTES, ROW_OVERHEAD_BYTES } from "./data.ts";
 import {
   ARCHIVE,
@@ -41,7 +41,7 @@ export type LogServiceOptions = {
   readonly archiveUs?: number;
 };
 
-type LogTenure = Tenure<LogRow, LogResponse, LogCommand>;
+type LogLeasePeriod = LeasePeriod<LogRow, LogResponse, LogCommand>;
 
 const BACKLOG_FACTOR = 16;
 const WAIT_US_MAX = 1_000_000;
@@ -57,7 +57,7 @@ export function logService({
     row: LOG_ROW,
     command: LOG_COMMAND,
     addsData: ({ kind }) => kind === "append" || kind === "store",
-    open: (tenure) => new LogHandler(tenure, { tailBytes, archiveUs }),
+    open: (period) => new LogHandler(period, { tailBytes, archiveUs }),
     apply: applyLogCommand,
     isPending: ({ kind }) => kind === "tail",
     boundaryOf: (key) => (key.startsWith(stemOf(key) + TAIL) ? stemOf(key) + TAIL : key),
@@ -65,7 +65,7 @@ export function logService({
 }
 
 class LogHandler implements Handler<LogRequest, LogResponse> {
-  readonly #tenure: LogTenure;
+  readonly #period: LogLeasePeriod;
   readonly #options: Required<LogServiceOptions>;
   /** The keys of the log tails that may need archiving or cleanup. */
   readonly #tails: Set<Bytes> = new Set();
@@ -77,10 +77,10 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   /** The reads that are waiting for an append: each one's wake-up function, mapped to the key of its log's tail. */
   readonly #waiters: Map<() => void, Bytes> = new Map();
 
-  constructor(tenure: LogTenure, options: Required<LogServiceOptions>) {
-    this.#tenure = tenure;
+  constructor(period: LogLeasePeriod, options: Required<LogServiceOptions>) {
+    this.#period = period;
     this.#options = options;
-    scanPending(tenure.rows, tenure.bounds, (key, row) => {
+    scanPending(period.rows, period.bounds, (key, row) => {
       if (row.kind === "tail") this.#tails.add(key);
       return true;
     });
@@ -89,18 +89,18 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   async handle(request: LogRequest, call: Call): Promise<LogResponse> {
     const { key } = call;
     if (!suits(request, key)) throw new RangesError("invalid", `The key does not suit the request ${request.kind}.`);
-    if (request.kind === "sweep") prepareSweep(this.#tenure.clock, request);
+    if (request.kind === "sweep") prepareSweep(this.#period.clock, request);
     if (request.kind === "store" || request.kind === "sweep") return this.#write(key, request);
     if (request.kind === "read") return this.#read(key, request);
     if (request.kind === "load") {
-      const span = intersection(this.#tenure.bounds, { start: key, end: entryKey(stemOf(key), ARCHIVE, ORDINAL_MAX) });
-      return this.#tenure.read([span], null, (rows) => ({
+      const span = intersection(this.#period.bounds, { start: key, end: entryKey(stemOf(key), ARCHIVE, ORDINAL_MAX) });
+      return this.#period.read([span], null, (rows) => ({
         kind: "loaded",
         values: valuesFrom(rows, stemOf(key), ARCHIVE, ordinalOf(key), request.limit),
       }));
     }
     if (request.kind === "append" && this.#tailAt(key).bytes >= BACKLOG_FACTOR * this.#options.tailBytes) {
-      this.#tenure.host.mark("logs.append-held");
+      this.#period.host.mark("logs.append-held");
       throw new RetryError("The log's tail is full.");
     }
     const response = await this.#write(key, request, call);
@@ -117,12 +117,12 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
           this.#waiters.delete(wake);
           resolve();
         };
-        const timer = this.#tenure.host.timers.after(Math.min(waitUs, WAIT_US_MAX), wake);
+        const timer = this.#period.host.timers.after(Math.min(waitUs, WAIT_US_MAX), wake);
         this.#waiters.set(wake, key);
       });
-      this.#tenure.host.sometimes(!this.#tenure.isOpen(), "logs: a tenure ends while a subscriber waits");
+      this.#period.host.sometimes(!this.#period.isOpen(), "logs: a tenure ends while a subscriber waits");
     }
-    return this.#tenure.read([tailSpan(key)], null, (rows) => {
+    return this.#period.read([tailSpan(key)], null, (rows) => {
       const { first, next } = tailOf(rows.get(key));
       return { kind: "read", first, next, values: valuesFrom(rows, stemOf(key), TAIL, Math.max(from, first), limit) };
     });
@@ -142,18 +142,18 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
 
   async #archive(key: Bytes): Promise<void> {
     const stem = stemOf(key);
-    const { recent, values, deadline } = await this.#tenure.read([tailSpan(key)], null, (rows) => {
+    const { recent, values, deadline } = await this.#period.read([tailSpan(key)], null, (rows) => {
       const { recent } = tailOf(rows.get(key));
       return { recent, values: valuesFrom(rows, stem, TAIL, recent, Infinity), deadline: this.#deadline() };
     });
     if (values.length === 0) return;
     const request = { kind: "store", values, deadline } as const;
-    const { response } = await this.#tenure.router.send(LOG_PROTOCOL, entryKey(stem, ARCHIVE, recent), request);
+    const { response } = await this.#period.router.send(LOG_PROTOCOL, entryKey(stem, ARCHIVE, recent), request);
     await this.#write(key, { kind: "archived", before: recent + expectKind(response, "count").count });
   }
 
   async #sweep(key: Bytes): Promise<void> {
-    const { clock, router } = this.#tenure;
+    const { clock, router } = this.#period;
     const planned = this.#sweeps.get(key);
     if (planned === undefined) {
       const { swept, first } = this.#tailAt(key);
@@ -170,12 +170,12 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   }
 
   #deadline(): Timestamp {
-    const { clock } = this.#tenure;
+    const { clock } = this.#period;
     return Math.min(clock.now() + clock.offsetUsMax + this.#options.archiveUs, Number.MAX_SAFE_INTEGER);
   }
 
   #tailAt(key: Bytes): Tail {
-    return tailOf(this.#tenure.rows.get(key));
+    return tailOf(this.#period.rows.get(key));
   }
 
   #isFull(key: Bytes): boolean {
@@ -183,7 +183,7 @@ class LogHandler implements Handler<LogRequest, LogResponse> {
   }
 
   #write(key: Bytes, change: LogChange, call?: Call): Promise<LogResponse> {
-    return this.#tenure.write([], () => ({ command: { key, change } }), call);
+    return this.#period.write([], () => ({ command: { key, change } }), call);
   }
 }
 

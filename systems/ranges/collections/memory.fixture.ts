@@ -3,7 +3,14 @@ import { HybridClock } from "../../kit/hybrid-clock.ts";
 import { decode, encode } from "../../kit/shape.ts";
 import { ignoreExpected, RangesError } from "../errors.ts";
 import { contains, type Span } from "../keys.ts";
-import { type AnyService, type Handler, MESSAGE_BYTES_MAX, type Router, type Rows, type Tenure } from "../service.ts";
+import {
+  type AnyService,
+  type Handler,
+  MESSAGE_BYTES_MAX,
+  type Router,
+  type Rows,
+  type LeasePeriod,
+} from "../service.ts";
 
 export type MemoryRanges = {
   readonly router: Router;
@@ -44,7 +51,7 @@ export function memoryRanges(service: AnyService, splits: readonly string[] = []
   for (const [range, start] of ["", ...splits].entries()) {
     const bounds = { start, end: splits[range] ?? null };
     const rows = rowsWithin(stored, bounds);
-    const write: Tenure<unknown, unknown, unknown>["write"] = async (_spans, build) => {
+    const write: LeasePeriod<unknown, unknown, unknown>["write"] = async (_spans, build) => {
       const timestamp = clock.now();
       const { command } = build(rows, timestamp) as { readonly command: { readonly change: { kind: string } } };
       await memory.before(command.change);
@@ -52,8 +59,8 @@ export function memoryRanges(service: AnyService, splits: readonly string[] = []
       return service.apply(rows, decode(service.command, encode(service.command, command)), at);
     };
     const read = async (_spans: unknown, _timestamp: unknown, query: (rows: unknown) => unknown) => query(rows);
-    const tenure = { range, bounds, clock, host, router: memory.router, rows, read, write, isOpen: () => true };
-    ranges.push({ bounds, handler: service.open(tenure as never) });
+    const period = { range, bounds, clock, host, router: memory.router, rows, read, write, isOpen: () => true };
+    ranges.push({ bounds, handler: service.open(period as never) });
   }
   return memory;
 }

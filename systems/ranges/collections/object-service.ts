@@ -6,7 +6,7 @@ import type { Bytes } from "../../kit/byte-string.ts";
 import { RangesError } from "../errors.ts";
 import { spanOf } from "../keys.ts";
 import { checkInteger } from "../options.ts";
-import { type Call, type Handler, type Service, scanPending, type Tenure } from "../service.ts";
+import { type Call, type Handler, type Service, scanPending, type LeasePeriod } from "../service.ts";
 import { ORDINAL_MAX } from "./data.ts";
 import {
   applyObjectCommand,
@@ -34,7 +34,7 @@ export type ObjectServiceOptions = {
   readonly keepUs?: number;
 };
 
-type ObjectTenure = Tenure<ObjectRow, ObjectResponse, ObjectCommand>;
+type ObjectLeasePeriod = LeasePeriod<ObjectRow, ObjectResponse, ObjectCommand>;
 
 export function objectService({
   uploadUs = 600_000_000,
@@ -47,7 +47,7 @@ export function objectService({
     row: OBJECT_ROW,
     command: OBJECT_COMMAND,
     addsData: ({ kind }) => kind === "begin" || kind === "store" || kind === "commit",
-    open: (tenure) => new ObjectHandler(tenure, { uploadUs, keepUs }),
+    open: (period) => new ObjectHandler(period, { uploadUs, keepUs }),
     apply: applyObjectCommand,
     isPending,
   };
@@ -58,15 +58,15 @@ function isPending(row: ObjectRow): boolean {
 }
 
 class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
-  readonly #tenure: ObjectTenure;
+  readonly #period: ObjectLeasePeriod;
   readonly #options: Required<ObjectServiceOptions>;
   /** The keys of the objects that may have uploads or old versions to garbage-collect. */
   readonly #heads: Set<Bytes> = new Set();
 
-  constructor(tenure: ObjectTenure, options: Required<ObjectServiceOptions>) {
-    this.#tenure = tenure;
+  constructor(period: ObjectLeasePeriod, options: Required<ObjectServiceOptions>) {
+    this.#period = period;
     this.#options = options;
-    scanPending(tenure.rows, tenure.bounds, (key, row) => {
+    scanPending(period.rows, period.bounds, (key, row) => {
       if (isPending(row)) this.#heads.add(key);
       return true;
     });
@@ -79,11 +79,11 @@ class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
       throw new RangesError("invalid", `The key does not suit the request ${request.kind}.`);
     if (request.kind === "store") return this.#write(key, request, call);
     if (request.kind === "sweep") {
-      prepareSweep(this.#tenure.clock, request);
+      prepareSweep(this.#period.clock, request);
       return this.#write(key, request);
     }
     if (request.kind === "find" || request.kind === "load") {
-      const row = await this.#tenure.read([spanOf(key)], null, (rows) => rows.get(key));
+      const row = await this.#period.read([spanOf(key)], null, (rows) => rows.get(key));
       if (request.kind === "find") return { kind: "found", version: headOf(row).visible };
       return { kind: "loaded", bytes: row?.kind === "chunk" ? row.bytes : null };
     }
@@ -95,12 +95,12 @@ class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
   }
 
   tick(): Promise<void> {
-    const hasHidden = (key: Bytes): boolean => headOf(this.#tenure.rows.get(key)).hidden.length > 0;
+    const hasHidden = (key: Bytes): boolean => headOf(this.#period.rows.get(key)).hidden.length > 0;
     return workThrough(this.#heads, hasHidden, (key) => this.#collect(key));
   }
 
   async #collect(key: Bytes): Promise<void> {
-    const { rows, clock, router, host } = this.#tenure;
+    const { rows, clock, router, host } = this.#period;
     for (const { id, isOpen, due } of headOf(rows.get(key)).hidden) {
       if (clock.now() <= due) continue;
       if (isOpen) {
@@ -118,6 +118,6 @@ class ObjectHandler implements Handler<ObjectRequest, ObjectResponse> {
   }
 
   #write(key: Bytes, change: ObjectChange, call?: Call): Promise<ObjectResponse> {
-    return this.#tenure.write([], () => ({ command: { key, change } }), call);
+    return this.#period.write([], () => ({ command: { key, change } }), call);
   }
 }

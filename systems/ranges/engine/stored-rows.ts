@@ -175,7 +175,8 @@ export class StoredRows implements RowTable {
     };
     const pendingPrefix = prefixOf(PENDING, this.space);
     // Collect the pending marks and the rows separately, because the LSM tree inserts ascending keys faster.
-    const [marks, writes]: [LsmWrite[], LsmWrite[]] = [[], []];
+    const marks: LsmWrite[] = [];
+    const writes: LsmWrite[] = [];
     for (const change of changes) {
       const { key, row } = change;
       const isMarked = isPending(this.#services, change);

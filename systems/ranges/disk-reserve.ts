@@ -13,7 +13,7 @@ import { RetryError } from "./errors.ts";
  */
 const MEMBERS_FOR_FAILOVER = 3;
 
-export class Room {
+export class DiskReserve {
   readonly #disk: Disk;
   /** Total size of the admitted requests that may not be on disk yet. */
   #admittedBytes = 0;
@@ -27,7 +27,7 @@ export class Room {
   }
 
   /** True if there is enough free disk space for background work, which may use half of the reserve. */
-  get allowsChores(): boolean {
+  get allowsBackgroundWork(): boolean {
     return hasRoom(this.#disk, RESERVE_BYTES / 2);
   }
 

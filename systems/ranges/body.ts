@@ -5,7 +5,7 @@ import { decode, encode, type Shape } from "../kit/shape.ts";
  * An unencoded message body, passed by reference within a node. Neither the sender nor the receiver may mutate its
  * value.
  */
-export class Parcel<T = unknown> {
+export class LocalBody<T = unknown> {
   readonly shape: Shape<T>;
   readonly value: T;
   /** The length in bytes that the value would have if it were encoded. */
@@ -19,13 +19,13 @@ export class Parcel<T = unknown> {
   }
 }
 
-export type Body = Uint8Array | Parcel;
+export type Body = Uint8Array | LocalBody;
 
 export function bytesOf(body: Body): Uint8Array {
-  return body instanceof Parcel ? encode(body.shape, body.value) : body;
+  return body instanceof LocalBody ? encode(body.shape, body.value) : body;
 }
 
 /** Returns the value of a message body, decoding it if necessary. Throws DecodeError. */
 export function unpack<T>(shape: Shape<T>, body: Body): T {
-  return body instanceof Parcel && body.shape === shape ? (body.value as T) : decode(shape, bytesOf(body));
+  return body instanceof LocalBody && body.shape === shape ? (body.value as T) : decode(shape, bytesOf(body));
 }

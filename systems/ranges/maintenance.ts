@@ -21,7 +21,7 @@ const BALANCE_PER_MILLION = 500_000;
  */
 const CUT_OFF_US = 10_000_000;
 
-export class Upkeep {
+export class Maintenance {
   readonly #context: NodeContext;
   readonly #store: Store;
   readonly #registry: Registry;
@@ -79,7 +79,7 @@ export class Upkeep {
     for (const replica of this.#store.replicas.values()) {
       replica.followRaft();
       replica.leader?.tick();
-      this.#cutOffUs.set(replica, replica.isInTouch ? 0 : (this.#cutOffUs.get(replica) ?? 0) + limits.tickUs);
+      this.#cutOffUs.set(replica, replica.hasLeaderContact ? 0 : (this.#cutOffUs.get(replica) ?? 0) + limits.tickUs);
       if (replica.state?.child != null) void this.#store.found(replica.state.child);
     }
   }
@@ -113,16 +113,16 @@ export class Upkeep {
     const leaders = this.#leaders();
     const first = host.random.below(Math.max(1, leaders.length));
     const idle = [...leaders.slice(first), ...leaders.slice(0, first)].filter(
-      ({ holder }) => holder.office !== null && underWayOf(holder.state) === null,
+      ({ holder }) => holder.dispatcher !== null && underWayOf(holder.state) === null,
     );
     const moved = idle.find(({ holder, members }) => {
-      const move = replicaMoveOf(members.situation);
+      const move = replicaMoveOf(members.placementInput);
       if (move !== null) holder.job("members", () => members.begin(move));
       return move !== null;
     });
     if (moved !== undefined) host.mark("ranges.replica-balanced");
     for (const leader of idle) {
-      const target = leader === moved ? null : leaseTargetOf(leader.members.situation, name, leaders.length);
+      const target = leader === moved ? null : leaseTargetOf(leader.members.placementInput, name, leaders.length);
       if (target === null || !leader.members.handOver(target.id)) continue;
       host.mark("ranges.lease-balanced");
       return;
@@ -135,7 +135,7 @@ export class Upkeep {
    */
   async #removeStale(): Promise<void> {
     const before = this.#isolated;
-    this.#isolated = [...this.#store.replicas.values()].filter(({ isInTouch }) => !isInTouch);
+    this.#isolated = [...this.#store.replicas.values()].filter(({ hasLeaderContact }) => !hasLeaderContact);
     const suspects = this.#isolated.filter((replica) => before.includes(replica));
     const check = async ({ range, member, joined }: Replica): Promise<void> => {
       const current = await this.#context.router.lookUp(joined.start).catch(ignoreExpected);

@@ -8,12 +8,19 @@ import { RangesError, RetryError } from "./errors.ts";
 import { covers, overlaps, hullOf, type Span, serviceSpan, wholeKey, wholeSpan } from "./keys.ts";
 import type { Claim, Latches } from "./latches.ts";
 import type { Outcome } from "./machine.ts";
-import { type AnyService, type Call, MESSAGE_BYTES_MAX, type ReadRows, type Router, type Tenure } from "./service.ts";
+import {
+  type AnyService,
+  type Call,
+  MESSAGE_BYTES_MAX,
+  type ReadRows,
+  type Router,
+  type LeasePeriod,
+} from "./service.ts";
 import { ServiceRows } from "./sorted-rows.ts";
 import type { RangeState } from "./state.ts";
 
 /** The state that all services of a range share during one lease period. */
-export type TenureBase = {
+export type LeasePeriodContext = {
   readonly context: NodeContext;
   readonly state: RangeState;
   /**
@@ -36,9 +43,9 @@ const CLAIMS_PER_REQUEST = 16;
  */
 const SPANS_MAX = 64;
 
-type Build = Parameters<Tenure<unknown, unknown, unknown>["write"]>[1];
+type Build = Parameters<LeasePeriod<unknown, unknown, unknown>["write"]>[1];
 
-export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
+export class ServiceLeasePeriod implements LeasePeriod<unknown, unknown, unknown> {
   readonly range: number;
   readonly bounds: Span;
   readonly inherited: Span | null;
@@ -48,15 +55,15 @@ export class ServiceTenure implements Tenure<unknown, unknown, unknown> {
   readonly host: Host;
   readonly router: Router;
   readonly rows: ReadRows<unknown>;
-  readonly #base: TenureBase;
+  readonly #base: LeasePeriodContext;
   readonly #service: AnyService;
 
-  constructor(base: TenureBase, service: AnyService) {
+  constructor(base: LeasePeriodContext, service: AnyService) {
     const { context, state, inherited } = base;
     this.range = state.descriptor.id;
     this.bounds = serviceSpan(service.prefix, state.descriptor);
-    const isHeir = inherited !== null && overlaps(inherited, wholeSpan(service.prefix, this.bounds));
-    this.inherited = isHeir ? serviceSpan(service.prefix, inherited) : null;
+    const hasInherited = inherited !== null && overlaps(inherited, wholeSpan(service.prefix, this.bounds));
+    this.inherited = hasInherited ? serviceSpan(service.prefix, inherited) : null;
     this.requestsMax = context.limits.requestsMax;
     this.floor = state.floor;
     this.clock = context.clock;

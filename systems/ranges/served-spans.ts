@@ -7,18 +7,18 @@ import { intersection, type Span } from "./keys.ts";
 import type { RangeState } from "./state.ts";
 
 /** Records that this node was the last to serve `span`, as of the range's lease number `sequence`. */
-type Charge = { readonly sequence: number; readonly span: Span };
+type ServedSpan = { readonly sequence: number; readonly span: Span };
 
-export class Custody {
-  readonly #charges = new Map<number, Charge>();
+export class ServedSpans {
+  readonly #byRange = new Map<number, ServedSpan>();
 
   /**
    * Called when a lease period starts. Returns the part of the range that this node was also the last to serve, or
    * null.
    */
   open({ descriptor, lease }: RangeState): Span | null {
-    const before = this.#charges.get(descriptor.id);
-    this.#charges.set(descriptor.id, { sequence: lease.sequence, span: descriptor });
+    const before = this.#byRange.get(descriptor.id);
+    this.#byRange.set(descriptor.id, { sequence: lease.sequence, span: descriptor });
     return before !== undefined && lease.sequence <= before.sequence + 1 ? intersection(before.span, descriptor) : null;
   }
 
@@ -27,7 +27,7 @@ export class Custody {
    * sequence starts at 0.
    */
   noteSplit({ descriptor }: RangeState, key: Bytes, right: number): void {
-    this.#charges.set(right, { sequence: 0, span: { start: key, end: descriptor.end } });
+    this.#byRange.set(right, { sequence: 0, span: { start: key, end: descriptor.end } });
   }
 
   /**
@@ -35,12 +35,12 @@ export class Custody {
    * served both.
    */
   noteMerge({ descriptor, lease }: RangeState, right: RangeState): void {
-    if (this.#charges.get(right.descriptor.id)?.sequence !== right.lease.sequence) return;
+    if (this.#byRange.get(right.descriptor.id)?.sequence !== right.lease.sequence) return;
     const span = { start: descriptor.start, end: right.descriptor.end };
-    this.#charges.set(descriptor.id, { sequence: lease.sequence, span });
+    this.#byRange.set(descriptor.id, { sequence: lease.sequence, span });
   }
 
   forget(range: number): void {
-    this.#charges.delete(range);
+    this.#byRange.delete(range);
   }
 }

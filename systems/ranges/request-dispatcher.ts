@@ -2,7 +2,7 @@
  * Serves the requests of one range during one lease period. It opens the services, dispatches requests to them, and
  * replies to retries with stored results.
  */
-import type { RangeTenureRecord } from "../../checkers/ranges/record.ts";
+import type { RangeLeasePeriodRecord } from "../../checkers/ranges/record.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
@@ -13,40 +13,40 @@ import { ignoreExpected, RangesError, RetryError } from "./errors.ts";
 import { overlaps, wholeSpan } from "./keys.ts";
 import { Latches } from "./latches.ts";
 import { Load } from "./load.ts";
-import { type Body, Parcel, unpack } from "./parcel.ts";
+import { type Body, LocalBody, unpack } from "./body.ts";
 import { CONTROL, type ControlRequest, type ControlResponse } from "./protocols.ts";
 import { type AnyService, type Call, type Handler, MESSAGE_BYTES_MAX, type Protocol } from "./service.ts";
 import type { RangeState } from "./state.ts";
-import { ServiceTenure, type TenureBase } from "./tenure.ts";
+import { ServiceLeasePeriod, type LeasePeriodContext } from "./lease-period.ts";
 import { type Answer, type RequestMessage, type Respond, replyTo } from "./wire.ts";
 
-export type OfficeInit = Pick<TenureBase, "context" | "state" | "propose"> & {
+export type DispatcherInit = Pick<LeasePeriodContext, "context" | "state" | "propose"> & {
   /** Returns the current timestamp if the lease is valid now, otherwise null. */
   leasedNow(): Timestamp | null;
   control(request: ControlRequest, key: Bytes): Promise<ControlResponse>;
 };
 
-type Desk = {
+type ServiceEntry = {
   readonly protocol: Protocol<unknown, unknown> & Pick<AnyService, "addsData">;
   readonly handler: Handler<unknown, unknown>;
   isTicking: boolean;
 };
-type Asked = { readonly request: RequestMessage<Body>; readonly respond: Respond };
+type ActiveRequest = { readonly request: RequestMessage<Body>; readonly respond: Respond };
 
-export class Office {
+export class RequestDispatcher {
   readonly load: Load;
   readonly latches: Latches;
   /** The range's descriptor at the start of the lease period. The bounds cannot change during the period. */
   readonly descriptor: Descriptor;
   readonly #context: NodeContext;
   readonly #state: RangeState;
-  readonly #record: Omit<RangeTenureRecord, "isOpen">;
-  readonly #desks: Map<number, Desk> = new Map();
+  readonly #record: Omit<RangeLeasePeriodRecord, "isOpen">;
+  readonly #entries: Map<number, ServiceEntry> = new Map();
   /** The requests that are being handled, by id. */
-  readonly #active: Map<string, Asked> = new Map();
+  readonly #active: Map<string, ActiveRequest> = new Map();
   #isOpen = true;
 
-  constructor({ context, state, propose, leasedNow, control }: OfficeInit) {
+  constructor({ context, state, propose, leasedNow, control }: DispatcherInit) {
     const { host, limits, services } = context;
     const { id: range, generation, start, end } = state.descriptor;
     this.#context = context;
@@ -57,13 +57,13 @@ export class Office {
     this.#record = { host: host.name, range, generation, lease: state.lease.sequence, start, end, floor: state.floor };
     this.#report();
     const handler: Handler<ControlRequest, unknown> = { handle: (request, call) => control(request, call.key) };
-    this.#desks.set(CONTROL.prefix, { protocol: CONTROL, handler, isTicking: false });
-    const inherited = context.custody.open(state);
+    this.#entries.set(CONTROL.prefix, { protocol: CONTROL, handler, isTicking: false });
+    const inherited = context.servedSpans.open(state);
     const base = { context, state, inherited, latches: this.latches, isOpen: () => this.#isOpen, propose };
     for (const service of services.values()) {
       if (!overlaps(state.descriptor, wholeSpan(service.prefix, { start: "", end: null }))) continue;
-      const handler = service.open(new ServiceTenure(base, service));
-      this.#desks.set(service.prefix, { protocol: service, handler, isTicking: false });
+      const handler = service.open(new ServiceLeasePeriod(base, service));
+      this.#entries.set(service.prefix, { protocol: service, handler, isTicking: false });
     }
   }
 
@@ -71,17 +71,17 @@ export class Office {
   serve(request: RequestMessage<Body>, respond: Respond): void {
     const { host, limits } = this.#context;
     const { id, key, service } = request;
-    const asked = { request, respond };
-    const answer = this.#answerAtOnce(request);
-    if (answer !== null) this.#send(asked, answer);
+    const active = { request, respond };
+    const answer = this.#immediateAnswer(request);
+    if (answer !== null) this.#send(active, answer);
     else if (this.#active.has(id)) host.mark("ranges.retry-under-way");
     else if (this.#active.size >= limits.requestsMax) {
       host.mark("ranges.overloaded");
-      this.#send(asked, this.#redirect());
+      this.#send(active, this.#redirect());
     } else {
       if (service !== CONTROL.prefix) this.load.add(key);
-      this.#active.set(id, asked);
-      void this.#handle(this.#desks.get(service)!, asked);
+      this.#active.set(id, active);
+      void this.#handle(this.#entries.get(service)!, active);
     }
   }
 
@@ -91,7 +91,7 @@ export class Office {
    * the range.
    */
   call(prefix: number, body: Body, call: Call): Promise<unknown> {
-    return this.#pass(this.#desks.get(prefix)!, body, call);
+    return this.#pass(this.#entries.get(prefix)!, body, call);
   }
 
   /**
@@ -109,43 +109,43 @@ export class Office {
   }
 
   tick(): void {
-    const { room } = this.#context;
+    const { reserve } = this.#context;
     this.latches.advance();
-    if (room.isKeptFor(this.#state.descriptor) && !room.allowsChores) return;
-    for (const desk of this.#desks.values()) {
-      if (desk.isTicking || desk.handler.tick === undefined || !this.#isOpen) continue;
-      desk.isTicking = true;
-      void this.#tick(desk);
+    if (reserve.isKeptFor(this.#state.descriptor) && !reserve.allowsBackgroundWork) return;
+    for (const entry of this.#entries.values()) {
+      if (entry.isTicking || entry.handler.tick === undefined || !this.#isOpen) continue;
+      entry.isTicking = true;
+      void this.#tick(entry);
     }
   }
 
   close(): void {
     this.#isOpen = false;
     this.#report();
-    for (const asked of this.#active.values()) this.#send(asked, this.#redirect());
+    for (const active of this.#active.values()) this.#send(active, this.#redirect());
     this.#active.clear();
     this.latches.failAll();
-    for (const { handler } of this.#desks.values()) handler.close?.();
+    for (const { handler } of this.#entries.values()) handler.close?.();
   }
 
-  #pass({ protocol, handler }: Desk, body: Body, call: Call): Promise<unknown> {
-    const { room } = this.#context;
+  #pass({ protocol, handler }: ServiceEntry, body: Body, call: Call): Promise<unknown> {
+    const { reserve } = this.#context;
     const request = decodeRequest(protocol, body);
-    if (!room.isKeptFor(this.#state.descriptor) || protocol.addsData?.(request) !== true)
+    if (!reserve.isKeptFor(this.#state.descriptor) || protocol.addsData?.(request) !== true)
       return handler.handle(request, call);
-    return room.admit(body.length, () => handler.handle(request, call));
+    return reserve.admit(body.length, () => handler.handle(request, call));
   }
 
-  async #tick(desk: Desk): Promise<void> {
+  async #tick(entry: ServiceEntry): Promise<void> {
     try {
-      await desk.handler.tick?.();
+      await entry.handler.tick?.();
     } catch (error) {
       ignoreExpected(error);
     }
-    desk.isTicking = false;
+    entry.isTicking = false;
   }
 
-  #answerAtOnce(request: RequestMessage<Body>): Answer<Body> | null {
+  #immediateAnswer(request: RequestMessage<Body>): Answer<Body> | null {
     const { host, limits, clock } = this.#context;
     const { results, descriptor } = this.#state;
     const stored = results.responseTo(request.id);
@@ -164,17 +164,17 @@ export class Office {
     return { kind: "refusal", code: "ambiguous", reason };
   }
 
-  async #handle(desk: Desk, asked: Asked): Promise<void> {
-    const { protocol } = desk;
-    const { request } = asked;
+  async #handle(entry: ServiceEntry, active: ActiveRequest): Promise<void> {
+    const { protocol } = entry;
+    const { request } = active;
     const { id, issued, key, body } = request;
     const { descriptor } = this.#state;
     let answer: Answer<Body>;
     try {
       const call = { id, issued, key: protocol.prefix === CONTROL.prefix ? key : key.slice(1) };
-      const response = await this.#pass(desk, body, call);
+      const response = await this.#pass(entry, body, call);
       const packed =
-        body instanceof Parcel ? new Parcel(protocol.response, response) : encode(protocol.response, response);
+        body instanceof LocalBody ? new LocalBody(protocol.response, response) : encode(protocol.response, response);
       answer = this.#response(request, descriptor, packed);
     } catch (error) {
       ignoreExpected(error);
@@ -183,7 +183,7 @@ export class Office {
     }
     // If the lease period has ended, the client was already sent a redirect. Still send a successful response, which
     // stays valid, but no second redirect.
-    if (this.#active.delete(id) || answer.kind === "response") this.#send(asked, answer);
+    if (this.#active.delete(id) || answer.kind === "response") this.#send(active, answer);
   }
 
   #response({ range, revision }: RequestMessage<Body>, descriptor: Descriptor, body: Body): Answer<Body> {
@@ -197,12 +197,15 @@ export class Office {
     return { kind: "redirect", descriptor: this.#state.descriptor, leader: this.#context.name };
   }
 
-  #send({ request, respond }: Asked, answer: Answer<Body>): void {
+  #send({ request, respond }: ActiveRequest, answer: Answer<Body>): void {
     respond(replyTo(request, answer));
   }
 
   #report(): void {
-    this.#context.host.observe("ranges.tenure", (): RangeTenureRecord => ({ ...this.#record, isOpen: this.#isOpen }));
+    this.#context.host.observe(
+      "ranges.tenure",
+      (): RangeLeasePeriodRecord => ({ ...this.#record, isOpen: this.#isOpen }),
+    );
   }
 }
 
