@@ -43,7 +43,9 @@ export class DurableMonitor implements Monitor<Records> {
         this.violations.push({ message, host, timeUs });
     },
     "storage-call": (record) => {
-      if (record.type === "replaced") [this.#directory, this.#acknowledged] = [record.directory, 0];
+      if (record.type !== "replaced") return;
+      this.#directory = record.directory;
+      this.#acknowledged = 0;
     },
   };
 

@@ -12,7 +12,7 @@ export class DurableMonitor implements Monitor<MysqlRecords> {
   readonly name = "mysql.durable";
   readonly violations: Violation[] = [];
   /** Number of acknowledged writes that failovers lost with the operator's consent. */
-  givenUp = 0;
+  lostWrites = 0;
   readonly #fleet: Fleet;
   /** The position of each written value in the order in which servers logged the values. Values are unique. */
   readonly #order = new Map<string | null | undefined, number>();
@@ -69,7 +69,7 @@ export class DurableMonitor implements Monitor<MysqlRecords> {
     for (const [id, writes] of this.#acknowledged) {
       if (!contains(range, id)) continue;
       const kept = writes.filter(({ sequence }) => sequence <= after);
-      this.givenUp += writes.length - kept.length;
+      this.lostWrites += writes.length - kept.length;
       this.#acknowledged.set(id, kept);
     }
   }

@@ -114,7 +114,7 @@ export class CommitModel {
 
   /** Returns a violation if a store must not recover to `contents` after a crash now. Does not advance the model. */
   checkRecovery(contents: Contents): Violation | null {
-    return this.#judge(this.log.closest(contents));
+    return this.#checkPrefix(this.log.closest(contents));
   }
 
   /**
@@ -125,7 +125,7 @@ export class CommitModel {
     this.#durable = 0;
   }
 
-  #judge({ position, differing }: ReturnType<CommitLog["closest"]>): Violation | null {
+  #checkPrefix({ position, differing }: ReturnType<CommitLog["closest"]>): Violation | null {
     const [first] = differing;
     if (first !== undefined) {
       const expected = showBytes(valueAt(first.versions, position));
@@ -141,7 +141,7 @@ export class CommitModel {
 
   #recovered(contents: Contents): Violation | null {
     const closest = this.log.closest(contents);
-    const violation = this.#judge(closest);
+    const violation = this.#checkPrefix(closest);
     const { position } = closest;
     this.log.truncate(position);
     this.#commits.length = position;
@@ -172,7 +172,7 @@ export class CommitModel {
         property: "acknowledged-was-committed",
         message: `a write of ${showKey(first)} resolved without a commit.`,
       };
-    this.#reveal(position);
+    this.#markVisible(position);
     this.#acknowledged = Math.max(this.#acknowledged, position);
     if (isSynced) this.#durable = Math.max(this.#durable, position);
     if (previous === undefined) return null;
@@ -184,7 +184,7 @@ export class CommitModel {
   }
 
   /** Marks the commit at `position` as visible: reads that begin from now on must see all of its changes. */
-  #reveal(position: number): void {
+  #markVisible(position: number): void {
     const from = this.#options.isVisibleInOrder ? this.#visible + 1 : position;
     for (let each = Math.max(1, from); each <= position; each++) {
       const commit = this.#commits[each - 1]!;
@@ -232,7 +232,7 @@ export class CommitModel {
       if (list[i]!.value !== value) continue;
       // If two versions have this value, the read does not show which commit was visible.
       const isAmbiguous = list.findLastIndex((version) => version.value === value) !== i;
-      if (i > oldest && (this.#options.isVisibleInOrder || !isAmbiguous)) this.#reveal(list[i]!.position);
+      if (i > oldest && (this.#options.isVisibleInOrder || !isAmbiguous)) this.#markVisible(list[i]!.position);
       return null;
     }
     const { position, value: current } = list[oldest]!;
@@ -244,7 +244,7 @@ export class CommitModel {
     const positions = read.positions!.filter((position) => valueAt(versions, position) === value);
     if (positions.length > 0) {
       read.positions = positions;
-      this.#reveal(positions[0]!);
+      this.#markVisible(positions[0]!);
       return null;
     }
     const position = read.positions![0]!;

@@ -19,7 +19,7 @@ export class StorageMonitor implements Monitor<StorageRecords> {
   readonly violations: Violation[] = [];
   model: CommitModel;
   /** True after an undetectable disk fault, when the commit model can no longer predict the store's contents. */
-  isBlind = false;
+  hasUndetectableDamage = false;
   #isDamaged = false;
   #judged = 0;
   readonly #options: ModelOptions;
@@ -27,7 +27,8 @@ export class StorageMonitor implements Monitor<StorageRecords> {
   readonly #submitted: Map<string, Set<string>> = new Map();
 
   readonly listens: Listeners<StorageRecords> = {
-    "storage-commit": ({ changes }, moment) => this.#note(this.isBlind ? null : this.model.commit(changes), moment),
+    "storage-commit": ({ changes }, moment) =>
+      this.#note(this.hasUndetectableDamage ? null : this.model.commit(changes), moment),
     "storage-call": (record, moment) => this.#note(this.#call(record), moment),
   };
 
@@ -38,7 +39,7 @@ export class StorageMonitor implements Monitor<StorageRecords> {
 
   damage(kind: Damage): void {
     this.#isDamaged = true;
-    if (kind === "undetectable") this.isBlind = true;
+    if (kind === "undetectable") this.hasUndetectableDamage = true;
     if (kind === "log-tail") this.model.waiveDurability();
   }
 
@@ -62,14 +63,14 @@ export class StorageMonitor implements Monitor<StorageRecords> {
     if (record.type === "tampered") this.damage("media");
     if (record.type === "replaced") {
       this.model = new CommitModel(this.#options);
-      this.isBlind = false;
+      this.hasUndetectableDamage = false;
       this.#isDamaged = false;
     }
     if (record.type === "submit")
       for (const change of record.changes)
         if ("value" in change) this.#valuesOf(change.space, change.key).add(change.value);
     if (record.type === "got" || record.type === "scanned" || record.type === "recovered") this.#judged++;
-    return this.isBlind ? this.#invented(record) : this.model.call(record);
+    return this.hasUndetectableDamage ? this.#invented(record) : this.model.call(record);
   }
 
   #invented(record: CallRecord): Violation | null {

@@ -10,7 +10,7 @@ export type Run = {
   readonly task: TaskRecord;
   isAlive: boolean;
   /** True if the disk of the member's host was wiped or damaged. */
-  isHarmed: boolean;
+  isDamaged: boolean;
   raft: RaftStateRecord | null;
   /** The base index of the member's Raft log. `terms[i]` is the term of the entry at `baseIndex + i`. */
   baseIndex: number;
@@ -64,7 +64,7 @@ export class Fleet implements Monitor<SupervisorRecords> {
   };
 
   forgive(host: string): void {
-    for (const run of this.#runs.values()) if (run.task.agent === host) run.isHarmed = true;
+    for (const run of this.#runs.values()) if (run.task.agent === host) run.isDamaged = true;
   }
 
   judged(): number {
@@ -144,7 +144,7 @@ export class Fleet implements Monitor<SupervisorRecords> {
       }
       this.#clusters.set(generation, { commits: [], revisions: new Map(), lastIndex: null });
     }
-    this.#runs.set(`member-${number}`, { task, isAlive: true, isHarmed: false, raft: null, baseIndex: 0, terms: [0] });
+    this.#runs.set(`member-${number}`, { task, isAlive: true, isDamaged: false, raft: null, baseIndex: 0, terms: [0] });
   }
 
   #follow(run: Run, raft: RaftStateRecord, timeUs: number): void {
@@ -152,7 +152,10 @@ export class Fleet implements Monitor<SupervisorRecords> {
     run.raft = raft;
     if (change !== null) {
       if (change.kind === "suffix") run.terms.length = change.from - run.baseIndex;
-      else [run.baseIndex, run.terms] = [change.baseIndex, [change.baseTerm]];
+      else {
+        run.baseIndex = change.baseIndex;
+        run.terms = [change.baseTerm];
+      }
       for (const entry of change.entries) run.terms.push(entry.term);
     }
     const { commits, lastIndex } = this.#clusters.get(run.task.generation)!; // Set when its first member started.

@@ -19,7 +19,7 @@ type Boot = {
 };
 
 /** The minimum revision that a reseeded cluster must start with, and the surviving task (`holder`) that had it. */
-type Debt = {
+type RequiredRevision = {
   readonly revision: number;
   readonly holder: number;
   readonly generation: number | null;
@@ -43,7 +43,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
   readonly #rules: SupervisorRules;
   #boot: Boot | null = null;
   #state: StateRecord = { generation: 0, isFencing: false, tasks: [] };
-  readonly #debts: Map<number, Debt> = new Map();
+  readonly #requiredRevisions: Map<number, RequiredRevision> = new Map();
   /** The number of the task that started each generation's cluster, by generation. */
   readonly #seeds: Map<number, number> = new Map();
   /** The generations for which the scheduler has begun a reseed. Each such decision is checked only once. */
@@ -76,7 +76,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       if (answer.call === "stop") boot.answeredUs.set(answer.task.number, boot.nowUs);
       if (answer.call === "members") boot.healthyUs = boot.nowUs;
     },
-    "supervisor.decided": (state, moment) => this.#judge(state, moment),
+    "supervisor.decided": (state, moment) => this.#checkDecision(state, moment),
     "supervisor.started": ({ task, start }, moment) => {
       if (start.kind === "found" && this.#wasHealthy)
         this.#fail("an empty cluster replaces one that had data.", moment);
@@ -84,13 +84,13 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
     },
     "nested/etcd.applied": ({ label, data }, moment) => {
       const { generation } = this.#fleet.runOf(Number(label.split("-")[1]))!.task; // The task has started.
-      const debt = this.#debts.get(generation);
-      this.#debts.delete(generation);
+      const required = this.#requiredRevisions.get(generation);
+      this.#requiredRevisions.delete(generation);
       const first = data.revision - (data.kind === "put" ? 1 : 0);
       const seen = this.#revisionMax;
       this.#revisionMax = Math.max(seen, data.revision);
-      if (debt === undefined || this.#fleet.runOf(debt.source ?? 0)?.isHarmed === true) return;
-      if (debt.isLossless) {
+      if (required === undefined || this.#fleet.runOf(required.source ?? 0)?.isDamaged === true) return;
+      if (required.isLossless) {
         if (first < seen)
           this.#fail(
             `cluster ${generation} begins at revision ${first} without a bump, but ${seen} was applied.`,
@@ -99,9 +99,10 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
         return;
       }
       // Add the revision bump to the requirement, or the bump would hide lost writes.
-      const bump = debt.source === null ? 0 : this.#rules.revisionBump * (generation - (debt.generation ?? generation));
-      if (first >= debt.revision + bump) return;
-      const had = `task ${debt.holder} had revision ${debt.revision} and was reachable`;
+      const bump =
+        required.source === null ? 0 : this.#rules.revisionBump * (generation - (required.generation ?? generation));
+      if (first >= required.revision + bump) return;
+      const had = `task ${required.holder} had revision ${required.revision} and was reachable`;
       this.#fail(
         `cluster ${generation} begins at revision ${first}, but ${had}, and the reseed must add ${bump}.`,
         moment,
@@ -117,7 +118,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
     this.violations.push({ message, timeUs });
   }
 
-  #judge(state: StateRecord, moment: Moment): void {
+  #checkDecision(state: StateRecord, moment: Moment): void {
     const { generation, isFencing, tasks } = state;
     const boot = this.#boot!; // Set by the first round, which precedes every decision.
     const before = this.#state;
@@ -137,12 +138,12 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       this.#fail(`a seed is chosen although no voter of cluster ${generation - 1} has ended.`, moment);
     if ((this.#seeds.get(generation) ?? seed.number) !== seed.number)
       this.#fail(`cluster ${generation} gets a second seed.`, moment);
-    const unheard = before.tasks.find(
+    const unanswered = before.tasks.find(
       ({ number, role }) =>
         role !== "discarded" && !boot.answeredUs.has(number) && silenceOf(number, boot) < this.#rules.fenceTimeoutUs,
     );
-    if (unheard !== undefined) this.#fail(`a seed is chosen without waiting for task ${unheard.number}.`, moment);
-    this.#debts.set(generation, {
+    if (unanswered !== undefined) this.#fail(`a seed is chosen without waiting for task ${unanswered.number}.`, moment);
+    this.#requiredRevisions.set(generation, {
       ...this.#mostHeld(before.tasks, boot),
       source: seed.source,
       isLossless: seed.isLossless === true,
@@ -156,11 +157,11 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
    * Returns the highest revision held by a reachable, undamaged survivor of the latest cluster. A survivor counts as
    * reachable unless it has not replied to stop requests for the whole fence timeout.
    */
-  #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<Debt, "source" | "isLossless"> {
+  #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<RequiredRevision, "source" | "isLossless"> {
     const held = tasks.flatMap(({ number, role, generation }) => {
       const run = this.#fleet.runOf(number);
       const silentUs = silenceOf(number, boot);
-      if (run === undefined || run.isHarmed || role === "discarded" || silentUs >= this.#rules.fenceTimeoutUs)
+      if (run === undefined || run.isDamaged || role === "discarded" || silentUs >= this.#rules.fenceTimeoutUs)
         return [];
       return [{ generation, holder: number, revision: this.#fleet.revisionHeldBy(run) }];
     });

@@ -58,7 +58,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
         this.#wellUs.clear();
         this.#bootUs = nowUs;
         this.#isStateKnown = this.#round === null;
-      } else if (view !== null) this.#judgeRound(this.#round, view, moment);
+      } else if (view !== null) this.#checkRound(this.#round, view, moment);
       this.#round = { incarnation, nowUs, well: new Set(), offered: new Set(), ended: [], members: null, changes: 0 };
     },
     "supervisor.answer": (answer) => {
@@ -77,7 +77,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
         );
       round.ended = this.#state.tasks.filter(isReported).map(({ number }) => number);
     },
-    "supervisor.command": (command, moment) => this.#judgeCommand(command, moment),
+    "supervisor.command": (command, moment) => this.#checkCommand(command, moment),
     "supervisor.decided": (state, moment) => {
       for (const task of state.tasks) {
         const was = this.#state.tasks.find(({ number }) => number === task.number);
@@ -112,7 +112,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
     return members?.every(isSettled) === true ? members.length : 0;
   }
 
-  #judgeRound(round: Round, view: ViewRecord, moment: Moment): void {
+  #checkRound(round: Round, view: ViewRecord, moment: Moment): void {
     if (view.isHealthy !== (round.members !== null)) this.#fail(`the view has isHealthy: ${view.isHealthy}.`, moment);
     if (!this.#isStateKnown) return;
     const { tasks, isFencing } = this.#state;
@@ -126,7 +126,7 @@ export class StepsMonitor implements Monitor<SupervisorRecords> {
       this.#fail("the view lists a member that has ended.", moment);
   }
 
-  #judgeCommand(command: CommandRecord, moment: Moment): void {
+  #checkCommand(command: CommandRecord, moment: Moment): void {
     const round = this.#round!; // Set by the first round, which precedes every command.
     const { call } = command;
     this.#commands += 1;

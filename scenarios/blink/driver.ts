@@ -28,7 +28,7 @@ type Subscribe = {
 type OwnAction = Swap | Subscribe | { readonly do: "id" | "compact" } | { readonly do: "tree"; readonly name: string };
 
 /** How long a subscriber waits for the next event before the driver closes it. */
-const PATIENCE_US = 10_000;
+const EVENT_TIMEOUT_US = 10_000;
 
 export function drawAction(draw: Draw): OwnAction {
   const { random } = draw;
@@ -60,7 +60,7 @@ function take(value: Uint8Array | null | undefined): string | null {
  * Calls `call`, then overwrites the arrays that it made with `arrayOf`, without waiting for its promise. This exposes
  * an engine that fails to copy its arguments.
  */
-function lend<T>(call: (arrayOf: (bytes: string) => Uint8Array) => T): T {
+function withTemporaryArrays<T>(call: (arrayOf: (bytes: string) => Uint8Array) => T): T {
   const arrays: Uint8Array[] = [];
   const result = call((bytes) => arrays[arrays.push(arrayOfBytes(bytes)) - 1]!);
   for (const array of arrays) array.fill(0x3f);
@@ -78,7 +78,7 @@ async function swap(
   const expected = expectsAbsence ? null : await driver.get(space, key);
   const read = calls.begin();
   const id = calls.submit([change]);
-  const result = await lend((arrayOf) => {
+  const result = await withTemporaryArrays((arrayOf) => {
     const value = change.type === "put" ? arrayOf(change.value) : null;
     return tree.compareAndSwap(arrayOf(key), expected === null ? null : arrayOf(expected), value, { sync: isSynced });
   });
@@ -92,12 +92,12 @@ async function swap(
 async function subscribe(tree: Tree, { space, prefix, queueBytes, pausesUs }: Subscribe, calls: Calls): Promise<void> {
   const { host } = calls;
   const publish = (record: ExtraRecord): void => host.observe("blink-call", () => record);
-  const subscriber = lend((arrayOf) => tree.subscribe(arrayOf(prefix), { queueBytes }));
+  const subscriber = withTemporaryArrays((arrayOf) => tree.subscribe(arrayOf(prefix), { queueBytes }));
   const id = calls.begin();
   publish({ type: "subscribed", id, space, prefix, queueBytes });
   for (const pauseUs of pausesUs) {
     if (pauseUs > 0) await host.timers.sleep(pauseUs);
-    const timer = host.timers.after(PATIENCE_US, () => subscriber.close());
+    const timer = host.timers.after(EVENT_TIMEOUT_US, () => subscriber.close());
     try {
       const { done, value: event } = await subscriber.next();
       if (done === true) return publish({ type: "drained", id });
@@ -126,10 +126,10 @@ export async function openDriver(host: Host, directory: string, options: BlinkOp
   const trees = new Map<string, Tree>();
   for (const space of SPACES) trees.set(space, await database.openTree(space));
   const driver: Driver = {
-    get: async (space, key) => take(await lend((arrayOf) => trees.get(space)!.get(arrayOf(key)))),
+    get: async (space, key) => take(await withTemporaryArrays((arrayOf) => trees.get(space)!.get(arrayOf(key)))),
     iterator: (space, range) => trees.get(space)!.iterator(range),
     write: (changes, isSynced) =>
-      lend((arrayOf) => {
+      withTemporaryArrays((arrayOf) => {
         const batch = changes.map((change) => ({
           tree: trees.get(change.space)!,
           key: arrayOf(change.key),

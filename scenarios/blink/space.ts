@@ -51,10 +51,10 @@ export function spaceMonitor(
         lastEnd = end;
       },
       "blink-close": ({ sizeOnDisk, pages, liveBytes }, { host, timeUs }) => {
-        const told = [sizeOnDisk, pages, liveBytes].join(", ");
+        const reported = [sizeOnDisk, pages, liveBytes].join(", ");
         const actual = [bytesOf(() => true), mirror.pages.size, mirror.baseBytes].join(", ");
-        if (told === actual || !isTrusted()) return;
-        const message = `the size on disk, the pages and their bytes are given as ${told}, but are ${actual}.`;
+        if (reported === actual || !isTrusted()) return;
+        const message = `the size on disk, the pages and their bytes are given as ${reported}, but are ${actual}.`;
         violations.push({ property: "sizes-are-exact", message, host, timeUs });
       },
       "blink-step": ({ end }, { host, timeUs }) => {

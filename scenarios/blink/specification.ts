@@ -54,7 +54,7 @@ class Translator {
     const [first, second] = changes.map(({ page }) => page) as [number, number];
     if (step === "create" || this.mirror.pages.get(first)?.tree !== ROOT) return;
     if (step === "consolidate") {
-      this.#tellPage(step, [], first);
+      this.#reportPage(step, [], first);
       return;
     }
     const pieces = changes.flatMap((change) => (change.type === "base" && change.page !== ROOT ? [change] : []));
@@ -76,10 +76,10 @@ class Translator {
     this.mirror.step(record);
     const [change] = record.changes as [PageChange & { readonly key: string }];
     if (this.mirror.pages.get(change.page)?.tree === ROOT)
-      this.#tellPage("write", [change.page, this.#ranks.of(change.key), change.type === "put"], change.page);
+      this.#reportPage("write", [change.page, this.#ranks.of(change.key), change.type === "put"], change.page);
   }
 
-  #tellPage(event: string, args: readonly PlainValue[], id: number): void {
+  #reportPage(event: string, args: readonly PlainValue[], id: number): void {
     this.#tell({
       event,
       args,

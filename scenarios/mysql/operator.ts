@@ -25,16 +25,16 @@ export type Console = { order(order: Order, pick: number): void };
 
 const ROUND_US = 150_000;
 /** An operation that makes no progress for this long is resumed. After two failed resumptions it is abandoned. */
-const PATIENCE_US = 500_000;
+const STALL_TIMEOUT_US = 500_000;
 
-type Desk = {
+type OperatorContext = {
   readonly host: Host;
   readonly context: MysqlContext;
   readonly manager: mysql.Manager;
   readonly driver: mysql.Driver;
 };
 
-function deskOf(host: Host, context: MysqlContext): Desk {
+function operatorContextOf(host: Host, context: MysqlContext): OperatorContext {
   const driver = mysql.modelDriver(host);
   const manager = mysql.createManager(host, {
     ...{ driver, store: mysql.modelStore(host, STORE), chunkRows: context.settings.chunkRows },
@@ -69,7 +69,7 @@ function leaveStalled(error: unknown): readonly mysql.Report[] {
   throw error;
 }
 
-async function run({ host, manager }: Desk, request: mysql.Request): Promise<mysql.Report | null> {
+async function run({ host, manager }: OperatorContext, request: mysql.Request): Promise<mysql.Report | null> {
   host.log("request", () => request);
   const report = await tolerate(host, manager.run(request));
   if (report === null) return null;
@@ -78,10 +78,10 @@ async function run({ host, manager }: Desk, request: mysql.Request): Promise<mys
   return report;
 }
 
-async function failOver(desk: Desk, pool: string): Promise<void> {
-  const report = await run(desk, { kind: "failover", pool, acceptsLoss: false });
-  if (report === null && desk.context.settings.acceptsLoss)
-    await run(desk, { kind: "failover", pool, acceptsLoss: true });
+async function failOver(operator: OperatorContext, pool: string): Promise<void> {
+  const report = await run(operator, { kind: "failover", pool, acceptsLoss: false });
+  if (report === null && operator.context.settings.acceptsLoss)
+    await run(operator, { kind: "failover", pool, acceptsLoss: true });
 }
 
 /** Returns the request for the next step of the shard split in progress, or null if there is none. */
@@ -97,43 +97,51 @@ function splitOf({ name, range }: mysql.Pool): mysql.Request {
   return { kind: "split", pool: name, children, replicas: 1 };
 }
 
-async function obey(desk: Desk, order: Order, pick: number): Promise<unknown> {
-  const topology = await desk.manager.topology();
+async function execute(operator: OperatorContext, order: Order, pick: number): Promise<unknown> {
+  const topology = await operator.manager.topology();
   const serving = topology.pools.filter(({ state }) => state === "serving");
   const chosen = serving[pick % serving.length]!;
   const { name: pool, replicas } = chosen;
   const server = replicas[(pick >> 2) % replicas.length]?.server ?? chosen.primary;
-  if (order === "resume") return desk.manager.resume(pick % 2 === 0 ? pool : undefined);
-  if (order === "failover") return failOver(desk, pool);
-  if (order === "reopen") return run(desk, { kind: order, pool });
-  if (order === "promote") return run(desk, { kind: order, pool, to: pick % 3 === 0 ? null : server });
-  if (order === "rejoin") return run(desk, { kind: order, pool, server });
+  if (order === "resume") return operator.manager.resume(pick % 2 === 0 ? pool : undefined);
+  if (order === "failover") return failOver(operator, pool);
+  if (order === "reopen") return run(operator, { kind: order, pool });
+  if (order === "promote") return run(operator, { kind: order, pool, to: pick % 3 === 0 ? null : server });
+  if (order === "rejoin") return run(operator, { kind: order, pool, server });
   if (order === "clone")
-    return run(desk, { kind: order, pool, role: (["active", "standby", "backup"] as const)[pick % 3]! });
-  if (order === "split") return run(desk, splitStepOf(topology) ?? splitOf(serving[0]!));
+    return run(operator, { kind: order, pool, role: (["active", "standby", "backup"] as const)[pick % 3]! });
+  if (order === "split") return run(operator, splitStepOf(topology) ?? splitOf(serving[0]!));
   if (order === "replace") {
-    const removal = await run(desk, { kind: "remove", pool, server, isGone: false });
+    const removal = await run(operator, { kind: "remove", pool, server, isGone: false });
     // No client has ever sent a write to a backup replica, so a removed backup can become a spare at once.
     const isBackup = replicas.some((one) => one.server === server && one.role === "backup");
-    return removal !== null && isBackup ? run(desk, { kind: "add-spare", server }) : null;
+    return removal !== null && isBackup ? run(operator, { kind: "add-spare", server }) : null;
   }
   // Sometimes request a cutover at a row id that is already in use, which the manager must refuse.
   const last = serving.find(({ range }) => range.max === null)!;
   const used = { min: last.range.min + 1, max: null };
   const isMistaken =
-    pick % 4 === 0 && !desk.context.settings.acceptsLoss && (await desk.driver.countRows(last.primary, used)) > 1;
-  return run(desk, { kind: order, pool: last.name, name: "z", min: isMistaken ? used.min : CUTOVER_ID, replicas: 1 });
+    pick % 4 === 0 &&
+    !operator.context.settings.acceptsLoss &&
+    (await operator.driver.countRows(last.primary, used)) > 1;
+  return run(operator, {
+    kind: order,
+    pool: last.name,
+    name: "z",
+    min: isMistaken ? used.min : CUTOVER_ID,
+    replicas: 1,
+  });
 }
 
 type Stuck = { readonly progress: string; readonly sinceUs: number; readonly failures: number };
 
 async function repair(
-  desk: Desk,
+  operator: OperatorContext,
   stuck: Map<string, Stuck>,
   { name: pool, primary, replicas }: mysql.Pool,
   operation?: mysql.Operation,
 ): Promise<unknown> {
-  const { host, driver, manager } = desk;
+  const { host, driver, manager } = operator;
   const nowUs = host.clock.monotonicUs();
   const known = stuck.get(pool);
   if (operation === undefined) stuck.delete(pool);
@@ -141,7 +149,7 @@ async function repair(
     const progress = `${operation.epoch}.${operation.step}`;
     if (known?.progress !== progress)
       return stuck.set(pool, { progress, sinceUs: nowUs, failures: known?.failures ?? 0 });
-    if (nowUs - known.sinceUs < PATIENCE_US) return;
+    if (nowUs - known.sinceUs < STALL_TIMEOUT_US) return;
   }
   const [status, ...others] = await Promise.all(
     [primary, ...replicas.map(({ server }) => server)].map((server) => tolerate(host, driver.status(server))),
@@ -154,42 +162,42 @@ async function repair(
       return host.mark("mysql.resumed");
     }
   }
-  if (status === null) return failOver(desk, pool);
-  if (status!.isReadOnly || operation !== undefined) return run(desk, { kind: "reopen", pool });
+  if (status === null) return failOver(operator, pool);
+  if (status!.isReadOnly || operation !== undefined) return run(operator, { kind: "reopen", pool });
   const broken = replicas.find(
     ({ state }, i) => others[i] !== null && (state !== "attached" || !others[i]!.replication?.isReceiving),
   );
-  return broken === undefined ? null : run(desk, { kind: "rejoin", pool, server: broken.server });
+  return broken === undefined ? null : run(operator, { kind: "rejoin", pool, server: broken.server });
 }
 
 export function operatorOf(context: MysqlContext): Program {
   return async (host) => {
-    const ordered = deskOf(host, context);
-    const desk = deskOf(host, context);
-    const inTurn = queue();
+    const ordered = operatorContextOf(host, context);
+    const operator = operatorContextOf(host, context);
+    const runSerially = queue();
     const orders: Console = {
       order: (order, pick) =>
-        host.spawn("order", async () => void (await inTurn(() => tolerate(host, obey(ordered, order, pick))))),
+        host.spawn("order", async () => void (await runSerially(() => tolerate(host, execute(ordered, order, pick))))),
     };
     serveCalls(host, orders);
     const stuck = new Map<string, Stuck>();
     let isResumed = host.boot.incarnation === 1;
     const round = async (): Promise<unknown> => {
-      const topology = await tolerate(host, desk.manager.topology());
-      if (topology === null) return host.name === MANAGERS[0] ? desk.manager.init(layoutOf(context)) : null;
+      const topology = await tolerate(host, operator.manager.topology());
+      if (topology === null) return host.name === MANAGERS[0] ? operator.manager.init(layoutOf(context)) : null;
       // After a restart, resume the unfinished operations, as a human operator would.
-      if (!isResumed) isResumed = (await tolerate(host, desk.manager.resume().catch(leaveStalled))) !== null;
+      if (!isResumed) isResumed = (await tolerate(host, operator.manager.resume().catch(leaveStalled))) !== null;
       for (const pool of topology.pools.filter(({ state }) => state === "serving"))
         await tolerate(
           host,
           repair(
-            desk,
+            operator,
             stuck,
             pool,
             topology.operations.find(({ pools }) => pools.includes(pool.name)),
           ),
         );
-      if (topology.operations.some(({ request }) => request.kind === "add-spare")) await desk.manager.resume();
+      if (topology.operations.some(({ request }) => request.kind === "add-spare")) await operator.manager.resume();
       return null;
     };
     for (;;) {

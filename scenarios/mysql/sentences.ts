@@ -10,7 +10,7 @@ export function mysqlSentences(): Sentences<MysqlRecords & Marks> {
    * Returns the sentence only if it differs from the last one about `subject`, because each record repeats the whole
    * state.
    */
-  const news = (subject: string, text: string, ...about: string[]): Sentence[] => {
+  const ifChanged = (subject: string, text: string, ...about: string[]): Sentence[] => {
     const isNew = last.get(subject) !== text;
     last.set(subject, text);
     return isNew ? [{ text, about }] : [];
@@ -25,9 +25,14 @@ export function mysqlSentences(): Sentences<MysqlRecords & Marks> {
     const pool = `pool ${name}`;
     const lost = loss === null ? "" : `, and a possible loss on ${loss.server}`;
     return [
-      ...news(pool, `records ${pool} as ${state} for ${idsText(range)}, with primary ${primary}${lost}`, pool, primary),
+      ...ifChanged(
+        pool,
+        `records ${pool} as ${state} for ${idsText(range)}, with primary ${primary}${lost}`,
+        pool,
+        primary,
+      ),
       ...replicas.flatMap(({ server, role, state }) =>
-        news(`replica ${server}`, `records ${server} as ${state} ${role} replica of ${pool}`, pool, server),
+        ifChanged(`replica ${server}`, `records ${server} as ${state} ${role} replica of ${pool}`, pool, server),
       ),
     ];
   };
@@ -37,7 +42,7 @@ export function mysqlSentences(): Sentences<MysqlRecords & Marks> {
       const before = ends.get(host) ?? 0;
       const end = start + log.length;
       ends.set(host, end);
-      const mode = news(host, isReadOnly ? "is read-only" : "takes writes", host);
+      const mode = ifChanged(host, isReadOnly ? "is read-only" : "takes writes", host);
       return [
         ...mode.map(({ text, about }) => ({ text: `${text}, at transaction ${end}`, about })),
         ...(end < before ? [{ text: `goes back from transaction ${before} to ${end}`, about: [host] }] : []),

@@ -65,8 +65,8 @@ export function watchMysql(
       standby: withRole("standby"),
       active: withRole("active"),
     },
-    counts: () => ({ "topology versions": fleet.topology.version, "writes reported lost": durable.givenUp }),
+    counts: () => ({ "topology versions": fleet.topology.version, "writes reported lost": durable.lostWrites }),
     sometimes: () =>
-      settings.acceptsLoss ? { "mysql: a failover loses an acknowledged write": durable.givenUp > 0 } : {},
+      settings.acceptsLoss ? { "mysql: a failover loses an acknowledged write": durable.lostWrites > 0 } : {},
   };
 }

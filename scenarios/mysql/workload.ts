@@ -17,16 +17,16 @@ const READS_MAX = 20;
 export function clientOf(host: Host): Client {
   const client = mysql.modelClient(host);
   const manager = mysql.createManager(host, { driver: mysql.modelDriver(host), store: mysql.modelStore(host, STORE) });
-  const { tell } = openCalls<Console>(host);
+  const { command } = openCalls<Console>(host);
   let routing: mysql.Routing | null = null;
-  let isDoubted = true;
+  let mayBeStale = true;
   const load = async (): Promise<mysql.Routing | null> => manager.routing().catch(() => null);
   const put = async (id: number, value: string): Promise<Outcome> => {
-    if (isDoubted || id >= CUTOVER_ID) routing = (await load()) ?? routing;
+    if (mayBeStale || id >= CUTOVER_ID) routing = (await load()) ?? routing;
     const shard = routing === null ? null : mysql.shardFor(routing, id);
     if (shard === null || (id >= CUTOVER_ID && shard.min !== CUTOVER_ID)) return { type: "fail", error: "no shard" };
     const outcome = await client.write(shard.writer, id, value);
-    isDoubted = outcome !== "ok";
+    mayBeStale = outcome !== "ok";
     return outcome === "ok" ? { type: "ok" } : { type: outcome === "refused" ? "fail" : "info", error: outcome };
   };
   const get = async (id: number): Promise<Outcome> => {
@@ -54,7 +54,7 @@ export function clientOf(host: Host): Client {
       if (f === "finish-split")
         return (await tolerate(host, finishSplit())) ?? { type: "fail", error: "a step failed" };
       const [at, pick] = value as readonly [string, number];
-      return tell(at, "order", f as Order, pick).then(
+      return command(at, "order", f as Order, pick).then(
         () => ({ type: "ok" }),
         () => ({ type: "info", error: "timeout" }),
       );

@@ -47,7 +47,7 @@ export function watchEngine<S extends SettingsSpec>(
     },
   });
   const excess = (): string | null => {
-    if (monitor.isBlind) return null;
+    if (monitor.hasUndetectableDamage) return null;
     const files = disk.fileSizes().filter(({ path }) => path.startsWith(`${directory}/`));
     const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
     const { liveBytes } = monitor.model.log;

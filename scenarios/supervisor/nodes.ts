@@ -82,7 +82,7 @@ function observed(host: Host, driver: Driver, viewOf: () => SupervisorRecords["s
     host.observe("supervisor.command", () => command);
     return call();
   };
-  const hear = async <T>(call: Promise<T>, recordOf: (answer: NonNullable<T>) => AnswerRecord): Promise<T> => {
+  const observeReply = async <T>(call: Promise<T>, recordOf: (answer: NonNullable<T>) => AnswerRecord): Promise<T> => {
     const answer = await call;
     if (answer !== null && answer !== false) host.observe("supervisor.answer", () => recordOf(answer!));
     return answer;
@@ -92,14 +92,14 @@ function observed(host: Host, driver: Driver, viewOf: () => SupervisorRecords["s
     survey: () => {
       const nowUs = host.clock.monotonicUs();
       host.observe("supervisor.round", () => ({ nowUs, view: viewOf() }));
-      return hear(driver.survey(), (reports) => ({ call: "survey", reports }));
+      return observeReply(driver.survey(), (reports) => ({ call: "survey", reports }));
     },
     launch: (task, start) => send({ call: "launch", task }, () => driver.launch(task, start)),
-    stop: (task) => send({ call: "stop", task }, () => hear(driver.stop(task), () => ({ call: "stop", task }))),
+    stop: (task) => send({ call: "stop", task }, () => observeReply(driver.stop(task), () => ({ call: "stop", task }))),
     destroy: (task) =>
-      send({ call: "destroy", task }, () => hear(driver.destroy(task), () => ({ call: "destroy", task }))),
-    status: (task) => hear(driver.status(task), ({ hasLeader }) => ({ call: "status", task, hasLeader })),
-    members: (via) => hear(driver.members(via), (members) => ({ call: "members", members })),
+      send({ call: "destroy", task }, () => observeReply(driver.destroy(task), () => ({ call: "destroy", task }))),
+    status: (task) => observeReply(driver.status(task), ({ hasLeader }) => ({ call: "status", task, hasLeader })),
+    members: (via) => observeReply(driver.members(via), (members) => ({ call: "members", members })),
     addLearner: (via, task) => send({ call: "add", task }, () => driver.addLearner(via, task)),
     promote: (via, id) => send({ call: "promote", id }, () => driver.promote(via, id)),
     remove: (via, id) => send({ call: "remove", id }, () => driver.remove(via, id)),

@@ -7,7 +7,7 @@ export function supervisorSentences(): Sentences<SupervisorRecords> {
   /**
    * Returns the sentence only if it differs from the last one about `subject`, because polling repeats most records.
    */
-  const news = (subject: string, text: string, ...about: string[]): Sentence[] => {
+  const ifChanged = (subject: string, text: string, ...about: string[]): Sentence[] => {
     const isNew = last.get(subject) !== text;
     last.set(subject, text);
     return isNew ? [{ text, about }] : [];
@@ -18,14 +18,14 @@ export function supervisorSentences(): Sentences<SupervisorRecords> {
   });
   return {
     "supervisor.decided": ({ generation, isFencing, tasks }) => [
-      ...news(
+      ...ifChanged(
         "cluster",
         `decides to ${isFencing ? "fence the old tasks and reseed" : "run"} cluster ${generation}`,
         `cluster ${generation}`,
       ),
       ...tasks.flatMap((task) => {
         const text = `records ${name(task)} on ${task.agent} as ${task.role}${task.hasEnded ? ", ended" : ""}`;
-        return news(name(task), text, name(task), `cluster ${task.generation}`);
+        return ifChanged(name(task), text, name(task), `cluster ${task.generation}`);
       }),
     ],
     "supervisor.started": ({ task, start }) => {
@@ -34,7 +34,7 @@ export function supervisorSentences(): Sentences<SupervisorRecords> {
     },
     "supervisor.round": ({ view }) =>
       view &&
-      news(
+      ifChanged(
         "view",
         `sees cluster ${view.generation} as ${view.isHealthy ? "healthy" : "unhealthy"} in phase ${view.phase}${view.waitsFor && `, waiting for ${view.waitsFor}`}`,
         `cluster ${view.generation}`,
@@ -48,21 +48,28 @@ export function supervisorSentences(): Sentences<SupervisorRecords> {
         const members = answer.members.map(
           ({ id, peerUrl, isLearner }) => `${id} at ${peerUrl}${isLearner ? " (learner)" : ""}`,
         );
-        return news("members", `gets the members ${members.join(", ")}`);
+        return ifChanged("members", `gets the members ${members.join(", ")}`);
       }
       if (answer.call === "survey")
         return answer.reports.flatMap(({ agent, ended }) =>
-          ended.flatMap((n) => news(`end ${n}`, `learns from ${agent} that task ${n} has ended`, `task ${n}`)),
+          ended.flatMap((n) => ifChanged(`end ${n}`, `learns from ${agent} that task ${n} has ended`, `task ${n}`)),
         );
       const task = name(answer.task);
       if (answer.call !== "status") return of(answer.task, `gets "${answer.call}" confirmed for ${task}`);
-      return news(`status ${task}`, `learns that ${task} has ${answer.hasLeader ? "a" : "no"} leader`, task);
+      return ifChanged(`status ${task}`, `learns that ${task} has ${answer.hasLeader ? "a" : "no"} leader`, task);
     },
     "nested.life": ({ label, isAlive }) => (isAlive ? null : { text: `ends ${taskOf(label)}`, about: [taskOf(label)] }),
     "nested/etcd.applied": ({ label, data: { revision } }) =>
-      news(`revision ${label}`, `has ${taskOf(label)} at revision ${revision}`, taskOf(label), `revision ${revision}`),
+      ifChanged(
+        `revision ${label}`,
+        `has ${taskOf(label)} at revision ${revision}`,
+        taskOf(label),
+        `revision ${revision}`,
+      ),
     "nested/raft.state": ({ label, data: { role, term } }) =>
-      role === "leader" ? news(label, `has ${taskOf(label)} elected as leader of term ${term}`, taskOf(label)) : null,
+      role === "leader"
+        ? ifChanged(label, `has ${taskOf(label)} elected as leader of term ${term}`, taskOf(label))
+        : null,
   };
 }
 

@@ -26,11 +26,11 @@ const BAD_VALUES: { readonly [field: string]: readonly unknown[] } = {
 type Tree = { readonly [field: string]: unknown };
 
 /** Returns all copies of a message in which exactly one field, at any depth, has an invalid value. */
-function spoiled(tree: Tree, isTop = true): Tree[] {
+function malformedCopiesOf(tree: Tree, isTop = true): Tree[] {
   return Object.entries(tree).flatMap(([field, value]) => {
     const own = isTop && field === "id" ? ["", "x1", "1x"] : (BAD_VALUES[field] ?? []);
     const inner =
-      typeof value === "object" && value !== null && field !== "answer" ? spoiled(value as Tree, false) : [];
+      typeof value === "object" && value !== null && field !== "answer" ? malformedCopiesOf(value as Tree, false) : [];
     return [...own, ...inner].map((bad) => Object.assign(Array.isArray(tree) ? [] : {}, tree, { [field]: bad }));
   });
 }
@@ -54,7 +54,7 @@ export function decoding(host: Host): Host {
         const bytes = codec.encode(message);
         const tree = json.decode(bytes);
         if (!tried.has(tree.type))
-          for (const bad of spoiled(tree))
+          for (const bad of malformedCopiesOf(tree))
             host.always(isRefused(bad), "supervisor.rejects-malformed", () => JSON.stringify(bad));
         tried.add(tree.type);
         return onMessage(codec.decode(bytes), from);

@@ -41,7 +41,7 @@ export class Cleaner {
    * The log's end when the last cleaning round began, plus the bytes that it rewrote. Log growth beyond this address
    * determines how much the next round may clean.
    */
-  #paidUpTo: number;
+  #accountedUpTo: number;
   #checkpointedAt: number;
   #cleaning: Promise<void> | null = null;
   #checkpointing: Promise<void> | null = null;
@@ -51,7 +51,7 @@ export class Cleaner {
     this.#pages = pages;
     this.#traversal = traversal;
     this.#floor = pages.table.oldest(pages.log.end);
-    this.#paidUpTo = snapshotAddress;
+    this.#accountedUpTo = snapshotAddress;
     this.#checkpointedAt = snapshotAddress;
     this.snapshotBytes = storedBytes;
   }
@@ -65,8 +65,8 @@ export class Cleaner {
   /** Does a writer's share of the cleaning, and applies backpressure while log writes or checkpoints lag behind. */
   async makeRoom(): Promise<void> {
     const { log, context } = this.#pages;
-    if (this.#floor < this.#wantedFloor()) await this.#share(() => this.#cleanAtPace());
-    await this.#keepUp();
+    if (this.#floor < this.#wantedFloor()) await this.#startOrJoinRound(() => this.#cleanAtPace());
+    await this.#applyBackpressure();
     if (this.#checkpointing === null || log.end - this.#yieldedAt < context.settings.bufferBytes) return;
     // Yield to the event loop. A caller whose awaits all resolve immediately would otherwise starve the checkpoint.
     this.#yieldedAt = log.end;
@@ -75,7 +75,8 @@ export class Cleaner {
 
   /** Rewrites every page, and deletes the segments that this frees. */
   async compact(): Promise<void> {
-    for (const goal = this.#pages.log.end; this.#floor < goal; ) await this.#share(() => this.#cleanUpTo(goal));
+    for (const goal = this.#pages.log.end; this.#floor < goal; )
+      await this.#startOrJoinRound(() => this.#cleanUpTo(goal));
     await this.checkpoint();
   }
 
@@ -96,7 +97,7 @@ export class Cleaner {
   }
 
   /** Starts a cleaning round. If a round is already running, returns its promise instead. */
-  #share(round: () => Promise<void>): Promise<void> {
+  #startOrJoinRound(round: () => Promise<void>): Promise<void> {
     this.#cleaning ??= round().finally(() => {
       this.#cleaning = null;
     });
@@ -106,13 +107,13 @@ export class Cleaner {
   #cleanAtPace(): Promise<void> {
     const { context, log } = this.#pages;
     const { spacePercent } = context.settings;
-    const credit = ((log.end - this.#paidUpTo) * PACE * spacePercent) / (spacePercent - 100);
+    const credit = ((log.end - this.#accountedUpTo) * PACE * spacePercent) / (spacePercent - 100);
     return this.#cleanUpTo(Math.min(this.#wantedFloor(), this.#floor + credit));
   }
 
   async #cleanUpTo(goal: number): Promise<void> {
     const pages = this.#pages;
-    this.#paidUpTo = pages.log.end;
+    this.#accountedUpTo = pages.log.end;
     while (this.#floor < goal) {
       const victim = this.#victims.at(-1);
       if (victim === undefined) this.#chooseVictims();
@@ -121,10 +122,10 @@ export class Cleaner {
       else {
         const page = await pages.load(victim.id, false);
         if (page === undefined) continue;
-        this.#paidUpTo += pages.table.baseBytes[victim.id]!;
+        this.#accountedUpTo += pages.table.baseBytes[victim.id]!;
         await this.#traversal.reshape(page, false);
         pages.context.reached("clean");
-        await this.#keepUp();
+        await this.#applyBackpressure();
       }
     }
   }
@@ -138,7 +139,7 @@ export class Cleaner {
     this.#victims.sort((a, b) => b.base - a.base);
   }
 
-  async #keepUp(): Promise<void> {
+  async #applyBackpressure(): Promise<void> {
     const { log, context } = this.#pages;
     if (log.isBackedUp) await log.writeUpTo(log.end);
     const intervals = (log.end - this.#checkpointedAt) / this.#interval();

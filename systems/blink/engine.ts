@@ -82,7 +82,7 @@ export class Engine {
    */
   async readLeaf(tree: number, place: Place, hint: number = 0): Promise<Page> {
     const leaf = await this.#traversal.findLeaf(tree, place, hint);
-    if (!this.#traversal.isUntidy(leaf) || this.pages.log.failure !== null) return leaf;
+    if (!this.#traversal.needsConsolidation(leaf) || this.pages.log.failure !== null) return leaf;
     this.context.reached("read-consolidates");
     try {
       await this.#traversal.reshape(leaf, false);
@@ -102,10 +102,10 @@ export class Engine {
     const { pages } = this;
     pages.log.check();
     if (this.cleaner.isDue) await this.cleaner.makeRoom();
-    const isAimed = ({ delta, stamp }: Update): boolean => stamp !== 0 && pages.hasSameRange(pageOf(delta), stamp);
+    const hasLeaf = ({ delta, stamp }: Update): boolean => stamp !== 0 && pages.hasSameRange(pageOf(delta), stamp);
     do {
       for (const update of updates) {
-        if (isAimed(update)) continue;
+        if (hasLeaf(update)) continue;
         if (update.stamp !== 0) this.context.reached("stale-target");
         const key = keyOf(update.delta);
         // A blind write: find the leaf's id, but do not read the leaf unless its delta chain is full.
@@ -116,7 +116,7 @@ export class Engine {
         setPage(update.delta, id);
       }
       if (this.context.shouldYield()) await this.context.sleep();
-    } while (!updates.every(isAimed));
+    } while (!updates.every(hasLeaf));
     if (updates.length > 0) this.#commit(updates);
   }
 

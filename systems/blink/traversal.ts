@@ -68,7 +68,7 @@ export class Traversal {
   }
 
   /** Whether a reader should consolidate the page that it has loaded. */
-  isUntidy(page: Page): boolean {
+  needsConsolidation(page: Page): boolean {
     if (this.#pages.table.deltas[page.id] === 0) return false;
     return page.reads >= READS_MAX || this.isFull(page.id) || (this.#isSmall(page) && page.id !== page.tree);
   }

@@ -34,7 +34,7 @@ export function countLeading<T>(items: readonly T[], holds: (item: T) => boolean
 }
 
 /** A buffer that grows. Growing replaces `bytes`, and leaves the old array unchanged. */
-export class Growing {
+export class GrowableBuffer {
   bytes: Uint8Array;
   length = 0;
 

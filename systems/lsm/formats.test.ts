@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { sealChecksum } from "../kit/checksum.ts";
-import { compareKeys, Growing, NO_BYTES } from "./bytes.ts";
+import { compareKeys, GrowableBuffer, NO_BYTES } from "./bytes.ts";
 import { LOG_HEADER, SLOT_BYTES } from "./log/header.ts";
 import { openLsm } from "./lsm.ts";
 import { entriesOf, MemoryDisk } from "./memory-disk.fixture.ts";
@@ -66,7 +66,7 @@ test("a block finds exactly its keys, with sequence numbers of up to 48 bits", (
   for (let round = 0; round < 100; round++) {
     const keys = Array.from({ length: 12 }, () => drawKey(random)).sort(compareKeys);
     const sequences = keys.map(() => 2 ** random.between(0, 48) - 1);
-    const [block, key] = [new Growing(), new Growing()];
+    const [block, key] = [new GrowableBuffer(), new GrowableBuffer()];
     for (const [i, bytes] of keys.entries()) {
       const shared = [...bytes, -1].findIndex((byte, at) => byte !== (keys[i - 1] ?? NO_BYTES)[at]);
       key.assign(bytes, 0, bytes.length);

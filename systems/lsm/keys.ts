@@ -1,7 +1,7 @@
 /** Converts users' keys and values to bytes. A stored key is one byte with the family's number, then the user's key. */
 import { invalid } from "../storage/arguments.ts";
 import type { Data } from "../storage/store.ts";
-import { Growing } from "./bytes.ts";
+import { GrowableBuffer } from "./bytes.ts";
 import { KEY_BYTES_MAX } from "./options.ts";
 
 const ENCODER = new TextEncoder();
@@ -9,7 +9,7 @@ const ENCODER = new TextEncoder();
 const LOOP_LENGTH_MAX = 64;
 
 /** Appends the bytes of `data`. Throws INVALID_ARGUMENT for another type, or for more than `bytesMax` bytes. */
-export function appendData(to: Growing, data: Data, what: string, bytesMax: number): void {
+export function appendData(to: GrowableBuffer, data: Data, what: string, bytesMax: number): void {
   const isText = typeof data === "string";
   if (!isText && !(data instanceof Uint8Array)) throw invalid(`A ${what} must be a string or a Uint8Array.`);
   let length = data.length;
@@ -28,7 +28,7 @@ function writeText(bytes: Uint8Array, at: number, text: string): number {
   return i === text.length ? i : ENCODER.encodeInto(text, bytes.subarray(at)).written;
 }
 
-export function appendKey(to: Growing, family: number, key: Data): void {
+export function appendKey(to: GrowableBuffer, family: number, key: Data): void {
   to.reserve(1)[to.length++] = family;
   appendData(to, key, "key", KEY_BYTES_MAX);
 }
@@ -40,7 +40,7 @@ export function storedKey(family: number, key: Data): Uint8Array {
     stored.set(key, 1);
     return stored;
   }
-  const stored = new Growing();
+  const stored = new GrowableBuffer();
   appendKey(stored, family, key);
   return stored.bytes.slice(0, stored.length);
 }

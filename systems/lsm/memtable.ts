@@ -1,6 +1,6 @@
 /** A memtable: a skip list over the frames of one log, held in two typed arrays. Keys ascend, newest entry first. */
 import { compareRanges } from "../storage/compare.ts";
-import { Growing, prefixOf } from "./bytes.ts";
+import { GrowableBuffer, prefixOf } from "./bytes.ts";
 import { DELETE_RANGE } from "./entry.ts";
 import { CHANGE_HEADER, FRAME_HEADER, keyEndOf, valueEndOf } from "./log/batch.ts";
 import type { Settings } from "./options.ts";
@@ -32,7 +32,7 @@ export class Memtable {
    */
   readers = 0;
   readonly #settings: Settings;
-  readonly #changes = new Growing(0);
+  readonly #changes = new GrowableBuffer(0);
   #nodes: Int32Array = new Int32Array(NEXT + HEIGHT_MAX);
   #nodesEnd = NEXT + HEIGHT_MAX;
   #height = 1;

@@ -2,7 +2,7 @@
 import type { Host } from "../../sim/host.ts";
 import { type Driver, ServerError, type ServerStatus, type Target } from "./driver.ts";
 import { ManagerError, stall } from "./errors.ts";
-import type { Ledger } from "./ledger.ts";
+import type { TopologyRepository } from "./topology-repository.ts";
 import { formatPosition, isInHistory, type Position } from "./position.ts";
 import { type Operation, type Pool, poolOf, type ReplicaState, replicaOf, type Topology } from "./topology.ts";
 
@@ -11,7 +11,7 @@ export type ManagerHost = Pick<Host, "clock" | "timers" | "mark">;
 export type Tools = {
   readonly host: ManagerHost;
   readonly driver: Driver;
-  readonly ledger: Ledger;
+  readonly repository: TopologyRepository;
   readonly chunkRows: number;
   readonly pollUs: number;
   readonly catchUpUs: number;
@@ -68,7 +68,7 @@ export class Job {
    * longer owns `pool`.
    */
   async change(edit: Edit, pool?: string): Promise<void> {
-    [this.topology, this.operation] = await this.tools.ledger.change((topology) => {
+    [this.topology, this.operation] = await this.tools.repository.change((topology) => {
       const operation = topology.operations.find(({ epoch }) => epoch === this.operation.epoch);
       if (operation === undefined || (pool !== undefined && !operation.pools.includes(pool))) {
         this.tools.host.mark("mysql.superseded");

@@ -5,7 +5,7 @@ import type { Driver, TopologyStore } from "./driver.ts";
 import { checkRequest } from "./format.ts";
 import { Job, type ManagerHost, type Tools } from "./job.ts";
 import { type Layout, topologyOf } from "./layout.ts";
-import { Ledger } from "./ledger.ts";
+import { TopologyRepository } from "./topology-repository.ts";
 import { begin, checkEmpty, checkServers, stepsOf } from "./requests.ts";
 import { type Routing, shardsOf } from "./routing.ts";
 import { childrenOf, type Loss, type Operation, poolOf, type Request, type Topology } from "./topology.ts";
@@ -71,8 +71,8 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
   const { driver, chunkRows = 2_000, pollUs = 10_000, catchUpUs = 60_000_000 } = options;
   for (const [name, value] of Object.entries({ chunkRows, pollUs, catchUpUs }))
     if (!Number.isSafeInteger(value) || value < 1) throw new RangeError(`${name} must be an integer from 1.`);
-  const ledger = new Ledger(options.store, options.publish);
-  const tools: Tools = { host, driver, ledger, chunkRows, pollUs, catchUpUs };
+  const repository = new TopologyRepository(options.store, options.publish);
+  const tools: Tools = { host, driver, repository, chunkRows, pollUs, catchUpUs };
 
   const complete = async (job: Job): Promise<Report> => {
     const steps = stepsOf(job.operation);
@@ -93,7 +93,7 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
 
   const plan = async (request: Request): Promise<readonly string[]> => {
     checkRequest(request);
-    const { topology } = await ledger.read();
+    const { topology } = await repository.read();
     const before = { ...topology };
     const operation = begin(topology, request);
     await checkServers(driver, before, request);
@@ -108,7 +108,7 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
   };
 
   const takeOver = (known: Operation): Promise<Job | null> =>
-    ledger.change((topology) => {
+    repository.change((topology) => {
       const operation = topology.operations.find(({ epoch }) => epoch === known.epoch);
       if (operation === undefined) return null;
       operation.epoch = ++topology.epoch;
@@ -116,10 +116,10 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
     });
 
   const resume = async (pool?: string): Promise<readonly Report[]> => {
-    const { version, topology } = await ledger.read();
+    const { version, topology } = await repository.read();
     if (pool !== undefined) poolOf(topology, pool);
     // Publish first: a manager may have been killed after storing a change but before publishing its routing.
-    await ledger.announce(version, topology);
+    await repository.publishRouting(version, topology);
     const reports: Report[] = [];
     const failures: unknown[] = [];
     for (const operation of topology.operations) {
@@ -141,18 +141,18 @@ export function createManager(host: ManagerHost, options: ManagerOptions): Manag
       const topology = topologyOf(layout);
       for (const server of layout.spares) await checkEmpty(driver, server);
       for (const { name } of topology.pools) begin(topology, { kind: "reopen", pool: name });
-      await ledger.create(topology);
+      await repository.create(topology);
       return resume();
     },
     plan,
     run: async (request) => {
       await plan(request);
-      return complete(await ledger.change((topology) => new Job(tools, topology, begin(topology, request))));
+      return complete(await repository.change((topology) => new Job(tools, topology, begin(topology, request))));
     },
     resume,
-    topology: async () => (await ledger.read()).topology,
+    topology: async () => (await repository.read()).topology,
     routing: async () => {
-      const { version, topology } = await ledger.read();
+      const { version, topology } = await repository.read();
       return { version, shards: shardsOf(topology) };
     },
   };

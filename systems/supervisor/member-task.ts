@@ -71,7 +71,7 @@ export class MemberTask {
   /** Stops the member, and returns where its log ends. It may reject with DiskError, and is safe to repeat. */
   stop(): Promise<Remains> {
     const ended = this.#end("The scheduler has stopped it.");
-    this.#reading ??= this.#inTurn(async () => {
+    this.#reading ??= this.#runSerially(async () => {
       await ended;
       const log = await readFolder(this.#host, this.task, readLogPosition);
       return { position: log === null ? null : { term: log.term, index: log.index } };
@@ -84,7 +84,7 @@ export class MemberTask {
   /** Stops the member, and deletes its data. It may reject with DiskError, and is safe to repeat. */
   destroy(): Promise<void> {
     const ended = this.#end("The scheduler has discarded it.");
-    this.#destroying ??= this.#inTurn(() => ended.then(() => removeTree(this.#host, folderOf(this.task)))).finally(
+    this.#destroying ??= this.#runSerially(() => ended.then(() => removeTree(this.#host, folderOf(this.task)))).finally(
       () => {
         this.#destroying = null;
       },
@@ -92,7 +92,7 @@ export class MemberTask {
     return this.#destroying;
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #runSerially<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(work);
     this.#queue = result.catch(() => undefined);
     return result;
@@ -106,7 +106,7 @@ export class MemberTask {
 
   async #run(inner: Host, start: Start, settings: EtcdServerSettings): Promise<void> {
     const { task } = this;
-    const source = await this.#inTurn(async () => {
+    const source = await this.#runSerially(async () => {
       await makeFolders(this.#host, folderOf(task));
       return start.kind === "reseed" ? await readFolder(this.#host, start.from, backUpMember) : undefined;
     });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
-import { isFenced, isLostByOwnAccount } from "./quorum.ts";
+import { isFenced, hasNoElectableMember } from "./quorum.ts";
 import type { Role, TaskState } from "./state.ts";
 
 function tasksOf(...specs: readonly (readonly [Role, boolean])[]): TaskState[] {
@@ -43,7 +43,7 @@ test.each([
 ])("whether the quorum is lost when %s", (_case, first, third, isLost) => {
   const tasks = tasksOf(["voter", false], ["voter", true], ["promoting", false]);
   expect(
-    isLostByOwnAccount(
+    hasNoElectableMember(
       tasks,
       new Map([
         [1, first],

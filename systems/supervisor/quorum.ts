@@ -25,7 +25,7 @@ export function isFenced(tasks: readonly TaskState[]): boolean {
  * True if every running member that may vote has reported its status, and none could win an election under its own list
  * of voters.
  */
-export function isLostByOwnAccount(
+export function hasNoElectableMember(
   tasks: readonly TaskState[],
   statuses: ReadonlyMap<number, MemberStatus | null>,
 ): boolean {

@@ -1,7 +1,7 @@
 /** Keeps a healthy cluster at its size, one change at a time: first removals, then one learner, then its promotion. */
 import type { Host } from "../../sim/host.ts";
 import type { Driver, Member, Task } from "./driver.ts";
-import type { Ledger } from "./ledger.ts";
+import type { StateStore } from "./state-store.ts";
 import type { TaskState } from "./state.ts";
 import { shareOf } from "./timeouts.ts";
 
@@ -20,14 +20,14 @@ type RepairOptions = { readonly driver: Driver; readonly size: number; readonly 
 
 export class Repair {
   readonly #host: Host;
-  readonly #ledger: Ledger;
+  readonly #store: StateStore;
   readonly #options: RepairOptions;
   /** For each task number, how long the task has been silent or without a leader while the cluster was healthy. */
   #unwellUs: Map<number, number> = new Map();
 
-  constructor(host: Host, ledger: Ledger, options: RepairOptions) {
+  constructor(host: Host, store: StateStore, options: RepairOptions) {
     this.#host = host;
-    this.#ledger = ledger;
+    this.#store = store;
     this.#options = options;
   }
 
@@ -47,14 +47,14 @@ export class Repair {
    * boots.
    */
   async #reconcile(members: readonly Member[]): Promise<void> {
-    const ledger = this.#ledger;
-    if (!ledger.state.isFounded) await ledger.save({ isFounded: true });
-    for (const task of ledger.withRole("learner", "promoting", "voter", "leaving")) {
+    const store = this.#store;
+    if (!store.state.isFounded) await store.save({ isFounded: true });
+    for (const task of store.withRole("learner", "promoting", "voter", "leaving")) {
       const listing = this.#listingOf(task, members);
       if (listing === undefined) {
-        if (task.role !== "learner") await ledger.update([task], { role: "retired" });
-      } else if (task.id === null) await ledger.update([task], { id: listing.id });
-      else if (task.role === "promoting" && !listing.isLearner) await ledger.update([task], { role: "voter" });
+        if (task.role !== "learner") await store.update([task], { role: "retired" });
+      } else if (task.id === null) await store.update([task], { id: listing.id });
+      else if (task.role === "promoting" && !listing.isLearner) await store.update([task], { role: "voter" });
     }
   }
 
@@ -63,26 +63,26 @@ export class Repair {
    * long.
    */
   async #giveUp({ isWell, stepUs }: Health): Promise<void> {
-    const ledger = this.#ledger;
-    const wanted = ledger.withRole("learner", "promoting", "voter");
+    const store = this.#store;
+    const wanted = store.withRole("learner", "promoting", "voter");
     const unwell = wanted.filter((task) => !isWell(task));
     const shareUs = shareOf(this.#options.replaceTimeoutUs, stepUs);
     this.#unwellUs = new Map(unwell.map(({ number }) => [number, (this.#unwellUs.get(number) ?? 0) + shareUs]));
     const ended = wanted.filter(({ hasEnded }) => hasEnded);
     for (const task of ended) await this.#dismiss(task);
     const overdue = unwell.find(({ number }) => this.#unwellUs.get(number)! >= this.#options.replaceTimeoutUs);
-    if (overdue === undefined || ended.length > 0 || ledger.withRole("leaving").length > 0) return;
+    if (overdue === undefined || ended.length > 0 || store.withRole("leaving").length > 0) return;
     // An unresponsive voter may still be part of the quorum. Remove it only if the other voters have a healthy
     // majority, and an agent is free for its replacement.
-    const others = ledger.withRole("voter").filter(({ number }) => number !== overdue.number);
-    const isSpared = 2 * others.filter(isWell).length > others.length && ledger.freeAgents().length > 0;
+    const others = store.withRole("voter").filter(({ number }) => number !== overdue.number);
+    const isSpared = 2 * others.filter(isWell).length > others.length && store.freeAgents().length > 0;
     if (overdue.role === "voter" && !isSpared) return;
     this.#host.reachable("supervisor: a member that does not answer is given up");
     await this.#dismiss(overdue);
   }
 
   #dismiss(task: TaskState): Promise<void> {
-    return this.#ledger.update([task], { role: task.role === "learner" ? "discarded" : "leaving" });
+    return this.#store.update([task], { role: task.role === "learner" ? "discarded" : "leaving" });
   }
 
   /**
@@ -90,10 +90,10 @@ export class Repair {
    * Returns what the cluster is waiting for, or null if there is nothing to remove.
    */
   async #remove({ via, members }: Health): Promise<string | null> {
-    const ledger = this.#ledger;
+    const store = this.#store;
     const listingsOf = (tasks: readonly Task[]): unknown[] => tasks.map((task) => this.#listingOf(task, members));
-    const wanted = listingsOf(ledger.withRole("learner", "promoting", "voter"));
-    const running = listingsOf(ledger.withRole("leaving").filter(({ hasEnded }) => !hasEnded));
+    const wanted = listingsOf(store.withRole("learner", "promoting", "voter"));
+    const running = listingsOf(store.withRole("leaving").filter(({ hasEnded }) => !hasEnded));
     const unwanted = members.filter((member) => !wanted.includes(member));
     // Remove dead members first, because until they are gone the quorum may need a running member that is leaving.
     const member = unwanted.find((each) => !running.includes(each)) ?? unwanted[0];
@@ -105,33 +105,33 @@ export class Repair {
 
   async #admit({ via, isWell }: Health): Promise<string | null> {
     const { driver } = this.#options;
-    const [task] = this.#ledger.withRole("learner", "promoting");
+    const [task] = this.#store.withRole("learner", "promoting");
     if (task === undefined) return null;
     if (task.id === null) {
       this.#host.mark("supervisor.adding");
       await driver.addLearner(via, task);
     } else if (isWell(task)) {
-      if (task.role === "learner") await this.#ledger.update([task], { role: "promoting" });
+      if (task.role === "learner") await this.#store.update([task], { role: "promoting" });
       this.#host.mark("supervisor.promoting");
       await driver.promote(via, task.id);
     } else if (task.role === "learner") {
       this.#host.mark("supervisor.launching");
-      await driver.launch(task, { kind: "join", peers: this.#ledger.withRole("voter") });
+      await driver.launch(task, { kind: "join", peers: this.#store.withRole("voter") });
     }
     return `the new member on ${task.agent}`;
   }
 
   async #grow({ isWell }: Health): Promise<string> {
-    const ledger = this.#ledger;
-    const voters = ledger.withRole("voter");
+    const store = this.#store;
+    const voters = store.withRole("voter");
     if (!voters.every(isWell)) return "a member that does not answer, or has no leader";
     if (voters.length >= this.#options.size) {
-      await ledger.update(ledger.withRole("retired"), { role: "discarded" });
+      await store.update(store.withRole("retired"), { role: "discarded" });
       return "";
     }
-    const free = ledger.freeAgents();
+    const free = store.freeAgents();
     if (free.length === 0) return "a free agent";
-    await ledger.place(this.#host.random.pick(free), "learner");
+    await store.place(this.#host.random.pick(free), "learner");
     return "a new member";
   }
 }

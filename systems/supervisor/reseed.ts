@@ -8,7 +8,7 @@
 import type { Host } from "../../sim/host.ts";
 import { compareLogPositions } from "../etcd/open/offline-backup.ts";
 import type { Driver, LogPosition, Task } from "./driver.ts";
-import type { Ledger } from "./ledger.ts";
+import type { StateStore } from "./state-store.ts";
 import { isFenced, mayVote } from "./quorum.ts";
 import { shareOf } from "./timeouts.ts";
 
@@ -20,26 +20,26 @@ type ReseedOptions = { readonly driver: Driver; readonly fenceTimeoutUs: number 
 /** One attempt to reseed. Its state is only in memory, so a restarted scheduler queries the survivors again. */
 export class Reseed {
   readonly #host: Host;
-  readonly #ledger: Ledger;
+  readonly #store: StateStore;
   readonly #options: ReseedOptions;
   readonly #answers: Map<number, Answer> = new Map();
   /** The time that has counted towards the fence timeout since this attempt's first round. Null before that round. */
   #nowUs: number | null = null;
 
-  constructor(host: Host, ledger: Ledger, options: ReseedOptions) {
+  constructor(host: Host, store: StateStore, options: ReseedOptions) {
     this.#host = host;
-    this.#ledger = ledger;
+    this.#store = store;
     this.#options = options;
   }
 
   /** Takes one step of the reseed. Returns a description of what the reseed is waiting for. */
   async step(stepUs: number): Promise<string> {
-    const ledger = this.#ledger;
+    const store = this.#store;
     const { driver, fenceTimeoutUs } = this.#options;
     const nowUs = this.#nowUs === null ? 0 : this.#nowUs + shareOf(fenceTimeoutUs, stepUs);
     this.#nowUs = nowUs;
     // Include retired tasks: their data is all that is left if a new cluster's seed is lost.
-    const tasks = ledger.tasks.filter(({ role }) => role !== "discarded");
+    const tasks = store.tasks.filter(({ role }) => role !== "discarded");
     const ask = async (task: Task): Promise<void> => {
       const remains = await driver.stop(task);
       if (remains !== null) this.#answers.set(task.number, { task, position: remains.position, atUs: nowUs });
@@ -47,26 +47,26 @@ export class Reseed {
     this.#host.mark("supervisor.fencing");
     await Promise.all(tasks.map(ask));
     const stopped = tasks.filter(({ number, hasEnded }) => !hasEnded && this.#answers.has(number));
-    await ledger.update(stopped, { hasEnded: true });
-    if (!isFenced(ledger.tasks)) return "agents to confirm that the old cluster has no quorum";
+    await store.update(stopped, { hasEnded: true });
+    if (!isFenced(store.tasks)) return "agents to confirm that the old cluster has no quorum";
     // Expire old replies, so that an agent that has disappeared since replying cannot block the reseed.
     const answers = [...this.#answers.values()].filter(({ atUs }) => nowUs - atUs < fenceTimeoutUs);
     const isComplete = answers.length === tasks.length;
     if (!isComplete && nowUs < fenceTimeoutUs) return "the logs of all survivors";
     const [seed] = answers.filter((answer): answer is Candidate => answer.position !== null).sort(mostRecentFirst);
     if (seed === undefined) {
-      if (!isComplete || ledger.state.isFounded) return "a survivor with data";
+      if (!isComplete || store.state.isFounded) return "a survivor with data";
       this.#host.reachable("supervisor: the first member is lost before it has data");
-      return await found(this.#host, ledger, 1);
+      return await found(this.#host, store, 1);
     }
-    if (!ledger.freeAgents().includes(seed.task.agent)) return `an offer from ${seed.task.agent}`;
+    if (!store.freeAgents().includes(seed.task.agent)) return `an offer from ${seed.task.agent}`;
     this.#host.sometimes(!isComplete, "supervisor: a reseed goes ahead without an agent");
-    this.#host.sometimes(seed.task.generation < ledger.state.generation, "supervisor: a lost seed is replaced");
+    this.#host.sometimes(seed.task.generation < store.state.generation, "supervisor: a lost seed is replaced");
     // If every possible voter still has its log, as after a reboot, the most recent log contains every committed entry.
     const hasLog = ({ number }: Task): boolean =>
       answers.some(({ task, position }) => task.number === number && position !== null);
-    const isLossless = seed.task.generation === ledger.state.generation && tasks.filter(mayVote).every(hasLog);
-    await ledger.place(seed.task.agent, "voter", seed.task.number, isLossless);
+    const isLossless = seed.task.generation === store.state.generation && tasks.filter(mayVote).every(hasLog);
+    await store.place(seed.task.agent, "voter", seed.task.number, isLossless);
     this.#host.mark("supervisor.seed-chosen");
     return "the seed";
   }
@@ -76,10 +76,10 @@ export class Reseed {
  * Places the first member of an empty cluster, once `agentsMin` agents are free. Returns what the cluster is waiting
  * for.
  */
-export async function found(host: Host, ledger: Ledger, agentsMin: number): Promise<string> {
-  const free = ledger.freeAgents();
+export async function found(host: Host, store: StateStore, agentsMin: number): Promise<string> {
+  const free = store.freeAgents();
   if (free.length < agentsMin) return "free agents";
-  await ledger.place(host.random.pick(free), "voter");
+  await store.place(host.random.pick(free), "voter");
   return "the first member";
 }
 

@@ -8,8 +8,8 @@
 import type { Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
 import type { Driver, MemberStatus, Task } from "./driver.ts";
-import { Ledger } from "./ledger.ts";
-import { isFenced, isLostByOwnAccount, mayVote } from "./quorum.ts";
+import { StateStore } from "./state-store.ts";
+import { isFenced, hasNoElectableMember, mayVote } from "./quorum.ts";
 import { Repair } from "./repair.ts";
 import { found, Reseed } from "./reseed.ts";
 import { loadState, SupervisorError, type TaskState } from "./state.ts";
@@ -60,8 +60,8 @@ const SIZE_MAX = 7;
  */
 export async function startScheduler(host: Host, given: SchedulerOptions): Promise<Scheduler> {
   const options = withDefaults(given);
-  const ledger = new Ledger(host, await orExit(host, () => loadState(host)));
-  const rounds = new Rounds(host, ledger, options);
+  const store = new StateStore(host, await orExit(host, () => loadState(host)));
+  const rounds = new Rounds(host, store, options);
   let progress: Progress = { phase: "unhealthy", waitsFor: "the first round" };
   let isStopping = false;
   const run = async (): Promise<void> => {
@@ -80,9 +80,9 @@ export async function startScheduler(host: Host, given: SchedulerOptions): Promi
   return {
     view: () => ({
       ...progress,
-      generation: ledger.state.generation,
+      generation: store.state.generation,
       isHealthy: progress.phase === "repairing" || progress.phase === "complete",
-      members: ledger.withRole("voter").filter(({ hasEnded }) => !hasEnded),
+      members: store.withRole("voter").filter(({ hasEnded }) => !hasEnded),
     }),
     stop: () => {
       isStopping = true;
@@ -108,57 +108,57 @@ function withDefaults({ driver, size, ...given }: SchedulerOptions): Options {
 
 class Rounds {
   readonly #host: Host;
-  readonly #ledger: Ledger;
+  readonly #store: StateStore;
   readonly #options: Options;
   readonly #repair: Repair;
   #reseed: Reseed | null = null;
   /** How long the cluster has been without a quorum, as counted towards the reseed timeout. Null while it has one. */
   #unhealthyUs: number | null = null;
 
-  constructor(host: Host, ledger: Ledger, options: Options) {
+  constructor(host: Host, store: StateStore, options: Options) {
     this.#host = host;
-    this.#ledger = ledger;
+    this.#store = store;
     this.#options = options;
-    this.#repair = new Repair(host, ledger, options);
-    host.sometimes(ledger.state.isFencing, "supervisor: a boot resumes the fencing");
-    const isSeeding = ledger.withRole("voter").some(({ id, source }) => id === null && source !== null);
+    this.#repair = new Repair(host, store, options);
+    host.sometimes(store.state.isFencing, "supervisor: a boot resumes the fencing");
+    const isSeeding = store.withRole("voter").some(({ id, source }) => id === null && source !== null);
     host.sometimes(isSeeding, "supervisor: a boot resumes with the chosen seed");
   }
 
   async next(stepUs: number): Promise<Progress> {
-    const ledger = this.#ledger;
-    await ledger.takeReports(await this.#options.driver.survey());
+    const store = this.#store;
+    await store.takeReports(await this.#options.driver.survey());
     await this.#clear();
-    if (ledger.state.generation === 0)
-      return { phase: "founding", waitsFor: await found(this.#host, ledger, this.#options.size) };
-    if (!ledger.state.isFencing) {
+    if (store.state.generation === 0)
+      return { phase: "founding", waitsFor: await found(this.#host, store, this.#options.size) };
+    if (!store.state.isFencing) {
       this.#reseed = null;
       return await this.#supervise(stepUs);
     }
     this.#unhealthyUs = null;
-    this.#reseed ??= new Reseed(this.#host, ledger, this.#options);
+    this.#reseed ??= new Reseed(this.#host, store, this.#options);
     return { phase: "fencing", waitsFor: await this.#reseed.step(stepUs) };
   }
 
   /** Stops retired members as soon as their agents are reachable, and deletes the data of discarded tasks. */
   async #clear(): Promise<void> {
-    const ledger = this.#ledger;
+    const store = this.#store;
     const { driver } = this.#options;
-    const isOffered = ({ agent }: Task): boolean => ledger.isOffered(agent);
-    const running = ledger.withRole("retired").filter((task) => !task.hasEnded && isOffered(task));
-    const discarded = ledger.withRole("discarded").filter(isOffered);
+    const isOffered = ({ agent }: Task): boolean => store.isOffered(agent);
+    const running = store.withRole("retired").filter((task) => !task.hasEnded && isOffered(task));
+    const discarded = store.withRole("discarded").filter(isOffered);
     const [answers] = await Promise.all([
       Promise.all(discarded.map((task) => driver.destroy(task))),
       Promise.all(running.map((task) => driver.stop(task))),
     ]);
     const gone = discarded.filter((_, i) => answers[i]);
-    if (gone.length > 0) await ledger.save({ tasks: ledger.tasks.filter((task) => !gone.includes(task)) });
+    if (gone.length > 0) await store.save({ tasks: store.tasks.filter((task) => !gone.includes(task)) });
   }
 
   async #supervise(stepUs: number): Promise<Progress> {
-    const ledger = this.#ledger;
+    const store = this.#store;
     const { driver, reseedTimeoutUs } = this.#options;
-    const running = ledger.withRole("learner", "promoting", "voter", "leaving").filter(({ hasEnded }) => !hasEnded);
+    const running = store.withRole("learner", "promoting", "voter", "leaving").filter(({ hasEnded }) => !hasEnded);
     const first = running.find(({ role, id }) => role === "voter" && id === null);
     if (first !== undefined) await this.#launchFirst(first);
     const statuses: ReadonlyMap<number, MemberStatus | null> = new Map(
@@ -176,17 +176,17 @@ class Rounds {
     }
     this.#unhealthyUs = this.#unhealthyUs === null ? 0 : this.#unhealthyUs + shareOf(reseedTimeoutUs, stepUs);
     if (this.#unhealthyUs < reseedTimeoutUs) return { phase: "unhealthy", waitsFor: "a quorum" };
-    if (!isFenced(ledger.tasks) && !isLostByOwnAccount(ledger.tasks, statuses)) {
+    if (!isFenced(store.tasks) && !hasNoElectableMember(store.tasks, statuses)) {
       this.#host.reachable("supervisor: waits for members that it cannot see");
       return { phase: "unhealthy", waitsFor: "a quorum, or agents to confirm that it is lost" };
     }
-    this.#host.sometimes(!isFenced(ledger.tasks), "supervisor: the members settle a change in doubt");
-    await ledger.save({ isFencing: true });
+    this.#host.sometimes(!isFenced(store.tasks), "supervisor: the members settle a change in doubt");
+    await store.save({ isFencing: true });
     return { phase: "fencing", waitsFor: "the members to stop" };
   }
 
   #launchFirst(task: TaskState): Promise<void> {
-    const from = this.#ledger.tasks.find(({ number }) => number === task.source);
+    const from = this.#store.tasks.find(({ number }) => number === task.source);
     const known = task.isLossless === true ? { isLossless: true } : {};
     return this.#options.driver.launch(
       task,

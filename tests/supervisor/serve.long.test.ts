@@ -83,7 +83,7 @@ test.each([
   }
   const program = flags.length === 0 ? seedbedProgram([], []) : await etcdProgram("etcd", []);
   await until("a member names three voters", async () => {
-    const { voters } = await program.accountOf(reseeded.members[0]!.url);
+    const { voters } = await program.localStatusOf(reseeded.members[0]!.url);
     return voters?.length === 3;
   });
   await until("the old data is deleted", () => !fs.existsSync(survivor!.directory));

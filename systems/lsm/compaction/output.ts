@@ -1,6 +1,6 @@
 /** Writes the output tables of one flush or compaction. */
 import type { File } from "../../../sim/host.ts";
-import { Growing } from "../bytes.ts";
+import { GrowableBuffer } from "../bytes.ts";
 import { closeQuietly, numberedPath } from "../files.ts";
 import { TableBuilder } from "../table/builder.ts";
 import { Table } from "../table/table.ts";
@@ -11,7 +11,7 @@ export class Output {
   builder: TableBuilder;
   readonly #tree: Tree;
   readonly #sweptSequence: number;
-  readonly #buffer = new Growing();
+  readonly #buffer = new GrowableBuffer();
   readonly #tables: Table[] = [];
   #current: { readonly number: number; readonly file: File } | null = null;
 

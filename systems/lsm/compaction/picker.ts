@@ -54,7 +54,10 @@ function pickBySize({ levels }: Version, tuning: Tuning): Compaction | null {
   let fill = levels[0]!.length / tuning.level0Tables;
   for (let level = 1, target = tuning.level1Bytes; level < LEVELS - 1; level++, target *= tuning.levelRatio) {
     const levelFill = bytesOf(levels[level]!) / target;
-    if (levelFill > fill) [fullest, fill] = [level, levelFill];
+    if (levelFill > fill) {
+      fullest = level;
+      fill = levelFill;
+    }
   }
   if (fill < 1) return null;
   const tables = fullest === 0 ? levels[0]! : [cheapest(levels[fullest]!, levels[fullest + 1]!)];

@@ -4,7 +4,7 @@
  * The snapshots divide the sequence numbers into stripes. Every reader sees all entries of a stripe or none, so only
  * the newest value in each stripe is needed.
  */
-import { countLeading, Growing, NO_BYTES } from "../bytes.ts";
+import { countLeading, GrowableBuffer, NO_BYTES } from "../bytes.ts";
 import { DELETE, MERGE, PUT } from "../entry.ts";
 import type { Families } from "../families.ts";
 import type { RangeDeletes } from "../range-deletes.ts";
@@ -19,14 +19,14 @@ export type Rules = {
   readonly rangeDeletes: RangeDeletes;
   readonly appliesFilters: boolean;
   /** Whether a table outside the input may have older entries of this key. */
-  hasOlder(key: Growing): boolean;
+  hasOlder(key: GrowableBuffer): boolean;
 };
 
 type Operand = { readonly sequence: number; readonly value: Uint8Array };
 
 export class Reducer {
   /** The key whose entries are being added. */
-  readonly key: Growing = new Growing();
+  readonly key: GrowableBuffer = new GrowableBuffer();
   /** Counts of rare cases in this flush or compaction, which are reported as `host.sometimes` conditions. */
   readonly counts: Record<"keptForSnapshot" | "droppedDeletes" | "hidden" | "merged" | "filtered", number> = {
     keptForSnapshot: 0,

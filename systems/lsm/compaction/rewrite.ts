@@ -1,5 +1,5 @@
 /** Flushes and compactions: both merge sources, reduce their entries, write tables and install them. */
-import { compareKeys, type Growing } from "../bytes.ts";
+import { compareKeys, type GrowableBuffer } from "../bytes.ts";
 import type { Memtable } from "../memtable.ts";
 import { MemtableSource } from "../read/memtable-source.ts";
 import { Merger } from "../read/merger.ts";
@@ -61,7 +61,7 @@ export async function compact(tree: Tree, { action, runs, level }: Compaction): 
   await tree.install({ removed, added, level });
 }
 
-function mayHold(levels: Levels, wanted: Growing): boolean {
+function mayHold(levels: Levels, wanted: GrowableBuffer): boolean {
   const key = wanted.view();
   return levels.some((tables) => {
     const table = tables[firstReaching(tables, key)];

@@ -14,7 +14,7 @@ import type { Change } from "../../../checkers/storage/record.ts";
 import { bytesOfArray } from "../../kit/byte-string.ts";
 import { getU32, setU32 } from "../../kit/bytes.ts";
 import { Slab } from "../../storage/slab.ts";
-import { Growing, POOL_BYTES } from "../bytes.ts";
+import { GrowableBuffer, POOL_BYTES } from "../bytes.ts";
 import { DELETE, DELETE_RANGE, MERGE, PUT } from "../entry.ts";
 import type { Families } from "../families.ts";
 import type { Checksum } from "../files.ts";
@@ -48,7 +48,7 @@ export class BatchEncoder {
   readonly #valueBytesMax: number;
   readonly #batchBytesMax: number;
   readonly #pool = new Slab(POOL_BYTES);
-  #buffer = new Growing();
+  #buffer = new GrowableBuffer();
 
   constructor(families: Families, bytesMax?: number) {
     this.#families = families;
@@ -70,7 +70,7 @@ export class BatchEncoder {
       }
       return { frame: this.#pool.copy(buffer.bytes, 0, buffer.length), changes: writes.length, rangeDeletes };
     } finally {
-      if (buffer.bytes.length > KEPT_BYTES_MAX) this.#buffer = new Growing();
+      if (buffer.bytes.length > KEPT_BYTES_MAX) this.#buffer = new GrowableBuffer();
     }
   }
 

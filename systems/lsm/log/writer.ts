@@ -17,11 +17,11 @@ const GROUP_BYTES_MAX = 1_048_576;
 const SLICE_FRACTION = 4;
 
 /** What the writer must do after a batch, before it acknowledges it. `freeze` queues the memtable for a flush. */
-export type Sequel = "nothing" | "sync" | "freeze";
+export type FollowUp = "nothing" | "sync" | "freeze";
 
 type Request = {
   readonly batch: Batch | null;
-  readonly sequel: Sequel;
+  readonly followUp: FollowUp;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 };
@@ -44,10 +44,10 @@ export class Writer {
     this.#commits = tree.context.host.channel("storage-commit");
   }
 
-  submit(batch: Batch | null, sequel: Sequel): Promise<void> {
+  submit(batch: Batch | null, followUp: FollowUp): Promise<void> {
     return new Promise((resolve, reject) => {
       if (batch !== null) this.#admit(batch);
-      this.#queue.push({ batch, sequel, resolve, reject });
+      this.#queue.push({ batch, followUp, resolve, reject });
       if (!this.#isWriting) void this.#writeAll();
     });
   }
@@ -118,14 +118,14 @@ export class Writer {
       if (this.#commits.hasSubscribers) this.#commits.publish({ changes: changesOf(batch.frame, tree.families.names) });
     }
     if (frames.length > 0) await this.#logs.append(frames.length === 1 ? frames[0]! : concatenate(frames));
-    if (group.some(({ sequel }) => sequel === "sync")) {
+    if (group.some(({ followUp }) => followUp === "sync")) {
       host.sometimes(frames.length > 1, "lsm: several batches share a sync");
       await this.#logs.sync(sequence);
     }
     for (const frame of frames) memtable.apply(frame);
     const isInStep = tree.memtable === memtable && memtable.lastSequence === sequence;
     assertInvariant(host, isInStep, "the memtable that takes writes ends where its log does");
-    if (group.some(({ sequel }) => sequel === "freeze") && !memtable.isEmpty) await this.#freeze();
+    if (group.some(({ followUp }) => followUp === "freeze") && !memtable.isEmpty) await this.#freeze();
   }
 
   /** Waits until flushes and compactions have caught up enough, then freezes the memtable and starts a new one. */

@@ -1,6 +1,6 @@
 /** A range scan: turns the merged entries of a key range into the keys and values visible at one sequence number. */
 import type { Entry } from "../../storage/store.ts";
-import { Growing } from "../bytes.ts";
+import { GrowableBuffer } from "../bytes.ts";
 import { MERGE, PUT } from "../entry.ts";
 import type { SyncFiles } from "../table/sync-files.ts";
 import type { TableFiles } from "../table/table-files.ts";
@@ -23,7 +23,7 @@ export class Scan {
   #merger: Merger | null = null;
   #isAtEnd = false;
   /** The key whose entries are being read. */
-  readonly #key = new Growing();
+  readonly #key = new GrowableBuffer();
   /** True once the current key's value is known, so that its older entries can be skipped. */
   #isKeyDone = true;
   /** The current key's merge operands so far, newest first. */

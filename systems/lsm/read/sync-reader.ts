@@ -1,7 +1,7 @@
 /**
  * Reads the default family synchronously, for callers that cannot await. A cache miss blocks the thread on the disk.
  */
-import { Growing } from "../bytes.ts";
+import { GrowableBuffer } from "../bytes.ts";
 import { PUT } from "../entry.ts";
 import { publicError } from "../files.ts";
 import { storedKey } from "../keys.ts";
@@ -56,7 +56,7 @@ export class SyncScan {
   readonly #sequence: number;
   readonly #span: Span;
   readonly #hasRangeDeletes: boolean;
-  readonly #key = new Growing();
+  readonly #key = new GrowableBuffer();
   #merger: Merger | null = null;
   #run: Run | null = null;
   /**

@@ -2,7 +2,7 @@
  * Supplies the entries of non-overlapping tables to a scan, one block at a time, starting at one end of a key range.
  */
 import { copyRange } from "../../storage/slab.ts";
-import { Growing, NO_BYTES } from "../bytes.ts";
+import { GrowableBuffer, NO_BYTES } from "../bytes.ts";
 import { BlockReader } from "../table/block.ts";
 import { SyncFiles } from "../table/sync-files.ts";
 import type { Table, TableIndex } from "../table/table.ts";
@@ -33,8 +33,8 @@ export class TableSource implements Source {
    * cached, so that a long scan does not evict other blocks.
    */
   #readAheadBytes: number;
-  readonly #cachedBlock = new Growing();
-  readonly #keys = new Growing();
+  readonly #cachedBlock = new GrowableBuffer();
+  readonly #keys = new GrowableBuffer();
   readonly #reader = new BlockReader();
 
   /**
@@ -120,7 +120,9 @@ export class TableSource implements Source {
       else end += 1;
     }
     const keep = (chunk: Uint8Array): void => {
-      [this.#chunk, this.#chunkFirst, this.#chunkEnd] = [chunk, first, end];
+      this.#chunk = chunk;
+      this.#chunkFirst = first;
+      this.#chunkEnd = end;
       // Always cache blocking reads, because an update scans, locks and then writes the same rows.
       const isKept = this.#readAheadBytes === 0 || this.#files instanceof SyncFiles;
       for (let each = first, at = 0; isKept && each < end; each++)

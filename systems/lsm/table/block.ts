@@ -7,14 +7,14 @@
  * Blocks are short, so they have no restart points. They are decoded only after their checksum has been verified.
  */
 import { copyRange } from "../../storage/slab.ts";
-import { type Growing, NO_BYTES } from "../bytes.ts";
+import { type GrowableBuffer, NO_BYTES } from "../bytes.ts";
 
 const ENTRY_HEADER_MAX = 20;
 
 /** Appends an entry's header and key suffix to a block. The caller must append the value next. */
 export function appendEntryHead(
-  to: Growing,
-  key: Growing,
+  to: GrowableBuffer,
+  key: GrowableBuffer,
   shared: number,
   valueLength: number,
   sequence: number,

@@ -1,7 +1,7 @@
 /** Encodes one sorted table into a buffer, from which the caller drains complete blocks to the file. */
 import { getU32, setU32 } from "../../kit/bytes.ts";
 import { assertInvariant } from "../../storage/invariant.ts";
-import { Growing, NO_BYTES } from "../bytes.ts";
+import { GrowableBuffer, NO_BYTES } from "../bytes.ts";
 import { type Context, FORMAT_VERSION } from "../files.ts";
 import { appendEntryHead } from "./block.ts";
 import { addToFilter, hashKey, newFilter, probesFor } from "./bloom.ts";
@@ -12,7 +12,7 @@ const BLOCK_KEYS_MAX = 64;
 
 export class TableBuilder {
   readonly #context: Context;
-  readonly #output: Growing;
+  readonly #output: GrowableBuffer;
   /** The number of bytes already drained from `#output` to the file. */
   #taken = 0;
   /** The offset in `#output` at which the unfinished block starts. */
@@ -20,15 +20,15 @@ export class TableBuilder {
   #blockKeys = 0;
   #firstKey = NO_BYTES;
   /** The key last added. Invariant: keys are added in ascending order, and one key's sequence numbers descend. */
-  readonly #lastKey = new Growing();
+  readonly #lastKey = new GrowableBuffer();
   #lastSequence = 0;
-  readonly #records = new Growing();
-  readonly #separators = new Growing();
-  readonly #hashes = new Growing();
+  readonly #records = new GrowableBuffer();
+  readonly #separators = new GrowableBuffer();
+  readonly #hashes = new GrowableBuffer();
   #sequenceMin = Number.MAX_SAFE_INTEGER;
   #sequenceMax = 0;
 
-  constructor(context: Context, output: Growing) {
+  constructor(context: Context, output: GrowableBuffer) {
     this.#context = context;
     this.#output = output;
     output.length = 0;
@@ -38,7 +38,14 @@ export class TableBuilder {
     return this.#taken + this.#output.length;
   }
 
-  add(key: Growing, sequence: number, kind: number, value: Uint8Array, valueStart: number, valueEnd: number): void {
+  add(
+    key: GrowableBuffer,
+    sequence: number,
+    kind: number,
+    value: Uint8Array,
+    valueStart: number,
+    valueEnd: number,
+  ): void {
     const last = this.#lastKey;
     const limit = Math.min(key.length, last.length);
     let shared = 0;
@@ -119,7 +126,7 @@ export class TableBuilder {
   }
 }
 
-function appendU32(to: Growing, value: number): void {
+function appendU32(to: GrowableBuffer, value: number): void {
   setU32(to.reserve(4), to.length, value);
   to.length += 4;
 }

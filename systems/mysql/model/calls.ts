@@ -57,9 +57,9 @@ export function serveCalls(host: Host, handlers: Handlers): void {
 }
 
 /**
- * Opens a client socket. Use `ask` for read-only calls, and `tell` for calls that change state. Both throw ServerError.
+ * Opens a client socket. Use `query` for read-only calls, and `command` for calls that change state. Both throw ServerError.
  */
-export function openCalls<H extends Handlers>(host: Host): { readonly ask: Call<H>; readonly tell: Call<H> } {
+export function openCalls<H extends Handlers>(host: Host): { readonly query: Call<H>; readonly command: Call<H> } {
   let last = host.boot.incarnation * SERIALS_PER_BOOT;
   const boots = new Map<string, number>();
   const waiting = new Map<number, (answer: Message | null) => void>();
@@ -81,8 +81,8 @@ export function openCalls<H extends Handlers>(host: Host): { readonly ask: Call<
     return answer.body as never;
   };
   return {
-    ask: (server, type, ...args) => send(server, type, args, null),
-    tell: async (server, type, ...args): Promise<never> => {
+    query: (server, type, ...args) => send(server, type, args, null),
+    command: async (server, type, ...args): Promise<never> => {
       if (!boots.has(server)) await send(server, "hello", [], null);
       return send(server, type, args, boots.get(server)!);
     },

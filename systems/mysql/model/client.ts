@@ -3,42 +3,42 @@ import type { Host } from "../../../sim/host.ts";
 import { type Driver, ServerError } from "../driver.ts";
 import { openCalls } from "./calls.ts";
 import type { Row } from "./data.ts";
-import type { Verbs, WriteOutcome } from "./server.ts";
+import type { RemoteMethods, WriteOutcome } from "./server.ts";
 
 export type { WriteOutcome };
 
 const TABLE = "rows";
 
 export function modelDriver(host: Host): Driver {
-  const { ask, tell } = openCalls<Verbs>(host);
+  const { query, command } = openCalls<RemoteMethods>(host);
   return {
-    status: (server) => ask(server, "status"),
-    countRows: (server, range) => ask(server, "count", range),
-    checksums: async (server) => [{ table: TABLE, ...(await ask(server, "checksum")) }],
+    status: (server) => query(server, "status"),
+    countRows: (server, range) => query(server, "count", range),
+    checksums: async (server) => [{ table: TABLE, ...(await query(server, "checksum")) }],
     snapshot: async (server) => {
-      const { id, position, checksum } = await ask(server, "snapshot");
+      const { id, position, checksum } = await query(server, "snapshot");
       let offset = 0;
       return {
         position,
         schema: [TABLE],
         next: async (rowsMax) => {
-          const rows = await ask(server, "next", id, offset, rowsMax);
+          const rows = await query(server, "next", id, offset, rowsMax);
           offset += rows.length;
           return rows.length === 0 ? null : { table: TABLE, rows };
         },
         checksums: async () => [{ table: TABLE, ...checksum }],
-        close: () => ask(server, "release", id).catch(() => {}),
+        close: () => query(server, "release", id).catch(() => {}),
       };
     },
-    openForWrites: ({ server, epoch }, isSemiSync) => tell(server, "open", epoch, isSemiSync),
-    closeForWrites: ({ server, epoch }) => tell(server, "close", epoch),
-    replicate: ({ server, epoch }, source, acknowledges) => tell(server, "replicate", epoch, source, acknowledges),
-    stopReceiving: ({ server, epoch }) => tell(server, "stop", epoch),
-    detach: ({ server, epoch }) => tell(server, "detach", epoch),
-    reset: ({ server, epoch }) => tell(server, "reset", epoch),
-    load: ({ server, epoch }, { rows }) => tell(server, "load", epoch, rows as readonly Row[]),
-    setPosition: ({ server, epoch }, position) => tell(server, "position", epoch, position),
-    prune: ({ server, epoch }, keep, rowsMax) => tell(server, "prune", epoch, keep, rowsMax),
+    openForWrites: ({ server, epoch }, isSemiSync) => command(server, "open", epoch, isSemiSync),
+    closeForWrites: ({ server, epoch }) => command(server, "close", epoch),
+    replicate: ({ server, epoch }, source, acknowledges) => command(server, "replicate", epoch, source, acknowledges),
+    stopReceiving: ({ server, epoch }) => command(server, "stop", epoch),
+    detach: ({ server, epoch }) => command(server, "detach", epoch),
+    reset: ({ server, epoch }) => command(server, "reset", epoch),
+    load: ({ server, epoch }, { rows }) => command(server, "load", epoch, rows as readonly Row[]),
+    setPosition: ({ server, epoch }, position) => command(server, "position", epoch, position),
+    prune: ({ server, epoch }, keep, rowsMax) => command(server, "prune", epoch, keep, rowsMax),
   };
 }
 
@@ -50,13 +50,13 @@ export type ModelClient = {
 };
 
 export function modelClient(host: Host): ModelClient {
-  const { ask, tell } = openCalls<Verbs>(host);
+  const { query, command } = openCalls<RemoteMethods>(host);
   return {
     write: (server, id, value) =>
-      tell(server, "write", id, value).catch((error) => {
+      command(server, "write", id, value).catch((error) => {
         if (error instanceof ServerError) return "unknown";
         throw error;
       }),
-    read: (server, id) => ask(server, "get", id),
+    read: (server, id) => query(server, "get", id),
   };
 }

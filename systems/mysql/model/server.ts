@@ -23,7 +23,7 @@ export type WriteOutcome = "ok" | "refused" | "unknown";
 
 type Sum = Omit<Checksum, "table">;
 
-export type Verbs = {
+export type RemoteMethods = {
   status(): ServerStatus;
   count(range: IdRange): number;
   get(id: number): string | null;
@@ -53,17 +53,17 @@ function sumOf(rows: ReadonlyMap<number, string>): Sum {
 }
 
 export function mysqlServer(options: ServerOptions): Program {
-  return async (host) => serveCalls(host, verbsOf(host, await Data.open(host), options));
+  return async (host) => serveCalls(host, methodsOf(host, await Data.open(host), options));
 }
 
-function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: ServerOptions): Verbs {
+function methodsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: ServerOptions): RemoteMethods {
   let isReadOnly = true;
   let isSemiSync = false;
   /** One callback for each client session whose transaction is logged but not yet committed, in log order. */
   const sessions: ((isAcknowledged: boolean) => void)[] = [];
   const snapshots = new Map<string, readonly Row[]>();
   let snapshotCount = 0;
-  const inTurn = queue();
+  const runSerially = queue();
   const fail = (detail: string): never => {
     throw new ServerError("failed", host.name, detail);
   };
@@ -85,7 +85,7 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: Se
       if (lagUsMax > 0) await host.timers.sleep(host.random.below(lagUsMax));
       const stalledUs = host.clock.monotonicUs() - (stall?.atUs ?? Infinity);
       if (stalledUs >= 0 && stalledUs < stall!.forUs) await host.timers.sleep(stall!.forUs - stalledUs);
-      await inTurn(async () => {
+      await runSerially(async () => {
         const transactions = relay().splice(0);
         if (transactions.length === 0) return;
         await data.store({ kind: "log", transactions });
@@ -107,7 +107,7 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: Se
     replicator.feed();
   };
   const fenced = (epoch: number, change: () => Promise<void> | void): Promise<void> =>
-    inTurn(async () => {
+    runSerially(async () => {
       if (epoch < data.epoch) {
         host.mark("mysql.fenced");
         throw new ServerError("fenced", host.name, `epoch ${epoch} is over; another manager has epoch ${data.epoch}.`);
@@ -145,7 +145,7 @@ function verbsOf(host: Host, data: Data, { id: server, lagUsMax = 0, stall }: Se
     release: (id) => void snapshots.delete(id),
     write: (id, value) =>
       new Promise((resolve) =>
-        inTurn(async () => {
+        runSerially(async () => {
           if (isReadOnly) return resolve("refused");
           await log([[id, value]], (isAcknowledged, transaction) => {
             if (isAcknowledged) host.observe("mysql.acknowledged", () => transaction);

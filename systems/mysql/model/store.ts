@@ -6,7 +6,7 @@ import { decodeTopology } from "../format.ts";
 import { openCalls, serveCalls } from "./calls.ts";
 import { openList, queue } from "./data.ts";
 
-type Verbs = {
+type RemoteMethods = {
   read(): { readonly version: number; readonly text: string } | null;
   swap(version: number, text: string): Promise<boolean>;
 };
@@ -14,15 +14,15 @@ type Verbs = {
 export function storeServer(): Program {
   return async (host) => {
     const { values, append } = await openList<string>(host, "/topology");
-    const inTurn = queue();
+    const runSerially = queue();
     const show = (): void =>
       host.observe("mysql.stored", () => ({ version: values.length, ...decodeTopology(arrayOfBytes(values.at(-1)!)) }));
     // Publish the stored version again: the last boot may have ended between storing it and publishing it.
     if (values.length > 0) show();
-    const verbs: Verbs = {
+    const methods: RemoteMethods = {
       read: () => (values.length === 0 ? null : { version: values.length, text: values.at(-1)! }),
       swap: (version, text) =>
-        inTurn(async () => {
+        runSerially(async () => {
           if (version !== values.length) return false;
           await append(text);
           values.push(text);
@@ -30,18 +30,18 @@ export function storeServer(): Program {
           return true;
         }),
     };
-    serveCalls(host, verbs);
+    serveCalls(host, methods);
   };
 }
 
 /** The client of the `storeServer` on the host `server`. Its calls fail with ServerError. */
 export function modelStore(host: Host, server: string): TopologyStore {
-  const { ask, tell } = openCalls<Verbs>(host);
+  const { query, command } = openCalls<RemoteMethods>(host);
   return {
     read: async () => {
-      const stored = await ask(server, "read");
+      const stored = await query(server, "read");
       return stored === null ? null : { version: stored.version, bytes: arrayOfBytes(stored.text) };
     },
-    swap: (version, bytes) => tell(server, "swap", version, bytesOfArray(bytes)),
+    swap: (version, bytes) => command(server, "swap", version, bytesOfArray(bytes)),
   };
 }

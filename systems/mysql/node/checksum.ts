@@ -40,7 +40,8 @@ async function checksumOf(session: Session, { name, path, columns }: Table): Pro
     onProgress();
   });
   query.on("error", (error) => {
-    [failure, isDone] = [session.errorOf(error), true];
+    failure = session.errorOf(error);
+    isDone = true;
     onProgress();
   });
   query.on("end", () => {

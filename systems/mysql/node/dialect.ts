@@ -7,7 +7,7 @@ import type { Account, Session } from "./session.ts";
 import type { Table } from "./tables.ts";
 
 /** Runs `work` on a separate, temporary connection to a server, and then closes that connection. */
-export type Aside = <T>(work: (session: Session) => Promise<T>) => Promise<T>;
+export type WithSession = <T>(work: (session: Session) => Promise<T>) => Promise<T>;
 
 export type Source = {
   /** The replication source's name in the topology, as host:port. */
@@ -16,7 +16,7 @@ export type Source = {
   readonly port: number;
   readonly account: Account;
   /** Runs `work` on a connection to the source. */
-  readonly ask: Aside;
+  readonly ask: WithSession;
 };
 
 export type Dialect = {
@@ -47,7 +47,7 @@ export type Dialect = {
   /** Empties the binary log, and makes it start at `position`. */
   setPosition(session: Session, position: Position): Promise<void>;
   /** Starts a transaction with a consistent snapshot, and returns its position. */
-  beginSnapshot(session: Session, tables: readonly Table[], aside: Aside): Promise<Position>;
+  beginSnapshot(session: Session, tables: readonly Table[], withSession: WithSession): Promise<Position>;
 };
 
 export function dialectOf({ product }: Session): Dialect {

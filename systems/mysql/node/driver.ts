@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import { type Driver, ServerError, type Target } from "../driver.ts";
 import { checksumsOf } from "./checksum.ts";
-import { type Aside, dialectOf } from "./dialect.ts";
+import { type WithSession, dialectOf } from "./dialect.ts";
 import { takeOver } from "./fence.ts";
 import { parseServer, Session, type SessionOptions } from "./session.ts";
 import { checkSettings } from "./settings.ts";
@@ -54,10 +54,10 @@ export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDri
     countRows: (server, range) =>
       sessions.read(server, async (session) => await countRows(session, await readTables(session, options), range)),
     checksums: (server) =>
-      sessions.aside(server)(async (session) => await checksumsOf(session, await readTables(session, options))),
+      sessions.withSession(server)(async (session) => await checksumsOf(session, await readTables(session, options))),
     snapshot: async (server) => {
       const session = await sessions.open(server);
-      return await openSnapshot(session, options, sessions.aside(server)).catch((error) => {
+      return await openSnapshot(session, options, sessions.withSession(server)).catch((error) => {
         session.close();
         throw error;
       });
@@ -73,7 +73,7 @@ export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDri
       sessions.change(target, async (session) => {
         const address = parseServer(server);
         if (address === null) throw new ServerError("failed", server, "a server is written as host:port");
-        const source = { server, ...address, account: replicationAccount, ask: sessions.aside(server) };
+        const source = { server, ...address, account: replicationAccount, ask: sessions.withSession(server) };
         await checkSettings(session);
         await dialectOf(session).detach(session);
         await dialectOf(session).replicate(session, source, acknowledges);
@@ -111,18 +111,18 @@ async function closeForWrites(session: Session, sessions: Sessions): Promise<voi
   const id = (await session.value("SELECT CONNECTION_ID()"))!;
   const closing = session.run("SET GLOBAL read_only = ON").then(() => true);
   while (!(await Promise.race([closing, sleep(GRACE_MS, false, { ref: false })])))
-    await sessions.aside(session.server)((other) => dialectOf(other).endWaitingCommits(other, id));
+    await sessions.withSession(session.server)((other) => dialectOf(other).endWaitingCommits(other, id));
 }
 
 /** A reusable connection, and the promise of the last call queued on it. */
-type Line = { session: Session | null; last: Promise<unknown> };
+type QueuedSession = { session: Session | null; last: Promise<unknown> };
 
 /**
  * The driver's connection pool. For each server it keeps one connection for reads, and one for each epoch's changes.
  */
 class Sessions {
   readonly #options: SessionOptions;
-  readonly #lines = new Map<string, Line>();
+  readonly #queues = new Map<string, QueuedSession>();
   readonly #open = new Set<Session>();
   readonly #serversById = new Map<string, string>();
   readonly #passwordBytes: number;
@@ -151,7 +151,7 @@ class Sessions {
   /**
    * Returns a function that runs work on a temporary connection, for work that is slow or leaves state in its session.
    */
-  aside(server: string): Aside {
+  withSession(server: string): WithSession {
     return async (work) => {
       const session = await this.open(server);
       return await work(session).finally(() => session.close());
@@ -197,16 +197,16 @@ class Sessions {
   }
 
   #enqueue<T>(key: string, open: () => Promise<Session>, work: (session: Session) => Promise<T>): Promise<T> {
-    const line = this.#lines.get(key) ?? { session: null, last: Promise.resolve() };
-    const result = line.last.then(async () => {
-      const kept = line.session;
+    const queued = this.#queues.get(key) ?? { session: null, last: Promise.resolve() };
+    const result = queued.last.then(async () => {
+      const kept = queued.session;
       // Ping a reused connection first, because it may have been lost since the last call.
       if (kept?.isOpen) await kept.run("DO 0").catch((error) => kept.hasTimedOut && Promise.reject(error));
-      line.session = kept?.isOpen ? kept : await open();
-      return await work(line.session);
+      queued.session = kept?.isOpen ? kept : await open();
+      return await work(queued.session);
     });
-    line.last = result.catch(() => {});
-    this.#lines.set(key, line);
+    queued.last = result.catch(() => {});
+    this.#queues.set(key, queued);
     return result;
   }
 }

@@ -13,7 +13,7 @@ const POLLS_PER_SECOND = 50;
  * An SQL condition for a killed session that is harmless: it can only still commit a DELETE of `prune`, and making the
  * server read-only waits for that commit.
  */
-const IS_SPENT = `COMMAND = 'Killed' AND INFO LIKE 'DELETE %' AND (${WAITS_FOR_ACK} OR STATE = 'waiting for handler commit')`;
+const IS_HARMLESS = `COMMAND = 'Killed' AND INFO LIKE 'DELETE %' AND (${WAITS_FOR_ACK} OR STATE = 'waiting for handler commit')`;
 
 async function takeLock(session: Session): Promise<void> {
   for (const lock of LOCKS) if ((await session.value(`SELECT GET_LOCK(${lock}, 0)`)) === "1") return;
@@ -26,7 +26,7 @@ export async function exclude(session: Session, checkEpoch: () => Promise<void>)
   for (let attempt = 0; attempt < LOCK_ATTEMPTS_MAX * POLLS_PER_SECOND; attempt++) {
     const [row] = await session.rows(`SELECT ${LOCKS.map((lock) => `IFNULL(IS_USED_LOCK(${lock}), 0)`).join()}`);
     const ids = Object.values(row!).map((id) => integer(Number(id)));
-    const holders = await sessionsWhere(session, `ID IN (${ids.join()}) AND (${IS_SPENT}) IS NOT TRUE`);
+    const holders = await sessionsWhere(session, `ID IN (${ids.join()}) AND (${IS_HARMLESS}) IS NOT TRUE`);
     if (holders.length === 0) return;
     await checkEpoch();
     await kill(session, holders);

@@ -1,7 +1,7 @@
 /** The driver's statements for MySQL. */
 import { ServerError } from "../driver.ts";
 import { formatPosition, hasReached, type Position, parsePosition, unite } from "../position.ts";
-import type { Aside, Dialect, Source } from "./dialect.ts";
+import type { WithSession, Dialect, Source } from "./dialect.ts";
 import { hasOwnTable, OWN_DATABASE, waiting } from "./fence.ts";
 import { endWaitingCommits, exclude } from "./mysql-fence.ts";
 import { quoteText, type Session } from "./session.ts";
@@ -146,7 +146,7 @@ async function refusalOf(session: Session, { server, ask }: Source): Promise<str
  * nothing commits. If no such moment occurs, the tables are locked briefly. Writes wait for that lock, and the attempt
  * to take it gives up after a second.
  */
-async function beginSnapshot(session: Session, tables: readonly Table[], aside: Aside): Promise<Position> {
+async function beginSnapshot(session: Session, tables: readonly Table[], withSession: WithSession): Promise<Position> {
   const whileLocked = async (other: Session): Promise<Position | null> => {
     const lock = `LOCK TABLES ${tables.map(({ path }) => `${path} READ`).join()}`;
     try {
@@ -158,7 +158,7 @@ async function beginSnapshot(session: Session, tables: readonly Table[], aside: 
     return await beginWhenQuiet(session);
   };
   for (let round = 0; round < SNAPSHOT_ROUNDS_MAX; round++) {
-    const position = (await beginWhenQuiet(session)) ?? (tables.length === 0 ? null : await aside(whileLocked));
+    const position = (await beginWhenQuiet(session)) ?? (tables.length === 0 ? null : await withSession(whileLocked));
     if (position !== null) return position;
   }
   throw new ServerError(

@@ -4,7 +4,7 @@
  */
 import { type Chunk, ServerError, type Snapshot } from "../driver.ts";
 import { checksumsOf } from "./checksum.ts";
-import { type Aside, dialectOf } from "./dialect.ts";
+import { type WithSession, dialectOf } from "./dialect.ts";
 import { buildMarkedJson, jsonLiteralOf } from "./json.ts";
 import { definitionOf } from "./schema.ts";
 import { quoteName, quoteText, type Session } from "./session.ts";
@@ -27,10 +27,10 @@ export async function reset(session: Session, { database }: Sharding, schema: re
 }
 
 /** Starts a consistent snapshot of the sharded tables. The snapshot takes ownership of `session`, and closes it. */
-export async function openSnapshot(session: Session, sharding: Sharding, aside: Aside): Promise<Snapshot> {
+export async function openSnapshot(session: Session, sharding: Sharding, withSession: WithSession): Promise<Snapshot> {
   await session.run(`USE ${quoteName(sharding.database)}`);
   await checkOnlyDatabase(session, sharding);
-  const position = await dialectOf(session).beginSnapshot(session, await readTables(session, sharding), aside);
+  const position = await dialectOf(session).beginSnapshot(session, await readTables(session, sharding), withSession);
   const tables = await readTables(session, sharding);
   const schema = [`ALTER DATABASE COLLATE ${quoteText((await session.value("SELECT @@collation_database"))!)}`];
   for (const table of tables) {

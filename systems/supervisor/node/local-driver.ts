@@ -21,7 +21,7 @@ import { addressesOf, requireFree, slotsOf, urlOf } from "./addresses.ts";
 import { call } from "./calls.ts";
 import { Processes } from "./processes.ts";
 import type { MemberProgram } from "./programs.ts";
-import { type Begun, type TaskFile, writeTaskFile } from "./task-file.ts";
+import { type RecordedTask, type TaskFile, writeTaskFile } from "./task-file.ts";
 
 type Numbered = Pick<Task, "number">;
 
@@ -58,11 +58,11 @@ export class LocalDriver implements Driver {
   }
 
   pidOf(task: Numbered): number | null {
-    return this.#processes.pidOf(this.#wordOf(task));
+    return this.#processes.pidOf(this.#markerOf(task));
   }
 
   survey(): Promise<readonly AgentReport[]> {
-    return this.#inTurn("survey the members", [], async () => {
+    return this.#runSerially("survey the members", [], async () => {
       const ended = this.#file.tasks.filter((task) => this.pidOf(task) === null);
       for (const task of ended) {
         if (!this.#expected.delete(task.number)) continue;
@@ -92,11 +92,11 @@ export class LocalDriver implements Driver {
               peerUrl: urlOf(peer),
               bump: revisionBumpOf(task, start),
             })
-          : { flags: [], indexMin: Math.max(0, ...peers.map((each) => this.#begun(each)?.indexMin ?? 0)) };
+          : { flags: [], indexMin: Math.max(0, ...peers.map((each) => this.#recordOf(each)?.indexMin ?? 0)) };
       const command = [
         ...this.#program.command,
         ...flags,
-        this.#wordOf(task),
+        this.#markerOf(task),
         `--name=${nameOf(task)}`,
         `--data-dir=${directory}`,
         `--listen-client-urls=${urlOf(client)},${urlOf(control)}`,
@@ -109,7 +109,7 @@ export class LocalDriver implements Driver {
       const before = this.#file;
       // Record the task before starting it, so that a later boot always knows to look for its process.
       await this.#record(task, { indexMin });
-      await this.#processes.start(this.#wordOf(task), command, `${directory}.log`).catch(async (error: unknown) => {
+      await this.#processes.start(this.#markerOf(task), command, `${directory}.log`).catch(async (error: unknown) => {
         await this.#save(before);
         throw error;
       });
@@ -117,11 +117,11 @@ export class LocalDriver implements Driver {
       this.problem = "";
       this.#host.log(`${nameOf(task)} has started.`, () => ({ pid: this.pidOf(task), url: urlOf(client) }));
     };
-    return this.#inTurn(`start ${nameOf(task)}`, undefined, launch);
+    return this.#runSerially(`start ${nameOf(task)}`, undefined, launch);
   }
 
   stop(task: Task): Promise<Remains | null> {
-    return this.#inTurn(`stop ${nameOf(task)}`, null, async () =>
+    return this.#runSerially(`stop ${nameOf(task)}`, null, async () =>
       (await this.#fence(task)) ? await this.#remainsOf(task) : null,
     );
   }
@@ -131,13 +131,13 @@ export class LocalDriver implements Driver {
    * no member runs, it is renamed to `.kept` instead.
    */
   destroy(task: Task): Promise<boolean> {
-    return this.#inTurn(`delete ${nameOf(task)}`, false, async () => {
+    return this.#runSerially(`delete ${nameOf(task)}`, false, async () => {
       if (!(await this.#fence(task))) return false;
       const directory = this.directoryOf(task);
       if (fs.existsSync(directory)) {
         const { position } = await this.#remainsOf(task).catch(() => ({ position: null }));
         const isAlone = position !== null && this.#file.tasks.every((other) => this.pidOf(other) === null);
-        const isKept = isAlone || this.#begun(task)?.wasUnreadable === true;
+        const isKept = isAlone || this.#recordOf(task)?.wasUnreadable === true;
         // Rename before deleting, so that an interrupted deletion does not leave what looks like a damaged member.
         fs.renameSync(directory, `${directory}.${isKept ? "kept" : "deleted"}`);
         if (isKept) this.#host.log(`Keeps ${directory}.kept, which may hold writes that no member has.`);
@@ -147,7 +147,7 @@ export class LocalDriver implements Driver {
           await fs.promises.rm(join(this.#folder, name), { recursive: true, force: true });
       }
       await this.#save({ ...this.#file, tasks: this.#file.tasks.filter(({ number }) => number !== task.number) });
-      this.#processes.forget(this.#wordOf(task));
+      this.#processes.forget(this.#markerOf(task));
       return true;
     });
   }
@@ -158,11 +158,11 @@ export class LocalDriver implements Driver {
    */
   close(keepsMembers: boolean): Promise<boolean> {
     this.#isClosed = true;
-    return this.#inTurn("stop the members", false, async () => {
+    return this.#runSerially("stop the members", false, async () => {
       if (keepsMembers) return true;
       await this.#requireLock();
       this.#expected.clear();
-      const killed = await Promise.all(this.#file.tasks.map((task) => this.#processes.kill(this.#wordOf(task))));
+      const killed = await Promise.all(this.#file.tasks.map((task) => this.#processes.kill(this.#markerOf(task))));
       return !killed.includes(false);
     });
   }
@@ -170,7 +170,7 @@ export class LocalDriver implements Driver {
   async status(task: Task): Promise<MemberStatus | null> {
     const status = await this.#call(task, "maintenance/status");
     if (status === null) return null;
-    return { hasLeader: status.leader !== "0", ...(await this.#program.accountOf(this.#controlUrlOf(task))) };
+    return { hasLeader: status.leader !== "0", ...(await this.#program.localStatusOf(this.#controlUrlOf(task))) };
   }
 
   async members(via: Task): Promise<readonly Member[] | null> {
@@ -198,7 +198,7 @@ export class LocalDriver implements Driver {
     method: M,
     fields: Partial<RequestOf<M>> = {},
   ): Promise<ResponseOf<M> | null> {
-    const isRunning = await this.#inTurn(`find ${nameOf(task)}`, false, async () => this.pidOf(task) !== null);
+    const isRunning = await this.#runSerially(`find ${nameOf(task)}`, false, async () => this.pidOf(task) !== null);
     return isRunning ? await call(this.#controlUrlOf(task), method, fields) : null;
   }
 
@@ -209,11 +209,11 @@ export class LocalDriver implements Driver {
   /**
    * Returns the task's unique command-line flag, which identifies its process and gives each new cluster its own id.
    */
-  #wordOf(task: Numbered): string {
+  #markerOf(task: Numbered): string {
     return `--initial-cluster-token=${this.#file.id}-${task.number}`;
   }
 
-  #begun(task: Numbered): Begun | undefined {
+  #recordOf(task: Numbered): RecordedTask | undefined {
     return this.#file.tasks.find(({ number }) => number === task.number);
   }
 
@@ -227,9 +227,9 @@ export class LocalDriver implements Driver {
 
   async #fence(task: Task): Promise<boolean> {
     await this.#requireLock();
-    if (this.#begun(task) === undefined) await this.#record(task);
+    if (this.#recordOf(task) === undefined) await this.#record(task);
     this.#expected.delete(task.number);
-    return await this.#processes.kill(this.#wordOf(task));
+    return await this.#processes.kill(this.#markerOf(task));
   }
 
   /**
@@ -239,10 +239,10 @@ export class LocalDriver implements Driver {
   async #remainsOf(task: Task): Promise<Remains> {
     try {
       const last = await this.#program.positionOf(this.directoryOf(task));
-      const isWhole = last !== null && last.index >= (this.#begun(task)?.indexMin ?? 0);
+      const isWhole = last !== null && last.index >= (this.#recordOf(task)?.indexMin ?? 0);
       return { position: isWhole ? { term: last.term, index: last.index } : null };
     } catch (error) {
-      if (this.#begun(task)?.wasUnreadable !== true) {
+      if (this.#recordOf(task)?.wasUnreadable !== true) {
         this.#host.log(`The data of ${nameOf(task)} cannot be used: ${messageOf(error)}`);
         await this.#record(task, { wasUnreadable: true });
       }
@@ -252,8 +252,8 @@ export class LocalDriver implements Driver {
     }
   }
 
-  #record({ number, agent }: Task, change: Partial<Begun> = {}): Promise<void> {
-    const record = { number, agent, indexMin: 0, wasUnreadable: false, ...this.#begun({ number }), ...change };
+  #record({ number, agent }: Task, change: Partial<RecordedTask> = {}): Promise<void> {
+    const record = { number, agent, indexMin: 0, wasUnreadable: false, ...this.#recordOf({ number }), ...change };
     const tasks = [...this.#file.tasks.filter((task) => task.number !== number), record];
     return this.#save({ ...this.#file, highest: Math.max(number, this.#file.highest), tasks });
   }
@@ -267,7 +267,7 @@ export class LocalDriver implements Driver {
    * Runs `work` after all earlier work. On failure it resolves to `otherwise`, and logs the error unless it is a
    * repeat.
    */
-  #inTurn<T>(what: string, otherwise: T, work: () => Promise<T>): Promise<T> {
+  #runSerially<T>(what: string, otherwise: T, work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(work).catch((error: unknown) => {
       const problem = `Cannot ${what}: ${messageOf(error)}`;
       if (problem !== this.problem) this.#host.log(problem);

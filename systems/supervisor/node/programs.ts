@@ -13,7 +13,7 @@ import type { LogPosition, MemberStatus } from "../driver.ts";
 import { CALL_MS_MAX, call } from "./calls.ts";
 import { etcdPosition, reseedEtcd } from "./etcd-directory.ts";
 
-type Account = Omit<MemberStatus, "hasLeader">;
+type LocalStatus = Omit<MemberStatus, "hasLeader">;
 
 export type MemberProgram = {
   readonly kind: "seedbed" | "etcd";
@@ -33,7 +33,7 @@ export type MemberProgram = {
     seed: { readonly peerUrl: string; readonly bump: number },
   ): Promise<{ flags: readonly string[]; indexMin: number }>;
   /** Returns a running member's local view of the voters and its log, which needs no quorum. */
-  accountOf(url: string): Promise<Account>;
+  localStatusOf(url: string): Promise<LocalStatus>;
 };
 
 /** Flags that users may not pass to members, because the supervisor sets them itself or cannot work with them. */
@@ -81,9 +81,9 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
       // No minimum index is needed, because new members receive the initial state in one snapshot.
       return { flags: [`--restore-from=${target}.backup`, ...bumping], indexMin: 0 };
     },
-    accountOf: (url) =>
+    localStatusOf: (url) =>
       fetch(`${url}/voters`, { signal: AbortSignal.timeout(CALL_MS_MAX) })
-        .then((response) => response.json() as Promise<Account>)
+        .then((response) => response.json() as Promise<LocalStatus>)
         .catch(() => ({ voters: null })),
   };
 }
@@ -114,7 +114,7 @@ export async function etcdProgram(binary: string, flags: readonly string[]): Pro
     positionOf: async (directory) => etcdPosition(directory),
     // The revision is not bumped, because real etcd stores it in the bbolt file, which a reseed only copies.
     reseed: async (source, target, { peerUrl }) => ({ flags: [], indexMin: reseedEtcd(source, target, peerUrl) }),
-    accountOf: async (url) => {
+    localStatusOf: async (url) => {
       const { members } = (await call(url, "cluster/member/list")) ?? {};
       return { voters: members?.flatMap(({ ID, isLearner }) => (isLearner ? [] : ID)) ?? null };
     },

@@ -11,7 +11,7 @@ import { type DiskHost, makeFolder, readFile, replaceFile } from "../../kit/file
 /** The settings that are fixed when a supervisor's data directory is created. */
 export type Layout = { readonly kind: "seedbed" | "etcd"; readonly size: number; readonly port: number };
 
-export type Begun = {
+export type RecordedTask = {
   readonly number: number;
   readonly agent: string;
   /** If the task's log ends before this index, it lacks some of the data that its cluster was started with. */
@@ -29,7 +29,7 @@ export type TaskFile = Layout & {
   /** The highest task number recorded so far. No task at or below it may start. */
   readonly highest: number;
   /** Tasks that were started or stopped, until they are destroyed. */
-  readonly tasks: readonly Begun[];
+  readonly tasks: readonly RecordedTask[];
 };
 
 const PLACE = { folder: "/local", name: "tasks" };

@@ -6,7 +6,7 @@ import { escapeCommands, printable } from "../../../../runtime/text/printable.ts
 import { StartError } from "../../../../runtime/real/errors.ts";
 import { type Driver, ServerError } from "../../driver.ts";
 import { ManagerError } from "../../errors.ts";
-import { Ledger } from "../../ledger.ts";
+import { TopologyRepository } from "../../topology-repository.ts";
 import type { Report } from "../../manager.ts";
 import { shardsOf } from "../../routing.ts";
 import { allServersOf, type Request } from "../../topology.ts";
@@ -66,7 +66,7 @@ export function showCommand(args: Common): Promise<number> {
 export async function routingCommand(args: Pick<Common, "config">): Promise<number> {
   const config = readConfig(args.config);
   await checkFiles(config, "change");
-  const { version, topology } = await new Ledger(fileStore(config.store)).read().catch(rethrow);
+  const { version, topology } = await new TopologyRepository(fileStore(config.store)).read().catch(rethrow);
   const routing = { version, shards: shardsOf(topology) };
   await routingFile(config.routing, config.store)(routing);
   process.stdout.write(escapeCommands(`${JSON.stringify(routing, null, 2)}\n`));

@@ -7,7 +7,7 @@ import type { Topology } from "./topology.ts";
 
 const SWAPS_MAX = 100;
 
-export class Ledger {
+export class TopologyRepository {
   readonly #store: TopologyStore;
   readonly #publish: ((routing: Routing) => Promise<void>) | undefined;
   #published = "";
@@ -32,14 +32,14 @@ export class Ledger {
       const { version, topology } = await this.read();
       const result = edit(topology);
       if (!(await this.#store.swap(version, encodeTopology(topology)))) continue;
-      await this.announce(version + 1, topology);
+      await this.publishRouting(version + 1, topology);
       return result;
     }
     return stall(`Other managers changed the topology ${SWAPS_MAX} times in a row.`);
   }
 
   /** Publishes the routing configuration, unless its shards equal those that this manager published last. */
-  async announce(version: number, topology: Topology): Promise<void> {
+  async publishRouting(version: number, topology: Topology): Promise<void> {
     if (this.#publish === undefined) return;
     const shards = shardsOf(topology);
     const text = JSON.stringify(shards);

@@ -7,7 +7,7 @@ import { type Role, type State, saveState, type TaskState } from "./state.ts";
 /** Maximum number of tasks in the scheduler's state, including ended tasks whose data is still kept. */
 export const TASKS_MAX = 256;
 
-export class Ledger {
+export class StateStore {
   state: State;
   readonly #host: Host;
   /** The session of each agent in the latest survey, by name. Only these "offered" agents can be given a task. */
