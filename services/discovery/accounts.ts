@@ -1,4 +1,7 @@
-/** The accounts of a flow, and the ways in which a request may show that it is theirs. */
+/**
+ * The user accounts that discovery creates in a service, and the ways in which a request can authenticate as one of
+ * them.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { ReceivedResponse } from "../flows/http.ts";
 import { cookiesOf, jsonOrText } from "../flows/session.ts";
@@ -6,18 +9,21 @@ import { distinct, plain } from "./words.ts";
 
 export type Account = {
   readonly name: string;
-  /** What it signed up with, by the plain name of the field. */
+  /** The values that the account signed up with, keyed by field name in lower case without punctuation. */
   readonly values: Map<string, PlainJson>;
-  /** References to what its responses have given it. */
+  /** Flow references, such as `{{login.body.token}}`, to the tokens that the service issued to this account. */
   readonly tokens: { access?: string; refresh?: string; csrf?: string };
 };
 
-/** A header, and what precedes the token in it. */
+/** A way to send an access token: the name of a header, and the text before the token, such as "Bearer ". */
 export type Scheme = readonly [header: string, prefix: string];
 
 export type Leaf = { readonly path: readonly string[]; readonly value: PlainJson };
 
-/** The account that sends most requests, the one that they are aimed at, and one from the seeds. */
+/**
+ * Names of the test accounts. `MAIN` sends most requests, `OTHER` is the second party (of a transfer, for example), and
+ * `SEEDED` is an account from the application's seed data.
+ */
 export const MAIN = "alice";
 export const OTHER = "bob";
 export const SEEDED = "seeded";
@@ -31,7 +37,10 @@ export function accountNamed(name: string, values: { readonly [name: string]: st
   return { name, values: new Map(Object.entries(values)), tokens: {} };
 }
 
-/** `headers`: those that the sources or the OpenAPI document name. */
+/**
+ * Returns the ways to send an access token that are worth trying, the likeliest first. `headers` are the token headers
+ * that the source code or the OpenAPI document mentions, and `text` is the source code.
+ */
 export function schemesOf(headers: readonly string[], text: string): Scheme[] {
   const isNamed = (prefix: string): boolean => new RegExp(`["'\`/^]${prefix.trim()}\\b`).test(text);
   const own = headers.filter((name) => name !== "authorization").map((name): Scheme => [name, ""]);
@@ -49,7 +58,9 @@ export function leavesOf(value: PlainJson, path: readonly string[] = []): Leaf[]
   return members.flatMap(([key, each]) => leavesOf(each as PlainJson, [...path, key]));
 }
 
-/** The tokens in the response to the step of this name. */
+/**
+ * Returns flow references to the access, refresh and CSRF tokens in a response. `step` names the step that received it.
+ */
 export function tokensIn(step: string, response: ReceivedResponse): Account["tokens"] {
   const parts = {
     body: jsonOrText(response.text),
@@ -74,7 +85,7 @@ export function tokensIn(step: string, response: ReceivedResponse): Account["tok
   return JSON.parse(JSON.stringify(found)) as Account["tokens"];
 }
 
-/** What the account would enter in a field of a login form. */
+/** Returns the values that the account could enter in a field of a login form, the likeliest first. */
 export function identityOf({ values }: Account, field: string): PlainJson[] {
   const name = plain(field);
   const others = /pass|pwd/.test(name)
@@ -87,7 +98,10 @@ export function identityOf({ values }: Account, field: string): PlainJson[] {
   return distinct([name, ...others].flatMap((each) => values.get(each) ?? []));
 }
 
-/** Gives a confirmation the value of what it confirms. Beside the old password, `password` is the new one. */
+/**
+ * Returns the body with each password confirmation field set to the password that it confirms. If the body changes a
+ * password (a field name contains "old", "current" or "new"), the new password and its confirmation get `newPassword`.
+ */
 export function agreed(body: PlainJson, newPassword: string): PlainJson {
   if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
   const names = Object.keys(body).filter((name) => /pass|pwd/i.test(name));

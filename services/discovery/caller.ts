@@ -1,4 +1,7 @@
-/** Sends requests to a program of the probe, one at a time, and notes what the application does meanwhile. */
+/**
+ * Sends requests to an application under the probe (a start without faults), one at a time, and records what the
+ * application does during each.
+ */
 import { stripVTControlCharacters } from "node:util";
 import type { Address, Host } from "../../sim/host.ts";
 import { exchange } from "../flows/exchange.ts";
@@ -12,34 +15,48 @@ export type Outcome = {
   readonly request: HttpRequest;
   readonly response: HttpResponse;
   readonly reads: Reads;
-  /** What the hosts printed, and the error that ended one. Each line begins with the host. */
+  /**
+   * The errors that ended a program during the request, then the lines that programs printed. Each begins with its
+   * host's name.
+   */
   readonly log: readonly string[];
-  /** The errors that the database reported. */
+  /** The errors that the database reported during the request. */
   readonly errors: readonly string[];
-  /** A program has exited, or has had an uncaught error. */
+  /** True if a program exited or threw an uncaught error during the request. */
   readonly isCrash: boolean;
-  /** Seedbed could not simulate its work. `response` has the reason, in place of what the program made of that. */
+  /**
+   * Set if the request needed something that Seedbed cannot simulate. `response` then holds that reason instead of the
+   * application's own response.
+   */
   readonly isRefused?: true;
   readonly headersRead?: readonly string[];
   readonly hmacs?: readonly Computed[];
-  /** Waits for what follows the response, and measures all work. Call it before the next request. */
+  /**
+   * Waits for background work after the response, and returns a score of all the work that the request caused. Call it
+   * before sending the next request.
+   */
   readonly work?: () => Promise<number>;
 };
 
-/** `isWatched`: find out what the service reads of the body. */
+/** Sends one request. With `isWatched`, the outcome also records which body fields and headers the service read. */
 export type Call = (request: HttpRequest, isWatched?: boolean) => Promise<Outcome>;
 
 const TIMEOUT_US = 5_000_000;
-/** For what a request leaves running, so that a crash is put down to the right one. */
+/**
+ * Time to wait after each response, so that a crash in background work is attributed to the request that started it.
+ */
 const AFTERMATH_US = 20_000;
 const WORK_US = 300_000;
 const RESTART = { waitUs: 500_000, triesMax: 60 };
-/** The usual window of a rate limiter. */
+/** Time to wait before retrying after a 429 response: just over the usual one-minute window of a rate limiter. */
 const LIMITED_US = 61_000_000;
-/** Every request has its own timeout, far within this. */
+/** Time limit for a client's whole task (10 hours). It is only a backstop, because each request has its own timeout. */
 const CALLING_US = 36_000_000_000;
 
-/** Runs `task` on a new client host. Null if the probe stopped first, as it does when a program needs another server. */
+/**
+ * Runs `task` on a new client host. Returns null if the probe stopped first, as it does when a program needs another
+ * server.
+ */
 export async function onClient<T>(probe: Probe, task: (host: Host) => Promise<T>): Promise<T | null> {
   const { control } = probe;
   const name = `c${control.hosts.length}`;
@@ -57,7 +74,7 @@ export async function onClient<T>(probe: Probe, task: (host: Host) => Promise<T>
   await probe.runWhile(CALLING_US, () => end === null);
   probe.refusals.isAsking = false;
   control.kill(name);
-  JSON.parse = parse; // a request may have been under way
+  JSON.parse = parse; // `watchingReads` may still have it replaced, if a request was in flight
   if (end !== null && "error" in end) throw end.error;
   return end?.value ?? null;
 }
@@ -90,7 +107,8 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     const error = probe.refusals.take();
     if (error === undefined)
       return { ...outcome, headersRead, hmacs, work: () => host.timers.sleep(WORK_US).then(measure) };
-    // A driver repeats a refused command when its server is back, which must not count against the next request.
+    // A database driver retries an unsupported command once its server is back. Wait for that retry, so that it is not
+    // attributed to the next request.
     await host.timers.sleep(WORKING_US);
     return { ...outcome, response: { status: null, error, isSent: true }, isCrash: false, isRefused: true };
   };
@@ -121,7 +139,7 @@ export function textOf(response: HttpResponse): string {
   return response.status === null ? response.error : response.text;
 }
 
-/** Whether the port accepts a WebSocket at its root. */
+/** Returns true if the port accepts a WebSocket upgrade at the path "/". */
 export function upgrades(host: Host, to: Address): Promise<boolean> {
   const lines = [
     ...["GET / HTTP/1.1", `Host: localhost:${to.port}`, "Connection: Upgrade", "Upgrade: websocket"],

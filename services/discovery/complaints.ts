@@ -1,10 +1,16 @@
-/** Reads an error response, or the log of a failed request, as complaints about the fields of a body. */
+/**
+ * Parses an error response, or the log of a failed request, into complaints: validation errors about fields of the
+ * request body.
+ */
 import { jsonOrText } from "../flows/session.ts";
 import type { Foreign } from "./frameworks/framework.ts";
 import { type Hint, hintIn } from "./hints.ts";
 
 export type Complaint = {
-  /** Empty if the message names no field in a known form. It may still mention one. */
+  /**
+   * The path of the field that the error is about. Empty if no known message format matched, although the message may
+   * still mention a field.
+   */
   readonly path: readonly string[];
   readonly message: string;
   readonly hint: Hint;
@@ -16,7 +22,7 @@ const MESSAGE_CHARS_MAX = 400;
 const COMPLAINTS_MAX = 60;
 const PATH_KEYS = ["instancePath", "dataPath", "path", "param", "property", "field", "loc", "key", "pointer"];
 const MESSAGE_KEYS = ["message", "msg", "constraints", "messages", "detail", "error", "reason"];
-/** Their keys are the names of fields. */
+/** Matches the members of an error response whose own keys are field names, as in `{ errors: { email: … } }`. */
 const FIELD_MAPS = /^(?:errors?|fieldErrors|fields|details|validation(?:_?errors)?|messages?|properties|data)$/i;
 const NO_FIELD =
   /^(?:errors?|(?:field|form|sub)Errors|_errors|fields|details?|issues|validation|messages?|msg|body|data|code|name|type|status(?:Code)?|error[A-Z_]\w*|success|reason|title|source|keys|properties)$/;
@@ -24,7 +30,10 @@ const IGNORED =
   /^(?:stack|trace|timestamp|path|url|method|instance|\w*(?:request|correlation|trace)_?id|value|target|input)$/i;
 const NAME = "[A-Za-z_][\\w.[\\]/]*";
 const LIST = `${NAME}(?:(?:, and |, | and | or )${NAME})*`;
-/** They also occur in logs, among much else. The group is the field. */
+/**
+ * Error messages of databases and ORMs that are specific enough to search for in logs. The capture group is the field's
+ * name.
+ */
 const EXACT = [
   /null value in column "(\w+)"/,
   /notNull Violation: \w+\.(\w+)/,
@@ -56,12 +65,15 @@ const NAMED = [
 ];
 const NOT_A_NAME =
   /^(?:you|it|this|all|fields?|value|request|body|authentication|authorization|auth|login|input|data|string|number|array|parameters?|credentials)$/i;
-/** It always names a field, even one called "body". */
+/** Matches messages of class-validator. Their first word is always a field name, even a generic word such as "body". */
 const OF_CLASS_VALIDATOR = /^\w+ (?:must be a string|should not be empty)$/;
-/** The messages of Postgres and of the language that name a value or a property. */
+/** Matches the log lines worth parsing: errors of Postgres or of JavaScript that name a value or a property. */
 const TELLING = /^ERROR |invalid input|violates|Cannot (?:read|destructure)|is not (?:a function|iterable)/;
 
-/** `requestPath` is no field, although errors often repeat it. `log` is only searched for known messages. */
+/**
+ * Returns the validation errors in the response body `text` and in `log`, which is searched only for known messages.
+ * Error responses often repeat `requestPath`, so it is passed in order not to be mistaken for a field's path.
+ */
 export function complaintsIn(text: string, requestPath: string, log: readonly string[] = []): Complaint[] {
   const page = /<pre>(.*?)(?:<br>|<\/pre>)/s.exec(text)?.[1]?.replaceAll("&#39;", "'").replaceAll("&quot;", '"');
   const told = log.filter((line) => TELLING.test(line) || EXACT.some((pattern) => pattern.test(line)));
@@ -107,7 +119,7 @@ function walk(value: Foreign, path: readonly string[], key: string, requestPath:
   });
 }
 
-/** An issue of zod, ajv, Joi, express-validator or class-validator. */
+/** Converts one error object of zod, ajv, Joi, express-validator or class-validator into complaints. */
 function ofIssue(issue: Foreign, path: readonly string[], said: Foreign): Complaint[] {
   const messages = (typeof said === "object" ? Object.values(said ?? {}) : [said]).filter(
     (each) => typeof each === "string",
@@ -129,7 +141,7 @@ function ofIssue(issue: Foreign, path: readonly string[], said: Foreign): Compla
     }));
 }
 
-/** Validators join their messages with commas, semicolons or lines. */
+/** Splits an error text into single messages. Validators join their messages with commas, semicolons or line breaks. */
 function sentencesOf(text: string): string[] {
   const next = `"${NAME}" (?:is|must|length|with|contains|does|fails)|body/|[a-z][\\w.]*: |[a-z][\\w.]* (?:must|should) `;
   const parts = text.slice(0, 10 * MESSAGE_CHARS_MAX).split(new RegExp(`\\n|; |[,.] ?(?=Path: )|[,.] (?=${next})`));
@@ -149,7 +161,7 @@ function ofSentence(whole: string, path: readonly string[], patterns: readonly R
     (name, _, all) => all.length > 1 || !NOT_A_NAME.test(name) || OF_CLASS_VALIDATOR.test(message),
   );
   if (names.length === 0) return [complaint(path, message)];
-  // A sentence may begin with a capital where the field does not.
+  // Lower-case the first letter: a message may capitalize a field name at the start of a sentence.
   return names.map((name) =>
     complaint(pathOf(name.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase())), message, name),
   );
@@ -163,7 +175,7 @@ function complaint(path: readonly string[], message: string, name = ""): Complai
   ] as const;
   const verdict = verdicts.find(([, pattern]) => pattern.test(message))?.[0] ?? "wrong";
   const hint = hintIn(name === "" ? message : message.replace(name, ""));
-  // "each value in tags must be a string" is about the elements.
+  // A message such as "each value in tags must be a string" is about the array's elements, whose path ends in "0".
   return { path: /^each value in/.test(message) ? [...path, "0"] : path, message, hint, verdict };
 }
 

@@ -1,16 +1,18 @@
 /**
- * Finds out what a port speaks, which routes it has, and a flow that reaches as many of them as possible.
+ * Finds out which protocol a port speaks, which HTTP routes it has, and a flow (a sequence of requests) that reaches as
+ * many of those routes as possible.
  *
  * Where the parts of a request come from:
  * - Accounts: a route such as /signup, /register or POST /users. A route that refuses the first account is tried with
  *   the others.
  * - Logins: cookies, `Authorization` with Bearer, Token, JWT or no prefix, the headers and cookies that the source
  *   names, and a CSRF token from a cookie or a JSON response. A header such as x-user-id gets the account's id.
- * - Shared keys: a denied request is tried with the program's variables in the headers, bearer token and query
- *   parameters that it reads, if both are named like secrets.
- * - Fields: values follow a field's name and declaration. Bodies are JSON, forms or text.
- * - Parameters: a follow or a transfer is aimed at the second account. An id that names no resource follows its foreign
- *   key, or tries the known objects, those of the route's own kind first.
+ * - Shared keys: a denied request is retried with the program's environment variables in the headers, bearer token and
+ *   query parameters that the program reads, if both the variable and that place are named like secrets.
+ * - Fields: values are chosen from a field's name and declaration. Bodies are JSON, forms or text.
+ * - Parameters: a request such as a follow or a transfer names the second account. An id field whose name matches no
+ *   resource gets an id from the table of its foreign key, or else the ids of known objects, starting with the route's
+ *   own kind.
  */
 import type { Address, Host } from "../../sim/host.ts";
 import { isKeyed, methodOf, pathOf, referencesOf, type Step } from "../flows/flow.ts";
@@ -34,9 +36,9 @@ import { actionsIn } from "./unsent.ts";
 export type Service = {
   readonly sources: Sources;
   readonly declared: readonly DeclaredRoute[];
-  /** The program has loaded a package for GraphQL. */
+  /** True if the program has loaded a GraphQL package. */
   readonly hasGraphql?: boolean;
-  /** Its schema, for a server that refuses introspection. */
+  /** Returns the GraphQL schema from inside the program, for a server that refuses introspection queries. */
   readonly ownSchema?: () => Foreign;
   /** The OpenAPI documents among the project's files. */
   readonly documents: readonly Foreign[];
@@ -51,7 +53,10 @@ const TOKEN_HEADER = /^(?:x-[\w-]*(?:token|key|auth\w*)|(?:auth|access|api)-?(?:
 const QUERY = /\b(?:req|request|ctx)\.query\b|\bQuery\)?\(|searchParams/;
 const NO_TRAITS: Traits = { keeps: null, isIdempotent: false };
 
-/** A port that takes a WebSocket counts as HTTP if it also has a write. Any server may respond to "/". */
+/**
+ * Returns the protocol that a port speaks, with its routes if that is HTTP. A port that accepts WebSockets counts as
+ * HTTP only if it also has a write route. A guessed write to "/" does not count, because any server may respond there.
+ */
 export async function speaksOf(host: Host, to: Address, call: Call, service: Service): Promise<Spoken> {
   const isUpgraded = await upgrades(host, to);
   const spoken = await discover(call, service);
@@ -70,7 +75,7 @@ export async function discover(
   };
   const documents = [...(await servedDocuments(call, sources, declared)), ...files];
   const all = routesOf(sources, declared, documents.flatMap(operationsOf));
-  // Writes come last.
+  // The list is sorted with GET routes first, so keeping its end preserves the write routes.
   const routes = all.slice(-ROUTES_MAX);
   const headers = [...documents.flatMap(keyHeadersOf), ...sources.headers(TOKEN_HEADER)];
   const schemes = schemesOf(
@@ -152,7 +157,10 @@ export async function discover(
   return isHttp ? { speaks: "http", requests, crashes, steps, gaps } : { speaks: "tcp" };
 }
 
-/** What a request has got, for the summary. */
+/**
+ * Returns the part of a request's outcome that reports show: the status, the start of the body, and the log of a
+ * failure.
+ */
 export function answerOf({ response, log, isCrash, isRefused }: Outcome): Omit<Answer, "route" | "method" | "path"> {
   const isFailure = (response.status ?? 500) >= 500 || isCrash;
   return {
@@ -180,7 +188,7 @@ export async function servedDocuments(
 
 function exists({ isGuessed, isDoubtful, path }: Route, outcome: Outcome, nowhere: Outcome): boolean {
   const { status } = outcome.response;
-  // 501 is the service's own statement that the route is not implemented, and no failure.
+  // A declared route exists unless it responds with 501 (Not Implemented), which is deliberate and not a failure.
   if (isGuessed !== true) return status !== 501;
   const isUnknown = [404, 405, 426, 501].includes(status ?? 0) || (isAsNowhere(outcome, nowhere) && path !== "/");
   return !isUnknown && (isDoubtful !== true || isAccepted(outcome));
@@ -190,7 +198,7 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
   const { headers, body } = step;
   const { reads } = outcome;
   const usesBody = body !== undefined && (!reads.isParsed || reads.isListed || reads.paths.length > 0);
-  // The request has no query, and the handler may have expected one.
+  // True if the error suggests that the handler expected query parameters that the request did not send.
   const lacksQuery =
     QUERY.test(text) && /undefined|NaN|is required/i.test(outcome.log.join() + textOf(outcome.response));
   return {
@@ -209,17 +217,23 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
   };
 }
 
-/** The only routes that the tour leaves out. */
+/**
+ * Returns the report entry for a route that was never sent. Discovery skips a route only if it would change or delete
+ * the account from the seed data.
+ */
 function spared(route: Route): Known {
   const answer = { route: nameOf(route), method: route.method, path: route.path, status: null };
   const text = "not sent: it would change the account of the seeds";
   return { ...answer, text, isGuessed: true, isAccepted: false, isAlone: false, ...NO_TRAITS };
 }
 
-/** Uses four numbers from `first` on. */
+/**
+ * Repeats a step to find out whether its route is idempotent, and whether a GET of its path shows all written values or
+ * only the last. Uses the four session numbers from `first` to `first + 3`.
+ */
 async function traitsOf(call: Call, step: Step, first: number): Promise<Traits> {
   const send = async (each: Step, number: number): Promise<HttpResponse> =>
-    (await call(new Session(number).requestOf(each) as HttpRequest)).response; // it has no references
+    (await call(new Session(number).requestOf(each) as HttpRequest)).response; // the step refers to no earlier response
   const responses: HttpResponse[] = [];
   for (const number of isKeyed(step) ? [first, first, first + 1] : []) responses.push(await send(step, number));
   const [once, again, other] = responses.map(textOf);

@@ -1,4 +1,7 @@
-/** Reaches a route that is refused in the present state, by taking a new object through the writes that may enable it. */
+/**
+ * Gets a route to succeed that the service rejects in an object's current state. Creates a new object, and first sends
+ * it the other writes, which may bring it into the required state.
+ */
 import { referencesOf, type Step } from "../flows/flow.ts";
 import type { Explorer, Visit, Visited } from "./explorer.ts";
 import type { Route } from "./routes.ts";
@@ -6,7 +9,10 @@ import { isAccepted } from "./search.ts";
 
 const WRITES_MAX = 10;
 
-/** `creator` makes the object that `route` names. `results` has a visit of each route. Undefined if nothing helps. */
+/**
+ * Returns a successful request to `route`, or undefined if no preceding write makes it succeed. `creator` is the route
+ * that creates the object in the path of `route`. `results` holds an earlier request to each route.
+ */
 export async function enable(
   explorer: Explorer,
   route: Route,
@@ -27,7 +33,7 @@ export async function enable(
     )
     .flatMap(([source, { step }]) => [{}, ...choicesOf(step)].map((visit) => ({ source, visit })))
     .slice(0, WRITES_MAX);
-  // Each write alone, then all in sequence, then other kinds of the object.
+  // Try each write alone, then all writes in sequence, then creating the object with other values of its enum fields.
   const plans = [
     ...[...writes.map((each) => [each]), ...(writes.length > 1 ? [writes] : [])].map((all) => ({ creation: {}, all })),
     ...choicesOf(first).map((creation) => ({ creation, all: [null] })),

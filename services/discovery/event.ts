@@ -1,13 +1,13 @@
 /**
- * Builds the body of a webhook. Its handler answers 200 to events that it ignores, so the search goes by the fields
- * that it reads and by the work that it does.
+ * Builds the body of a webhook event. A handler also responds with 200 to events that it ignores, so the search scores
+ * a body by the number of fields that the handler reads and by the work that it does.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Outcome } from "./caller.ts";
 import { isAccepted } from "./search.ts";
 import { escaped } from "./words.ts";
 
-/** By dotted path, parents first. An empty object or array is filled with its children. */
+/** The fields of an event body by dotted path, parents first. A parent's value is an empty object or array. */
 export type Fields = ReadonlyMap<string, PlainJson>;
 export type Delivery = {
   readonly fields: Fields;
@@ -28,14 +28,18 @@ const VALUES_MAX = 12;
 
 export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<Delivery> {
   let count = 0;
-  /** A new field is an object, until the handler has read nothing in it. */
+  /**
+   * Sends the event repeatedly, adding the fields that the handler tried to read, and scores the result. A new field
+   * usually starts as an object, and becomes a scalar if the handler reads no member of it.
+   */
   const completed = async (given: Fields): Promise<Delivery> => {
     const fields = new Map(given);
     for (let round = 0, work = 0; ; round++, count++) {
       const outcome = await send(fields);
-      // An incomplete event may have done the work already.
+      // Keep the maximum: an earlier, incomplete version of the event may already have done the work.
       work = Math.max(work, (await outcome.work?.()) ?? 0);
-      // Those are what a program or a driver asks of a value.
+      // Ignore string methods and conversions such as `toPostgres`. Code looks them up on any value, so they are not
+      // fields.
       const read = outcome.reads.paths
         .filter((path) => !(path.at(-1)! in String.prototype) && !/^to[A-Z]/.test(path.at(-1)!))
         .map((path) => path.join("."));
@@ -82,7 +86,10 @@ export function bodyOf(fields: Fields, prefix = ""): PlainJson {
   return Array.isArray(fields.get(prefix.slice(0, -1))) ? members.map(([, each]) => each) : Object.fromEntries(members);
 }
 
-/** A check may come between the reading of a field and that of its members, so the source has a say. */
+/**
+ * Infers from the source code whether a field is an array or an object. Returns null if nothing suggests either.
+ * Watching reads is not enough, because a handler may reject the field before it reads any member.
+ */
 function shapeOf(key: string, source: string): "array" | "object" | null {
   const name = escaped(key.split(".").at(-1)!);
   const list = `\\.${name}\\??\\.?(?:\\[0\\]|(?:map|find|forEach|reduce|filter)\\()|\\bof \\(?[\\w.?]*\\.${name}(?![\\w.?])`;

@@ -1,4 +1,7 @@
-/** Builds one flow: finds a working request for one route after another, and keeps what their responses offer. */
+/**
+ * Builds one flow (a sequence of requests). Finds a working request for one route after another, and remembers the
+ * tokens and ids in the responses for later requests.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Step } from "../flows/flow.ts";
 import type { ReceivedResponse } from "../flows/http.ts";
@@ -22,22 +25,25 @@ import { asOperation } from "./graphql.ts";
 import { Keys } from "./keys.ts";
 
 export type Visit = {
-  /** The only account to use. Default: the main one, and the others if it is refused. */
+  /**
+   * The only account to send the request as, or null for no account. By default the main account is tried first, then
+   * the others if it is denied.
+   */
   readonly account?: Account | null;
   readonly role?: Role;
-  /** The step stays in the flow only if a later one refers to it. */
+  /** If true, the resulting step stays in the flow only if a later step refers to its response. */
   readonly isOptional?: boolean;
-  /** Who counts as the creator of what it creates. */
+  /** The owner to record for the resource that the request creates. Default: the name of the sending account. */
   readonly owner?: string;
-  /** Only paths that name this resource are tried. */
+  /** The resource that the request's path must name, if any candidate path does. */
   readonly about?: Entity;
-  /** It should name another object of the same kind, such as a parent. */
+  /** If true, the request should also refer to another object of the same kind, such as a parent. */
   readonly hasPeer?: boolean;
-  /** It sends a new address and name instead of the account's own. */
+  /** If true, the request sends a new email address and username instead of the account's own. */
   readonly hasNewIdentity?: boolean;
-  /** It sends large amounts. */
+  /** If true, the request sends large amounts instead of the usual 1 or 100. */
   readonly isLarge?: boolean;
-  /** The only value for a field of this name, if there is one. */
+  /** Returns the value that the field with this name must have, or undefined to let the search choose. */
   readonly given?: (name: string) => string | undefined;
   readonly edit?: (step: Step) => Step;
 };
@@ -53,12 +59,12 @@ export class Explorer {
   readonly optional: Set<Step> = new Set();
   readonly pool: Pool = new Pool();
   readonly accounts: Account[] = [];
-  /** References to the ids that outside services have issued. */
+  /** Flow references to the ids that external HTTP services returned to the application. */
   readonly outsideIds: string[] = [];
   readonly sources: Sources;
   #schemes: readonly Scheme[];
   readonly #secrets: Map<string, string> = new Map();
-  /** Of the requests that have worked, by route and by kind of resource. */
+  /** The body fields of requests that succeeded, keyed both by route and by kind of resource. */
   readonly #fields: Map<Route | string, readonly Field[]> = new Map();
   readonly #deadEnds: Set<string> = new Set();
   readonly #tags: Map<string, number> = new Map();
@@ -76,7 +82,10 @@ export class Explorer {
     this.#csrfHeader = sources.headers(/^(?:x-)?[cx]srf-token$/)[0] ?? "x-csrf-token";
   }
 
-  /** A request that succeeds becomes the next step. */
+  /**
+   * Searches for a request that the route accepts, and appends it to the flow. Returns the best failure if none
+   * succeeds.
+   */
   async visit(route: Route, visit: Visit = {}): Promise<Visited> {
     const role = visit.role ?? roleOf(route);
     const account = visit.account === undefined ? (this.accounts[0] ?? null) : visit.account;
@@ -134,7 +143,8 @@ export class Explorer {
     });
     const { scheme } = attempt.target;
     if (scheme !== null && !isDenied(attempt.outcome)) this.#schemes = distinct([scheme, ...this.#schemes]);
-    // What looks like an update of the account may create another one.
+    // A conflict suggests that this apparent update of the account creates another account. Retry with a new email and
+    // name.
     if (role === "update" && kind === "user" && !visit.hasNewIdentity && isConflict(attempt.outcome))
       return this.visit(route, { ...visit, hasNewIdentity: true });
     if (!isAccepted(attempt.outcome)) return { ...attempt, created: undefined };
@@ -146,7 +156,7 @@ export class Explorer {
     return this.#adopt({ ...attempt, step }, { ...visit, role }, kind);
   }
 
-  /** Appends the step, and learns from its response. */
+  /** Appends a successful step to the flow, and records the tokens, credentials and resources that it revealed. */
   #adopt(attempt: Attempt, { role, isOptional, owner }: Visit, kind: string): Visited {
     const { target, outcome } = attempt;
     const response = outcome.response as ReceivedResponse;
@@ -154,7 +164,7 @@ export class Explorer {
     const { account } = target;
     this.journal.append(step, response);
     const { csrf, ...tokens } = tokensIn(step.name!, response);
-    // It begins with its own prefix.
+    // The token already includes a prefix such as "Bearer ", so prefer sending it without another.
     if (tokens.access !== undefined && /(?:"|^)(?:Bearer|Token|JWT) [\w.-]{8,}(?:"|$)/.test(response.text))
       this.#schemes = distinct([["authorization", ""], ...this.#schemes]);
     if (isOptional === true || (role === "read" && step.body !== undefined)) this.optional.add(step);
@@ -192,7 +202,10 @@ export class Explorer {
     };
   }
 
-  /** By account, and for the first account with each way to send its token. */
+  /**
+   * Returns the combinations of account, token and path to try, in order. Only the first account is tried with every
+   * way to send its token.
+   */
   #targetsOf({ route, role, account }: Situation, { account: only, about }: Visit): Target[] {
     const self = account?.name ?? MAIN;
     const isForOthers = ["action", "sanction", "create", "delete", "delete-account"].includes(role);
@@ -239,7 +252,7 @@ export class Explorer {
       ...(isKeyed ? { [this.#keyHeader!]: `${name}-$id` } : {}),
       ...(encoding === "form" ? { "content-type": FORM } : {}),
     };
-    // Only a route that is meant for it changes the password.
+    // An ordinary update resends the current password, so that only a route for changing credentials changes it.
     const current = roleOf(route) === "update" ? account?.values.get("password") : undefined;
     const isEmpty = body === undefined || (route.method === "DELETE" && JSON.stringify(body) === "{}");
     return {
@@ -263,7 +276,10 @@ export class Explorer {
     ];
   }
 
-  /** An update takes what the creation took. */
+  /**
+   * Returns fallback body fields for a route that does not reveal its own. An update reuses the fields that created the
+   * same kind of resource.
+   */
   #otherFields(route: Route, role: Role, kind: string): readonly Field[] {
     const named = (...names: string[]): Field[] => names.map((name) => ({ path: [name], hint: {} }));
     if (role === "login" || role === "sign-up") return named("email", "password");
@@ -279,7 +295,7 @@ export class Explorer {
         : named(route.isGuessed === true ? "value" : "name");
   }
 
-  /** Such as "createArticle" or "loginBob". */
+  /** Returns a unique name for the step, such as "createArticle" or "loginBob". */
   #nameFor({ method, path }: Route, role: Role, account: Account | null): string {
     const last = path.split("/").findLast((segment) => /^[\w-]+$/.test(segment)) ?? "root";
     const own =
@@ -292,7 +308,7 @@ export class Explorer {
   }
 }
 
-/** A count in base 26, for values that may have no digits. Empty for 0. */
+/** Writes a count in base 26 with letters as digits, for values that must not contain digits. Returns "" for 0. */
 function lettersOf(count: number): string {
   if (count === 0) return "";
   return [...count.toString(26)].map((digit) => String.fromCharCode(97 + Number.parseInt(digit, 26))).join("");

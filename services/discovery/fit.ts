@@ -1,6 +1,6 @@
 /**
- * Corrects what a file with requests leaves open: the prefix of its paths, which is often in a variable without a value,
- * and the field of a response that holds a token or an id.
+ * Corrects two things that imported requests often leave uncertain: the prefix of their paths, which is often in a
+ * variable without a value, and the response field that holds a token or an id.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Flow, methodOf, pathOf, REFERENCE, type Step } from "../flows/flow.ts";
@@ -8,7 +8,10 @@ import { matches } from "./routes.ts";
 
 const FIELDS_MAX = 1_000;
 
-/** Gives each path the prefix with which it fits a route. Of several, that wins with which the most steps fit. */
+/**
+ * Returns the flow with each path's prefix changed so that the path matches one of `routes`. If several changes work
+ * for a step, it gets the change that works for the most steps.
+ */
 export function withFittingPaths(flow: Flow, routes: readonly string[]): Flow {
   const choices = flow.steps.map((step) => changesOf(step, routes));
   const votes = new Map<string, number>();
@@ -20,7 +23,10 @@ export function withFittingPaths(flow: Flow, routes: readonly string[]): Flow {
   return { ...flow, steps };
 }
 
-/** Points each reference to a field that a body lacks at the field of a similar name. `bodies` are by step. */
+/**
+ * Returns the step with each reference to a missing response field redirected to a field with a similar name. `bodies`
+ * holds the earlier response bodies by step name.
+ */
 export function withFittingFields(step: Step, bodies: ReadonlyMap<string, PlainJson>): Step {
   const fitted = (whole: string, name: string, part: string, path: string): string => {
     const paths = part === "body" ? pathsIn(bodies.get(name) ?? null) : [];
@@ -31,11 +37,14 @@ export function withFittingFields(step: Step, bodies: ReadonlyMap<string, PlainJ
   return JSON.parse(JSON.stringify(step).replace(REFERENCE, fitted)) as Step;
 }
 
-/** The requests that fit a route, by the change that makes them. The unchanged one comes first. */
+/**
+ * Returns the variants of a step's request that match a route, keyed by the change of prefix. The unchanged request
+ * comes first, with the key "", if it matches.
+ */
 function changesOf(step: Step, routes: readonly string[]): Map<string, string> {
   const changes = new Map<string, string>();
   if (routes.some((route) => matches(route, step.request))) changes.set("", step.request);
-  // A proxy or a former version may have had a first segment of its own.
+  // Also try removing a leading /api or /v1, which may belong to a proxy or to an older version of the service.
   for (const removed of ["", ...(/^\/(?:api|v\d+)(?:\/v\d+)?(?=\/)/.exec(pathOf(step)) ?? [])]) {
     const rest = pathOf(step).slice(removed.length);
     const count = rest.replace(/\/?(?:\?.*)?$/, "").split("/").length - 1;
@@ -54,7 +63,7 @@ function changesOf(step: Step, routes: readonly string[]): Map<string, string> {
   return changes;
 }
 
-/** The paths of the strings and numbers, the shortest first. Each begins with a dot. */
+/** Returns the paths of the strings and numbers in a body, the shallowest first. Each path begins with a dot. */
 function pathsIn(body: PlainJson): string[] {
   const queue: [string, PlainJson][] = [["", body]];
   for (const [path, value] of queue)

@@ -1,4 +1,7 @@
-/** The operations of a GraphQL schema as routes. Each gets the path that it would have in a REST API, for its role. */
+/**
+ * Represents the operations of a GraphQL schema as routes. Each gets the method and path that it would have in a REST
+ * API, from which discovery infers its purpose.
+ */
 import type { Step } from "../flows/flow.ts";
 import { jsonOrText } from "../flows/session.ts";
 import type { Outcome } from "./caller.ts";
@@ -22,7 +25,10 @@ const SCALARS: { readonly [name: string]: Hint } = {
 const DEPTH_MAX = 4;
 const QUERIES_MAX = 20;
 
-/** All mutations, and the queries that need no argument, since they show seeded objects. */
+/**
+ * Returns a route for each mutation, and for the queries without required arguments, whose results reveal seeded
+ * objects.
+ */
 export function graphqlRoutes(endpoint: string, schema: Foreign): Route[] {
   const types = new Map<string, Foreign>((schema?.types ?? []).map((each: Foreign) => [each.name, each]));
   const named = (type: Foreign): Foreign => (type?.ofType ? named(type.ofType) : (types.get(type?.name) ?? {}));
@@ -79,14 +85,20 @@ export function graphqlRoutes(endpoint: string, schema: Foreign): Route[] {
   ];
 }
 
-/** The body of the step becomes the variables. */
+/**
+ * Turns a step of a GraphQL route into a POST to the endpoint, with the step's body as the variables. Leaves other
+ * steps unchanged.
+ */
 export function asOperation({ graphql }: Route, step: Step): Step {
   if (graphql === undefined) return step;
   const request = `POST ${graphql.endpoint}`;
   return { ...step, request, route: request, body: { query: graphql.query, variables: step.body ?? {} } };
 }
 
-/** Errors become a refusal. The schema has named all fields, so the reads add nothing. */
+/**
+ * Makes the outcome of a GraphQL request look like that of a REST request: a response with only errors gets status 400
+ * or 403. Drops the recorded field reads, because the schema already lists all fields.
+ */
 export function asRestOutcome(outcome: Outcome): Outcome {
   const { response } = outcome;
   const reads = { isParsed: true, isListed: true, paths: [] };
@@ -96,7 +108,10 @@ export function asRestOutcome(outcome: Outcome): Outcome {
   return { ...outcome, reads, response: { ...response, status, text: JSON.stringify({ message }) } };
 }
 
-/** `kind` is that of the object in the result, if there is one. */
+/**
+ * Returns the REST method and path that a GraphQL mutation resembles. `kind` is the kind of object that the mutation
+ * returns, or "" if it returns none.
+ */
 function placeOf(name: string, kind: string, fields: readonly Field[]): Pick<Route, "method" | "path"> {
   const [verb, ...nouns] = wordsOf(name).split(" ");
   const whole = { method: "POST", path: `/${[verb, ...nouns].join("-").replace(/-(?:user|account|customer)$/, "")}` };

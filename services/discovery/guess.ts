@@ -1,4 +1,4 @@
-/** The body of one request, which is corrected after each failure. */
+/** A guess at the body of one request, which is corrected after each failed attempt. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Complaint } from "./complaints.ts";
 import type { Field, Hint } from "./hints.ts";
@@ -7,21 +7,24 @@ import type { Reads } from "./reads.ts";
 import { isHarmless, isVague, OWN_ID, REFERRING, type Supply, valuesOf } from "./values.ts";
 import { plain, wordsOf } from "./words.ts";
 
-/** `skipped` counts the values that have failed. A field without any value left is not sent. */
+/**
+ * A field of the guessed body. `skipped` counts its candidate values that have failed. A field with no candidate left
+ * is not sent.
+ */
 type Slot = Field & { readonly skipped: number; readonly isRequired?: boolean };
 
 const FIELDS_MAX = 60;
 const DEPTH_MAX = 5;
 const CHOICES_MAX = 6;
 const OMITTED = 1_000;
-/** How many values of a field are tried when no message points at it. */
+/** Maximum number of values tried for a field when no error message says which value it needs. */
 const BLIND_VALUES_MAX = 3;
 const UNDEFINED = /Cannot (?:read propert(?:ies of undefined \(reading|y)|destructure property) '(\w+)'/;
 
 export class Guess {
   readonly #supply: Supply;
   readonly #likely: (name: string) => Hint;
-  /** By path, parents first. */
+  /** The fields of the body by dotted path, parents first. */
   #slots: Map<string, Slot> = new Map();
 
   constructor(fields: readonly Field[], supply: Supply, likely: (name: string) => Hint) {
@@ -34,7 +37,7 @@ export class Guess {
     return this.#rendered([], this.#slots.get("")?.hint.type === "array" ? [] : {});
   }
 
-  /** Those that are sent, with what has been learned of them. */
+  /** The fields that the body currently contains, with what has been learned about their types. */
   get fields(): Field[] {
     return this.#sent().map(({ path, hint }) => {
       const value = this.#valueOf(this.#slots.get(path.join("."))!);
@@ -42,17 +45,17 @@ export class Guess {
     });
   }
 
-  /** Whether it has no value other than empty objects. */
+  /** True if the body contains no scalar value, only objects and arrays. */
   get isEmpty(): boolean {
     return this.size === 0;
   }
 
-  /** The number of values that are sent. */
+  /** The number of scalar values in the body. */
   get size(): number {
     return this.#sent().filter((slot) => typeof this.#valueOf(slot) !== "object").length;
   }
 
-  /** The other members of the enumerations that it sends, by path. */
+  /** For each enum field in the body, its dotted path and the allowed values other than the current value. */
   get choices(): [string, PlainJson[]][] {
     return this.#sent().flatMap((slot): [string, PlainJson[]][] => {
       const name = slot.path.findLast((part) => part !== "0") ?? "";
@@ -71,7 +74,10 @@ export class Guess {
     );
   }
 
-  /** The optional fields that the service looked for, other than made-up keys, and a key for each free-form object. */
+  /**
+   * Returns the optional fields worth adding: those that the service tried to read, except ids that would have to be
+   * invented, and one member for each empty object.
+   */
   absent({ paths }: Reads): Field[] {
     const sent = new Set(this.#sent().map(({ path }) => path.join(".")));
     const read = paths.filter((path) => !sent.has(path.join("."))).map((path) => ({ path, hint: {}, skipped: 0 }));
@@ -84,7 +90,10 @@ export class Guess {
     ];
   }
 
-  /** Adds fields, even those that were given up. Returns the function that undoes this and all later changes. */
+  /**
+   * Adds fields to the body, even fields that were dropped earlier. Returns a function that undoes this and all later
+   * changes.
+   */
   extend(fields: readonly Field[]): () => void {
     const base = new Map(this.#slots);
     for (const { path } of fields) this.#slots.delete(path.join("."));
@@ -102,18 +111,20 @@ export class Guess {
     for (const { path, hint } of fields) this.#put(path, hint);
   }
 
-  /** Adds the fields that the service looked for. Returns whether the body has changed. */
+  /** Adds the fields that the service tried to read. Returns true if the body changed. */
   learn({ paths, isListed }: Reads, isAccepted = false): boolean {
     const before = JSON.stringify(this.body);
     const isBelow = (parent: readonly string[], path: readonly string[]): boolean =>
       path.length > parent.length && parent.every((part, i) => part === path[i]);
-    // It was taken for a wrapper, but the service uses it as a value.
+    // If a field was sent as an empty object and the service read no member of it, the field is a plain value. Move on
+    // to its next candidate.
     for (const slot of this.#sent()) {
       const isRead = paths.some((path) => path.join(".") === slot.path.filter((part) => part !== "0").join("."));
       const isUnopened =
         JSON.stringify(this.#rendered(slot.path, this.#valueOf(slot)!)) === "{}" &&
         !paths.some((path) => isBelow(slot.path, path));
-      // Otherwise the service may have refused another field first.
+      // Trust this only if the request succeeded or this field was read last. Otherwise the service may have rejected
+      // another field before it opened this one.
       const wasReached = isAccepted || paths.at(-1)?.join(".") === slot.path.join(".");
       if (isRead && wasReached && isUnopened && !isListed && slot.hint.type === undefined) this.#skip(slot);
     }
@@ -121,7 +132,10 @@ export class Guess {
     return JSON.stringify(this.body) !== before;
   }
 
-  /** Moves all fields into a wrapper, if that is all that the service looked for. Returns whether it did. */
+  /**
+   * If the service read only one top-level field, and that looks like a wrapper (`{ user: … }`), moves all other fields
+   * into it. Returns true if it did.
+   */
   wrap({ paths }: Reads): boolean {
     const [name, other] = new Set(paths.map(([first]) => first!));
     const loose = [...this.#slots.values()].filter(({ path }) => path.length > 0 && path[0] !== name);
@@ -131,7 +145,10 @@ export class Guess {
     return true;
   }
 
-  /** `sentAs` turns a template into the text that was sent. Returns whether the body has changed. */
+  /**
+   * Changes the fields that validation errors blame. `sentAs` turns a value's template into the text that was sent.
+   * Returns true if the body changed.
+   */
   correct(complaints: readonly Complaint[], reads: Reads, sentAs: (template: string) => string): boolean {
     const before = JSON.stringify(this.body);
     const sent = new Map(this.#sent().map((slot) => [slot.path.join("."), JSON.stringify(this.#valueOf(slot))]));
@@ -149,7 +166,8 @@ export class Guess {
     }
     for (const key of blamed) {
       const slot = this.#slots.get(key)!;
-      // If several fields are blamed, a number is likelier to be wrong than a new id.
+      // Keep a client-generated id if a field with the value 1 is blamed too, because that number is more likely to be
+      // wrong.
       if (OWN_ID.test(key) && [...blamed].some((other) => other !== key && sent.get(other) === "1") && !slot.hint.type)
         continue;
       const hasBlamedChild = [...this.#slots.keys()].some(
@@ -160,7 +178,10 @@ export class Guess {
     return JSON.stringify(this.body) !== before;
   }
 
-  /** For an error that names no field: changes the body in one way after another, and at the end changes it back. */
+  /**
+   * For an error that names no field: applies one candidate change to the body before each `yield`. Restores the body
+   * if the caller iterates to the end.
+   */
   *variations({ paths }: Reads): Generator<void> {
     const base = this.#slots;
     const order = paths.map((path) => path.join("."));
@@ -198,7 +219,10 @@ export class Guess {
     this.#slots = base;
   }
 
-  /** A TypeError shows that the last absent field that was read holds an object or an array. */
+  /**
+   * Learns from the message of a TypeError, such as "Cannot read properties of undefined", that a field must be an
+   * object or an array. Unless the message names the field, it is the missing field that the service read last.
+   */
   #open(message: string, { paths }: Reads): void {
     const property = UNDEFINED.exec(message)?.[1];
     const iterated = /(\w+)(?:\.(?:map|forEach|filter|reduce|every|some|join) is not a function| is not iterable)/.exec(
@@ -213,7 +237,7 @@ export class Guess {
     else this.#put([...last, property], {});
   }
 
-  /** The fields that a complaint is about. */
+  /** Returns the paths of the body fields that a validation error is about. */
   #placesOf({ path, message, verdict }: Complaint, sentAs: (template: string) => string): (readonly string[])[] {
     const slots = [...this.#slots.values()].filter((slot) => slot.path.length > 0);
     if (path.length > 0) {
@@ -243,14 +267,17 @@ export class Guess {
     return leaves.filter(isMentioned).map((slot) => slot.path);
   }
 
-  /** Also adds the parents. A new hint makes the search for a value start again. */
+  /**
+   * Adds or updates a field, and its parents. A changed hint restarts the search for the field's value. Returns
+   * undefined if the field cannot be added, as when the body is too large.
+   */
   #put(path: readonly string[], hint: Hint): Slot | undefined {
     const key = path.join(".");
     const old = this.#slots.get(key);
     if (old === undefined && (this.#slots.size >= FIELDS_MAX || path.length > DEPTH_MAX || path.includes("__proto__")))
       return undefined;
     if (path.length > 1) this.#put(path.slice(0, -1), { type: path.at(-1) === "0" ? "array" : "object" });
-    // Of several messages about one field, that about its length says least about its type.
+    // A message about a length limit suggests a string, but is weak evidence, so it does not override a known type.
     const keepsType = old?.hint.type !== undefined && hint.type === "string" && (hint.min ?? hint.max) !== undefined;
     const merged = { ...old?.hint, ...hint, ...(keepsType ? { type: old.hint.type! } : {}) };
     const isSame = old !== undefined && JSON.stringify(merged) === JSON.stringify(old.hint);

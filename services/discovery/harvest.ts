@@ -1,4 +1,4 @@
-/** Brings the pool of resources up to date after a request that has succeeded. */
+/** Updates the pool of known resources after a successful request. */
 import type { ReceivedResponse } from "../flows/http.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { filled, wordOf } from "../default-client/http-request.ts";
@@ -8,10 +8,16 @@ import type { Entity, Pool } from "./pool.ts";
 import type { Attempt } from "./search.ts";
 import { plain } from "./words.ts";
 
-/** `kind` is that of the route's resource, and `number` that of the session. */
+/**
+ * `kind` is the kind of resource that the route is about. `number` is the session number, from which placeholders such
+ * as `$id` are filled.
+ */
 type Harvest = { readonly role: Role; readonly kind: string; readonly owner: string; readonly number: number };
 
-/** Returns the resource that the request has created. */
+/**
+ * Records the resources in a response, or forgets a deleted resource. Returns the resource that the request created, if
+ * any.
+ */
 export function harvest(
   pool: Pool,
   { step, target, outcome }: Attempt,
@@ -26,11 +32,11 @@ export function harvest(
       pool.remove(named);
     return undefined;
   }
-  // A new title may bring a new slug.
+  // An update may change the resource's keys, as a new title changes the slug.
   if (role === "update" && named !== null && found[0]?.kinds.some((each) => named.kinds.includes(each)))
     for (const [key, each] of found[0].keys) if (named.keys.get(key)?.value !== each.value) named.keys.set(key, each);
   if (isCreation && role !== "login") {
-    // What was sent also names the resource, and a response need not repeat it.
+    // Unique values in the request body also identify the new resource, even if the response does not repeat them.
     const main = found[0] ?? { kinds: [kind], keys: new Map(), owner, step: step.name! };
     for (const { path, value } of leavesOf(step.body ?? {}))
       if (typeof value === "string" && value.includes("$id") && path.length > 0 && !main.keys.has(plain(path.at(-1)!)))

@@ -1,4 +1,4 @@
-/** Finds the handlers whose routes no framework lists. Each is a gap in the account of routes. */
+/** Finds handlers that serve routes which no framework lists. The route report shows each such handler as untested. */
 import { isWrite } from "../definition.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { type Call, type Outcome, textOf } from "./caller.ts";
@@ -7,7 +7,7 @@ import { isBehind, isWildcard, METHODS, matches, patternOf, type Route, stemOf }
 import { isDenied } from "./search.ts";
 import { graphqlRoutes, INTROSPECTION } from "./graphql.ts";
 
-/** Why each route is not tested. */
+/** For each untested route, the reason why it is not tested. */
 export type Gaps = { [route: string]: string };
 
 export const NOWHERE = "/seedbed-asks-for-what-is-not-there";
@@ -16,13 +16,16 @@ export function post(call: Call, path: string, body = "{}"): Promise<Outcome> {
   return call({ method: "POST", path, headers: { "content-type": "application/json" }, body });
 }
 
-/** Whether a request got the response of a path that does not exist. */
+/** Returns true if a request got the same response as `nowhere`, a request for a path that does not exist. */
 export function isAsNowhere({ request, response }: Outcome, nowhere: Outcome): boolean {
   const text = textOf(nowhere.response).replaceAll(NOWHERE, request.path);
   return response.status === nowhere.response.status && textOf(response) === text;
 }
 
-/** Wildcards and mounted handlers, except middleware and handlers that only report a 404. */
+/**
+ * Returns the wildcard and mounted handlers that may hide write routes, and the routes with a method that discovery
+ * does not send. Leaves out middleware and handlers that only respond with 404.
+ */
 export async function hiddenHandlers(call: Call, declared: readonly DeclaredRoute[], nowhere: Outcome): Promise<Gaps> {
   const plain = declared.filter((each) => !isWildcard(each));
   const refusers = declared.filter((each) => isWildcard(each) && each.handlers.every(onlyRefuses));
@@ -38,7 +41,8 @@ export async function hiddenHandlers(call: Call, declared: readonly DeclaredRout
     const guarded = plain.filter((each) => isBehind(name, `${each.method} ${patternOf(each.path)}`));
     if (takesNext && guarded.some((each) => isMounted || isWrite(each.method))) {
       const outcome = await post(call, encodeURI(stem) + NOWHERE);
-      // Middleware passes a request on, or rejects it.
+      // Middleware either passes a request for an unknown path on or rejects it. Any other response comes from a hidden
+      // handler.
       const status = outcome.response.status ?? 500;
       const expects404 =
         stem.includes(":") || refusers.map(stemOf).some((each) => each !== "" && stem.startsWith(each));
@@ -50,12 +54,19 @@ export async function hiddenHandlers(call: Call, declared: readonly DeclaredRout
   return gaps;
 }
 
-/** Some frameworks list a handler for all methods once for each. */
+/**
+ * Returns true if `path` is declared for every common method. That is how some frameworks list a handler for all
+ * methods.
+ */
 function isCatchAll(declared: readonly DeclaredRoute[], path: string): boolean {
   return METHODS.every((method) => declared.some((each) => each.method === method && each.path === path));
 }
 
-/** A write that no declared route fits, and that is accepted or has its body rejected, unlike a GET or an unknown path. */
+/**
+ * Returns the first write to one of `paths` that the service handles although no declared route matches it, or
+ * undefined. A write counts as handled if it succeeds or its body is rejected, and both a GET and an unknown path get
+ * another status.
+ */
 export async function undeclaredWrite(
   call: Call,
   declared: readonly DeclaredRoute[],
@@ -70,7 +81,8 @@ export async function undeclaredWrite(
   for (const method of METHODS.filter(isWrite)) {
     const own = declared.filter((each) => !each.isMounted && [method, "ALL"].includes(each.method));
     for (const path of paths) {
-      // The last parameter may be optional.
+      // Skip a path that a declared route matches, also with one more segment, because the route's last parameter may
+      // be optional.
       if (own.some((each) => [path, `${path}/x`].some((one) => matches(patternOf(each.path), one)))) continue;
       const status = await statusOf(method, path);
       if (status >= 300 && ![400, 409, 422].includes(status)) continue;
@@ -82,7 +94,10 @@ export async function undeclaredWrite(
   return undefined;
 }
 
-/** The paths that speak GraphQL, each with its mutations. Without a schema, the endpoint itself is the gap. */
+/**
+ * Finds which of `paths` are GraphQL endpoints. Returns their operations as routes, and each endpoint's mutations as
+ * not yet tested. If the schema is unavailable, the endpoint as a whole is listed as untested.
+ */
 export async function graphqlEndpoints(
   call: Call,
   paths: readonly string[],
@@ -102,7 +117,7 @@ export async function graphqlEndpoints(
     const gaps = Array.isArray(fields)
       ? fields.map((each) => [`${name} mutation ${each?.name}`, "no flow sends it"])
       : [[name, "a GraphQL endpoint without introspection hides its mutations"]];
-    // A server may speak it at every path.
+    // If even a nonexistent path responds to GraphQL, the server does so at every path.
     if (path === NOWHERE)
       return { endpoints: new Map(["", ...paths].map((each) => [each, Object.fromEntries(gaps)])), operations };
     endpoints.set(path, Object.fromEntries(gaps));
@@ -110,7 +125,10 @@ export async function graphqlEndpoints(
   return { endpoints, operations };
 }
 
-/** It sends a 404 or a file, and has no branch or lookup by which it could do anything else. */
+/**
+ * Returns true if a handler's source only sends a 404 or a file, and has no branch or lookup that could do anything
+ * else.
+ */
 function onlyRefuses(handler: unknown): boolean {
   const source = String(handler);
   const code = source.replace(/(["'`])(?:\\.|(?!\1)[^\\])*\1/g, "");

@@ -1,4 +1,4 @@
-/** What is known of a field's value, from a JSON schema, a declaration in the sources or an error message. */
+/** Infers constraints on a field's value from a JSON schema, a declaration in the source code or an error message. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Foreign } from "./frameworks/framework.ts";
 
@@ -6,13 +6,13 @@ export type Hint = {
   readonly type?: "string" | "number" | "boolean" | "array" | "object";
   readonly format?: string;
   readonly choices?: readonly PlainJson[];
-  /** Of a number, or of the length of a text. */
+  /** The minimum value of a number, or the minimum length of a string. */
   readonly min?: number;
   readonly max?: number;
   readonly example?: PlainJson;
 };
 
-/** An element of an array has the name "0". */
+/** A field of a request body. In `path`, "0" denotes the elements of an array. */
 export type Field = { readonly path: readonly string[]; readonly hint: Hint };
 
 const DEPTH_MAX = 4;
@@ -45,7 +45,10 @@ const EXACT = /(?:exactly|length must be) (\d+) char/i;
 const CHOICES =
   /(?:one of(?: the following(?: values)?)?|\beither|allowed values(?: are)?|enum value\. Expected|must be(?= ?["'[]|\s\w+(?:, \w+)*,? or \w+\.?$)|\b(?:enum|valid|oneOf|isIn)\((?=\s*\[?\s*["']))\W?([^\])\n]*)/i;
 
-/** `text` is a message such as "must be at least 8 characters", or a declaration such as `z.string().min(8)`. */
+/**
+ * Extracts constraints from an error message such as "must be at least 8 characters", or from a declaration such as
+ * `z.string().min(8)`.
+ */
 export function hintIn(whole: string): Hint {
   const text = whole.replace(/,? (?:but )?(?:received|got|provided)\b.*/i, "");
   const format = FORMATS.find(([pattern]) => pattern.test(text))?.[1];
@@ -64,7 +67,7 @@ export function hintIn(whole: string): Hint {
   };
 }
 
-/** The quoted texts of a list, or else its words and numbers. */
+/** Parses a list of allowed values. Returns its quoted strings or, if it has none, its words and numbers. */
 export function choicesIn(list: string): PlainJson[] {
   const quoted = [...list.matchAll(/["']([\w -]+)["']/g)].map(([, each]) => each!);
   if (quoted.length > 0) return quoted;
@@ -72,7 +75,9 @@ export function choicesIn(list: string): PlainJson[] {
   return words.filter((each) => /^[\w-]+$/.test(each)).map((each) => (/^\d+$/.test(each) ? Number(each) : each));
 }
 
-/** The fields to send for a JSON schema, parents first. `root` is the document in which its `$ref` are found. */
+/**
+ * Returns the fields to send for a JSON schema, parents first. `root` is the document against which `$ref` is resolved.
+ */
 export function fieldsOfSchema(schema: Foreign, root: Foreign = schema, path: readonly string[] = []): Field[] {
   const flat = flattened(schema, root, 0);
   const isArray = flat.items !== undefined;
@@ -80,7 +85,8 @@ export function fieldsOfSchema(schema: Foreign, root: Foreign = schema, path: re
   if (path.length >= DEPTH_MAX) return own;
   if (isArray) return [...own, ...fieldsOfSchema(flat.items, root, [...path, "0"])];
   const all = Object.entries<Foreign>(flat.properties).filter(([, each]) => each?.readOnly !== true);
-  // Without any required field, as in an update, an empty body would test nothing.
+  // Send only the required fields. If there are none, as in an update, send optional fields, because an empty body
+  // would test nothing.
   const required = all.filter(([name]) => flat.required.includes(name));
   const optional = all.filter(([, each]) => path.length === 0 || !isNested(flattened(each, root, 0)));
   const simple = optional.filter(
@@ -90,7 +96,7 @@ export function fieldsOfSchema(schema: Foreign, root: Foreign = schema, path: re
   return [...own, ...sent.flatMap(([name, each]) => fieldsOfSchema(each, root, [...path, name]))];
 }
 
-/** Follows `$ref` within the document. Anything else that is no object is the empty schema. */
+/** Follows `$ref` within the document `root`. Returns an empty schema if the result is not an object. */
 export function resolved(given: Foreign, root: Foreign): Foreign {
   let value = given;
   for (let hops = 0; typeof value?.$ref === "string" && hops < DEPTH_MAX; hops++) {
@@ -105,7 +111,10 @@ function isNested({ items, properties }: Foreign): boolean {
   return items !== undefined || Object.keys(properties).length > 0;
 }
 
-/** With `allOf` merged, and the first of several alternatives. */
+/**
+ * Returns the schema with `$ref` resolved, and with `allOf` and the first non-null alternative of `oneOf` or `anyOf`
+ * merged in.
+ */
 function flattened(schema: Foreign, root: Foreign, depth: number): Foreign {
   const own = resolved(schema, root);
   const listed = (value: unknown): Foreign[] => (Array.isArray(value) ? value : []);

@@ -1,4 +1,7 @@
-/** The steps that have worked so far, and the session in which the next attempt is sent. */
+/**
+ * Holds the steps that discovery has found so far, and the client session (cookies and earlier responses) in which it
+ * sends the next attempt.
+ */
 import { isExpected, type Step } from "../flows/flow.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
@@ -8,18 +11,20 @@ import { type Attempt, isDenied, type Target } from "./search.ts";
 import { asRestOutcome } from "./graphql.ts";
 import type { Keys } from "./keys.ts";
 
-/** Sessions after the first are numbered from here, above the numbers that other parts of discovery use. */
+/**
+ * Sessions that are started after a crash are numbered from here, above the numbers that other parts of discovery use.
+ */
 const LATER_SESSIONS = 2_000;
 
 export class Journal {
   readonly steps: Step[] = [];
-  /** The first request of each route that ended a program. */
+  /** For each route, the first request that crashed a program. */
   readonly crashes: Map<Route, Attempt> = new Map();
   readonly #call: Call;
   readonly #keys: Keys;
   #session: Session = new Session(1);
   #attempts = 0;
-  /** A program has ended, and may have taken logins and resources with it. */
+  /** True after a program has crashed, which may have lost the session's logins and resources. */
   #isStale = false;
 
   constructor(call: Call, keys: Keys) {
@@ -27,7 +32,7 @@ export class Journal {
     this.#call = call;
   }
 
-  /** What `$n` stands for. */
+  /** The number of the current session, which replaces the placeholder `$n` in requests. */
   get number(): number {
     return this.#session.number;
   }
@@ -37,7 +42,10 @@ export class Journal {
     this.#session = this.#session.after(step, response);
   }
 
-  /** Keeps a step even if it was refused: it may succeed in a race with an earlier one. */
+  /**
+   * Appends a step even if the service rejected it, because it may succeed in a race with an earlier step. Ignores a
+   * step that got no response, a server error or only GraphQL errors, or that crashed a program.
+   */
   appendRival(step: Step, { response, isCrash }: Outcome): void {
     if (response.status === null || response.status >= 500 || response.hasOnlyErrors || isCrash) return;
     this.append({ ...step, name: `rival${this.steps.length}`, status: response.status }, response);
@@ -56,17 +64,20 @@ export class Journal {
     return { target, step, outcome: route.graphql === undefined ? outcome : asRestOutcome(outcome) };
   }
 
-  /** Unlike `send`, it does not record a crash. */
+  /** Sends a step once in the current session. Unlike `send`, it does not record a crash. */
   async attempt(step: Step): Promise<Outcome> {
     const request = this.#session.requestOf(step);
     if (!("missing" in request)) return this.#call(withNewKey(request, ++this.#attempts), true);
-    // Only the responses of a later session can lack something.
+    // A reference can be unresolved only after a crash, when the responses of the new session may lack a value.
     const response = { status: null, error: `${request.missing} has no value`, isSent: false };
     const reads = { isParsed: false, isListed: false, paths: [] };
     return { request: { method: "", path: "", headers: {} }, response, reads, log: [], errors: [], isCrash: false };
   }
 
-  /** Sends all steps again in a new session. Returns whether they have worked. */
+  /**
+   * Replays all steps in a new session, after a crash. If every step other than a GET succeeds, switches to that
+   * session and returns true.
+   */
   async #recover(): Promise<boolean> {
     this.#isStale = false;
     let session = new Session(LATER_SESSIONS + this.#attempts);
@@ -81,7 +92,10 @@ export class Journal {
   }
 }
 
-/** A service may remember the idempotency key of a failed attempt, with its response. */
+/**
+ * Appends `count` to the request's idempotency key, if it has one. Otherwise the service may return the stored response
+ * of a failed attempt.
+ */
 function withNewKey(request: HttpRequest, count: number): HttpRequest {
   const key = Object.keys(request.headers).find((name) => name.includes("idempoten"));
   return key === undefined

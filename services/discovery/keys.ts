@@ -1,4 +1,6 @@
-/** Finds the header or query parameter that must equal a variable of the program, as an API key must. */
+/**
+ * Finds the header or query parameter that must equal one of the program's environment variables, as an API key must.
+ */
 import type { Step } from "../flows/flow.ts";
 import { type Outcome, textOf } from "./caller.ts";
 import { isDenied } from "./search.ts";
@@ -6,7 +8,9 @@ import type { Sources } from "./sources.ts";
 import { distinct } from "./words.ts";
 
 type Place = { readonly header: string; readonly prefix: string } | { readonly parameter: string };
-/** `secret` is the name of the variable. Its value never enters a step. */
+/**
+ * Where to send an API key. `secret` is the name of the environment variable, whose value is never stored in a step.
+ */
 type Key = Place & { readonly secret: string };
 
 const SECRET = /key|token|secret|pass|auth|admin/i;
@@ -23,7 +27,10 @@ export class Keys {
     this.#sources = sources;
   }
 
-  /** Sends the step with its route's key. A key is right if it gets another response than a wrong value in its place. */
+  /**
+   * Sends the step with its route's API key, if one is known. If the request is denied, searches for a key. A key is
+   * correct if it is not denied, and gets a different response than a wrong value in the same place.
+   */
   async send(given: Step, send: (step: Step) => Promise<Outcome>): Promise<{ step: Step; outcome: Outcome }> {
     const known = given.sign === undefined ? this.#byRoute.get(given.route!) : undefined;
     const step = known === undefined ? given : withKey(given, known);
@@ -39,7 +46,7 @@ export class Keys {
         const keyed = withKey(step, { ...place, secret });
         const next = await send(keyed);
         if (summaryOf(next) === summaryOf(wrong) || next.response.status === 429) continue;
-        // A value of the right length may only get another kind of denial.
+        // A different response is not enough: a wrong key of the right length may just get another kind of denial.
         if (isDenied(next)) continue;
         this.#byRoute.set(step.route!, { ...place, secret });
         return { step: keyed, outcome: next };
@@ -48,7 +55,10 @@ export class Keys {
     return { step, outcome };
   }
 
-  /** Some frameworks copy the headers, so that only the source shows which they read. */
+  /**
+   * Returns the headers and query parameters that may carry an API key. It also searches the source code, because some
+   * frameworks copy the headers, which hides the reads.
+   */
   #placesOf({ headersRead = [] }: Outcome): Place[] {
     const headers = likely([...headersRead, ...this.#sources.headers(/^x-|^authorization$|(?:key|token|secret)$/)]);
     const { text } = this.#sources;

@@ -1,8 +1,11 @@
-/** Gives each list of a body a second item: siblings and the order of locks need two. */
+/** Gives each array in a request body a second item. Bugs that involve sibling rows or lock order need two items. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { isReference, REFERRING } from "./values.ts";
 
-/** `optionsOf` gives the references or the enumeration for a field. A list stays as it is if its items would be equal. */
+/**
+ * Returns the body with a second, different item in each array. `optionsOf` returns the references or enum values that
+ * a field may take. An array is left unchanged if the two items would be equal.
+ */
 export function withPairs(body: PlainJson, optionsOf: (path: readonly string[]) => readonly PlainJson[]): PlainJson {
   const copy = (value: PlainJson, path: readonly string[], isSecond: boolean): PlainJson => {
     if (Array.isArray(value)) {

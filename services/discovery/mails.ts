@@ -1,4 +1,6 @@
-/** Finds the request that uses the link or the code in a mail: the link itself, or a route that takes its token. */
+/**
+ * Finds the request that redeems the link or code in an email: either the link itself, or a route that takes its token.
+ */
 import { filled } from "../default-client/http-request.ts";
 import type { Step } from "../flows/flow.ts";
 import type { ReceivedResponse } from "../flows/http.ts";
@@ -16,7 +18,10 @@ const SECRET = /token|code|otp|^(?:pin|hash|key|secret)$/i;
 const REDEEMING = /verif|confirm|accept|reset|redeem|activat|callback|consume|claim|join|magic|otp/i;
 const CANDIDATES_MAX = 5;
 
-/** Undefined if the step has caused no such mail, or no route takes it. */
+/**
+ * Redeems the link or code in the email that the request `origin` triggered, and returns the route that accepted it.
+ * Returns undefined if there was no such email, or no route accepts it.
+ */
 export async function redeemMail(
   explorer: Explorer,
   routes: readonly Route[],
@@ -55,7 +60,7 @@ export async function redeemMail(
     const isEntry = account?.tokens.access === undefined || /pass|reset/i.test(route.path);
     const { step, outcome } = await visit(route, { account, given, edit, role: isEntry ? "credentials" : "action" });
     if (!isAccepted(outcome) || !/\.mail\.(?!to\})/.test(JSON.stringify(step))) continue;
-    // A page may only show the form that posts the token.
+    // A GET that writes nothing has not redeemed the token. It may only show the form that posts it.
     if (route.method === "GET" && (await outcome.work!()) < WRITE) continue;
     return route;
   }
@@ -70,7 +75,10 @@ function isLinked(route: Route, { link = "" }: MailValues): boolean {
   return link !== "" && route.path !== "/" && matches(nameOf(route), `GET ${link.replace(/^\w+:\/\/[^/]*/, "")}`);
 }
 
-/** Those first that share the most words with the mail and with the request that caused it. */
+/**
+ * Returns the routes that may redeem an email's token, the likeliest first: the linked route, then routes that take a
+ * token or share words with the email and with the request that triggered it.
+ */
 function candidatesFor(mail: MailValues, origin: Step, routes: readonly Route[]): Route[] {
   const context = plain(`${origin.route} ${mail.link?.split("?")[0]} ${mail.subject}`);
   const takesSecret = ({ path, fields }: Route): boolean =>

@@ -1,4 +1,6 @@
-/** The operations of an OpenAPI 2 or 3 document, and where a running service may have one. */
+/**
+ * Reads the operations of an OpenAPI 2 or 3 document, and lists the paths at which a service may serve such a document.
+ */
 import { parse } from "yaml";
 import { urlOf } from "../openapi-file.ts";
 import type { Foreign } from "./frameworks/framework.ts";
@@ -7,9 +9,9 @@ import { distinct } from "./words.ts";
 
 export type Operation = {
   readonly method: string;
-  /** The path of its server, such as "/api/v1". */
+  /** The base path of the operation's server, such as "/api/v1", or "". */
   readonly prefix: string;
-  /** With parameters as in "/todos/:id". */
+  /** The path after the prefix, with parameters written as in "/todos/:id". */
   readonly path: string;
   readonly fields: readonly Field[];
   readonly query: readonly Field[];
@@ -23,7 +25,10 @@ const USUAL = [
 ];
 const PLACES_MAX = 30;
 
-/** Parts of another shape than the specification's are skipped. */
+/**
+ * Returns the operations of an OpenAPI document. Skips parts that do not have the shape that the specification
+ * requires.
+ */
 export function operationsOf(document: Foreign): Operation[] {
   const listed = (value: unknown): Foreign[] => (Array.isArray(value) ? value : []);
   return Object.entries<Foreign>(document.paths ?? {}).flatMap(([path, given]) => {
@@ -59,14 +64,17 @@ export function operationsOf(document: Foreign): Operation[] {
   });
 }
 
-/** The headers that carry a key. */
+/** Returns the names of the headers that an OpenAPI document's security schemes use for API keys, in lower case. */
 export function keyHeadersOf(document: Foreign): string[] {
   const schemes = Object.values<Foreign>(document.components?.securitySchemes ?? document.securityDefinitions ?? {});
   const names = schemes.filter((each) => each?.in === "header").map(({ name }) => String(name).toLowerCase());
   return names.filter((name) => /^[\w-]+$/.test(name));
 }
 
-/** `paths`: those of the GET routes. Swagger UI is middleware, so only the sources name its path. */
+/**
+ * Returns the paths at which a service may serve its OpenAPI document. `paths` are its GET routes. Swagger UI is
+ * middleware and has no route, so its path is searched for in the source code `text`.
+ */
 export function placesOf(paths: readonly string[], text: string): string[] {
   if (!/swagger|openapi|api-?docs/i.test(text + paths.join())) return [];
   const declared = paths.filter((path) =>
@@ -80,7 +88,10 @@ export function placesOf(paths: readonly string[], text: string): string[] {
   return distinct([...declared, ...pages.map((page) => `${page}/swagger-ui-init.js`), ...USUAL]).slice(0, PLACES_MAX);
 }
 
-/** In a response: JSON, YAML, or the script of Swagger UI. Null if there is none. */
+/**
+ * Extracts an OpenAPI document from a response body that is JSON, YAML or the script of Swagger UI. Returns null if
+ * there is none.
+ */
 export function documentIn(text: string): Foreign | null {
   const script = /\boptions = (\{\s*"swaggerDoc":[\s\S]*?\n {0,2}\});/.exec(text)?.[1];
   try {
@@ -91,6 +102,6 @@ export function documentIn(text: string): Foreign | null {
       ? document
       : null;
   } catch {
-    return null; // it is some other page
+    return null; // the page is not an OpenAPI document
   }
 }

@@ -1,4 +1,7 @@
-/** What each route is for, inferred from its method and path, and the order in which such requests work. */
+/**
+ * Infers the role of each route (sign-up, create, delete and so on) from its method and path, and sorts routes into an
+ * order in which their requests can succeed.
+ */
 import { parametersOf, type Route, resourceOf } from "./routes.ts";
 
 export type Role =
@@ -7,10 +10,10 @@ export type Role =
   | "login"
   | "create"
   | "update"
-  /** Such as a like, a payment or a request for a new password. */
+  /** A write that fits no other role, such as a like, a payment or a request for a password reset. */
   | "action"
   | "delete"
-  /** Such as a ban, which may lock an account out. */
+  /** A write that may lock an account out, such as a ban, or that reverses this. */
   | "sanction"
   | "refresh"
   | "credentials"
@@ -21,7 +24,10 @@ const SOCIAL = /google|facebook|apple|github|twitter|oauth|saml|sso|magic/;
 const ACCOUNT = /^(?:user|me|profile|account|self|auth)$/;
 const ACTION =
   /(?:^|[/_-])(?:un\w+|cancel|refund|close|archive|block|reject|revoke|complete|finish|checkout|withdraw\w*|transfers?|forgot|reset|verify|confirm|resend|clear|release|return)(?:$|[/_-])/;
-/** These undo or end something, and so follow the other actions. */
+/**
+ * Matches the paths of actions that undo or end something, such as a cancellation. They are sent after the other
+ * actions.
+ */
 export const ENDING: RegExp =
   /(?:^|[/_-])(?:un[a-z]+|cancel|refund|close|archive|block|reject|revoke|clear|release|return)(?:$|[/_-])/;
 const ROLES: readonly Role[] = [
@@ -61,13 +67,17 @@ export function roleOf({ method, path: given }: Pick<Route, "method" | "path">):
   return ACTION.test(path) || /:\w+(?:\/\w*[^s/])?$/.test(path) ? "action" : "create";
 }
 
-/** Parents are created before their children, and deleted after them. Otherwise the order of the declarations stays. */
+/**
+ * Sorts routes by role, so that parents are created before their children and deleted after them. Other ties keep the
+ * order of declaration, which is reversed for deletions.
+ */
 export function ordered<R extends Pick<Route, "method" | "path">>(routes: readonly R[]): R[] {
   const keyOf = (route: R): number[] => {
     const role = roleOf(route);
     const depth = parametersOf(route.path).length;
     const index = routes.indexOf(route);
-    // Later resources tend to refer to earlier ones. What deletes all of a kind comes last.
+    // Delete in reverse order of declaration, because later resources tend to refer to earlier ones. A route that
+    // deletes a whole collection comes last.
     if (role === "delete") return [ROLES.indexOf(role), -depth, -route.path.split("/").length, -index];
     if (role === "sanction") return [ROLES.indexOf(role), Number(/\b(?:un|re)/.test(route.path)), 0, index];
     if (role === "delete-account") return [ROLES.indexOf(role), -depth, 0, index];

@@ -1,30 +1,42 @@
-/** The resources that responses have shown, as references for the parameters and foreign keys of later requests. */
+/**
+ * Keeps the resources that responses have revealed, so that later requests can refer to them in path parameters and
+ * foreign keys.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { parametersOf, type Route, resourceOf } from "./routes.ts";
 import { distinct, kindOf, plain } from "./words.ts";
 
 export type Entity = {
   readonly kinds: readonly string[];
-  /** By the plain name of the field: a template, and the value that it had. */
+  /**
+   * The resource's scalar fields, by normalized name. Each has a template that later steps use to refer to it, and the
+   * value that was seen.
+   */
   readonly keys: Map<string, { readonly template: PlainJson; readonly value: PlainJson }>;
-  /** The account that created it; null if it was only seen. */
+  /** The name of the account that created the resource, or null if the resource only appeared in a response. */
   readonly owner: string | null;
-  /** The step whose response showed it. */
+  /** The name of the step whose response revealed the resource. */
   readonly step: string;
-  /** An action created it, as a checkout does an order, so its path does not tell its kind. */
+  /**
+   * True if an action created the resource, as a checkout creates an order. The route's path then does not reveal the
+   * resource's kind.
+   */
   readonly isUnnamed?: boolean;
 };
 
-/** A path with a template for each parameter, and the resources that they name. */
+/**
+ * A route's path with each parameter replaced by a template. `entities` has the resource for each parameter, or null
+ * for a literal id.
+ */
 export type Filled = { readonly path: string; readonly entities: readonly (Entity | null)[] };
 
 type Choice = { readonly template: PlainJson; readonly entity: Entity | null };
 
 const IDS = ["id", "uuid", "uid", "publicid"];
-/** Such as orderId, which may be all that a response says of the resource. */
+/** Matches normalized field names such as "orderid". Such a field may be all that a response contains of a resource. */
 const NAMED_ID = /[a-z](?:id|code)$/;
 const HANDLES = ["slug", "key", "code", "username", "name"];
-/** Keys that hold the result, and do not name its kind. */
+/** Matches keys that only wrap a result, such as "data", and so do not name its kind of resource. */
 const ENVELOPE =
   /^(?:\d+|data|results?|items|rows|payload|docs|records|response|body|list|content|node|edges|value|attributes)$/;
 export const PERSON: RegExp =
@@ -44,7 +56,10 @@ export class Pool {
     return distinct(this.#entities.flatMap(({ kinds }) => kinds));
   }
 
-  /** Returns what it has found, the main resource first. `word` is that of this flow, and marks its own rows in a list. */
+  /**
+   * Returns the resources in a response body, the main resource first, without adding them to the pool. `word` is the
+   * unique word that this session puts into its values. In a list, rows that contain it are preferred.
+   */
   collect(step: string, kind: string, body: PlainJson, owner: string | null, word: string): Entity[] {
     const found: Entity[] = [];
     const visit = (value: PlainJson, at: readonly string[], named: string): void => {
@@ -87,7 +102,7 @@ export class Pool {
     return found;
   }
 
-  /** What is known already gains the keys that it lacked. */
+  /** Adds resources to the pool. A resource that is already known only gains the keys that it lacked. */
   add(entities: readonly Entity[]): void {
     for (const entity of entities) {
       const same = this.#entities.find((other) => isSame(entity, other));
@@ -100,7 +115,10 @@ export class Pool {
     this.#entities = this.#entities.filter((other) => other !== entity);
   }
 
-  /** References to the fields with such a plain name. Accounts come last. */
+  /**
+   * Returns references to the fields of known resources whose normalized name satisfies `isWanted`. Fields of users
+   * come last.
+   */
   templatesOf(isWanted: (key: string) => boolean): PlainJson[] {
     const all = this.#entities.toSorted((x, y) => Number(x.kinds.includes("user")) - Number(y.kinds.includes("user")));
     return all.flatMap(({ keys }) => [...keys].flatMap(([key, { template }]) => (isWanted(key) ? [template] : [])));
@@ -110,7 +128,10 @@ export class Pool {
     return this.#entities.some(({ kinds }) => kinds.includes(kind));
   }
 
-  /** The likeliest first. `owners` are the accounts whose resources are preferred, in order. `idsOf` gives those of seeded rows. */
+  /**
+   * Returns candidate paths for a route, with its parameters filled in, the likeliest first. For a kind of resource,
+   * `owners` returns the accounts whose resources are preferred, in order, and `idsOf` the ids of seeded rows.
+   */
   pathsOf(
     { path }: Route,
     owners: (kind: string) => readonly string[],
@@ -119,7 +140,8 @@ export class Pool {
     let all = [{ path, entities: [] as (Entity | null)[], rank: 0 }];
     for (const name of parametersOf(path)) {
       const marker = new RegExp(`:${name}\\b`);
-      // In /users/ban/:id the last segment names no resource.
+      // Consider each segment before the parameter, because the nearest may name no resource, as "ban" in
+      // /users/ban/:id.
       const segments = path
         .slice(0, path.search(marker))
         .replace(/^.*:\w+/, "")
@@ -144,7 +166,10 @@ export class Pool {
     return all;
   }
 
-  /** For a field such as productId, product or toAccountId. `kind` counts if the name has none, as in `id` or `to`. */
+  /**
+   * Returns references to known resources that suit a body field such as productId, product or toAccountId. `kind` is
+   * used if the field's name implies no kind of resource, as with `id` or `to`.
+   */
   valuesOf(name: string, kind: string, owners: readonly string[]): PlainJson[] {
     return this.#choicesOf(name, kind, () => owners, true).map(({ template }) => template);
   }
@@ -180,7 +205,7 @@ export class Pool {
         ? []
         : ranked(word === "username" ? "user" : "").flatMap((entity) => choice(entity, word));
     const [first] = ofKind;
-    // A parameter named id may well hold a slug.
+    // Also try a second key of the best resource, because a parameter named "id" may expect a slug.
     const otherKey =
       first === undefined || isStrict ? [] : keys.flatMap((key) => choice(first.entity!, key)).slice(1, 2);
     const created =

@@ -1,6 +1,7 @@
 /**
- * Finds out which fields a service looks for in a JSON body, whatever its validator and its messages. Guests share
- * `JSON.parse` with the probe, so the parsed body can note each property that is read. Flows are replayed without this.
+ * Finds out which fields a service reads from a JSON body, whichever validator it uses. The application shares
+ * `JSON.parse` with the probe, so the parsed body can be replaced by a proxy that records each property read. Flows are
+ * later replayed without the proxy.
  */
 import { createHmac } from "node:crypto";
 import { afterCall, type Foreign } from "./frameworks/framework.ts";
@@ -9,19 +10,25 @@ import { afterCall, type Foreign } from "./frameworks/framework.ts";
 export type Computed = { readonly payload: string; readonly digest: Buffer };
 
 export type Reads = {
-  /** The service has parsed the body as JSON. */
+  /** True if the service parsed the body as JSON. */
   isParsed: boolean;
-  /** It has listed the keys, as it does to copy or store the whole body. */
+  /** True if the service enumerated the keys of an object in the body, as it does to copy or store the whole body. */
   isListed: boolean;
-  /** In the order of their first reading, including those that the body lacks. */
+  /** The paths of the fields that the service read, in order of first access. Includes fields that the body lacks. */
   readonly paths: string[][];
 };
 
-/** Frameworks, loggers and the language look for these. */
+/**
+ * Matches properties that frameworks, loggers and JavaScript itself look up on any object. These are not request
+ * fields.
+ */
 const INCIDENTAL =
   /^(?:[_$@].*|then|catch|toJSON|length|constructor|prototype|inspect|pipe|nodeType|tagName|asymmetricMatch|isJoi|csrf_?[tT]oken|access_token|apikey|errors?|stack)$/;
 
-/** `body` is the text that `send` sends. */
+/**
+ * Runs `send`, and records which fields the service reads from `body`, the text that `send` transmits. Records nothing
+ * if `body` is undefined.
+ */
 export async function watchingReads<T>(body: string | undefined, send: () => Promise<T>): Promise<[T, Reads]> {
   const reads: Reads = { isParsed: false, isListed: false, paths: [] };
   if (body === undefined) return [await send(), reads];
@@ -58,7 +65,7 @@ function watched(value: unknown, path: readonly string[], reads: Reads): unknown
       note(key);
       return Reflect.has(target, key);
     },
-    // What the program adds is not a field of the request.
+    // A property that the program sets itself is not a field of the request, so later reads of it are ignored.
     set: (target, key, given) => {
       seen.add(String(key));
       return Reflect.set(target, key, given);
@@ -70,7 +77,10 @@ function watched(value: unknown, path: readonly string[], reads: Reads): unknown
   });
 }
 
-/** Guests share the class with the probe. Returns the function that ends the watch. */
+/**
+ * Appends each HMAC that the application computes to `computed`, by patching the `Hmac` class that it shares with the
+ * probe. Returns a function that removes the patch.
+ */
 export function watchHmacs(computed: Computed[]): () => void {
   const prototype: Foreign = Object.getPrototypeOf(createHmac("sha256", ""));
   const { update, digest } = prototype;

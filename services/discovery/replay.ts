@@ -1,4 +1,4 @@
-/** Sends the steps of a flow without faults, and leaves out those that do not get their status. */
+/** Sends the steps of a flow without faults, and drops the steps that do not get their expected status. */
 import type { PlainJson } from "../../checkers/history.ts";
 import {
   type Flow,
@@ -19,7 +19,10 @@ import { answerOf } from "./discover.ts";
 import { withFittingFields } from "./fit.ts";
 import { routeAmong } from "./routes.ts";
 
-/** `routes`: the names of those that the service has. `number` stands for `$n`. `isDraft`: references may be corrected. */
+/**
+ * Returns the flow of the steps that succeeded, and the dropped steps. `routes` names the service's routes, and
+ * `number` replaces the placeholder `$n`. With `isDraft`, references to missing response fields are corrected.
+ */
 export async function replay(
   flow: Flow,
   callOf: (step: Step) => Call | undefined,

@@ -1,6 +1,6 @@
 /**
- * The routes of a service. They come from its framework, or else from its OpenAPI document. Without either they are
- * guessed from the paths and methods in its sources, and those that the service does not know are dropped later.
+ * Lists the routes of a service. They come from its framework, or else from its OpenAPI document. Without either, they
+ * are guessed from the paths and methods in its source code, and wrong guesses are dropped later.
  */
 import { routeOfStep, type Step } from "../flows/flow.ts";
 import type { DeclaredRoute } from "./frameworks/framework.ts";
@@ -11,39 +11,48 @@ import { kindOf } from "./words.ts";
 
 export type Route = {
   readonly method: string;
-  /** Each parameter is a colon and a name, as in "/todos/:id". */
+  /** The path, with each parameter written as a colon and a name, as in "/todos/:id". */
   readonly path: string;
-  /** What the body seems to consist of. */
+  /** The fields that the request body is believed to have. */
   readonly fields: readonly Field[];
-  /** The required parameters of the query. */
+  /** The required query parameters. */
   readonly query?: readonly Field[];
   readonly isForm?: boolean;
-  /** Only the sources, or a wildcard, suggest that it exists. */
+  /** True if only the source code or a wildcard suggests that the route exists. */
   readonly isGuessed?: boolean;
-  /** A wrong guess would reach the handler of another route, as its parameter. So a failure says nothing. */
+  /**
+   * True for a guessed route that counts as existing only if a request succeeds. If the guess is wrong, another route's
+   * handler may take the path as a parameter, so an error response proves nothing.
+   */
   readonly isDoubtful?: boolean;
-  /** Its handler may read the body as text. */
+  /** True if the handler may read the body as plain text. */
   readonly mayTakeText?: boolean;
-  /** For an operation of GraphQL, whose `method` and `path` only describe it. */
+  /**
+   * Set if the route represents a GraphQL operation. `method` and `path` then only describe its purpose, and are not
+   * sent.
+   */
   readonly graphql?: { readonly endpoint: string; readonly name: string; readonly query: string };
 };
 
-/** `handler` is the source from the route to the next one. */
+/** A route declaration found in the source code. `handler` is the text from this declaration to the next. */
 type Call = { readonly method: string; readonly path: string; readonly handler: string };
 
 const QUOTED_PATH = "(?<quote>[\"'`])(?<path>/[\\w\\-./:*]*)\\k<quote>";
-/** `app.get("/todos", …)`, as in most routers. */
+/** Matches a route declaration such as `app.get("/todos", …)`, the form that most routers use. */
 const CALL = new RegExp(`\\.(?<method>get|post|put|patch|delete|all|use|route)\\s*\\(\\s*${QUOTED_PATH}`, "g");
 const ANY_PATH = new RegExp(QUOTED_PATH, "g");
 export const METHODS: readonly string[] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 const WITH_BODY = ["POST", "PUT", "PATCH"];
 const GUESSES_MAX = 60;
 const WILDCARD = /\/?\{?\/?(?:\*|\(\.[*+]\)|:\w+(?:[*+]|[({]\.?[*+][)}])).*/;
-/** A path that a handler compares with that of the request. */
+/** Matches a path literal after `==`, `===` or `case`, as in a handler that dispatches on the request's path. */
 const COMPARED = new RegExp(`(?:===?|\\bcase)\\s*${QUOTED_PATH}`, "g");
-/** `:id`, also with a pattern as in `:id(\d+)` or `:id{[0-9]+}`, or with a modifier. */
+/**
+ * Matches a path parameter such as `:id`, including a pattern as in `:id(\d+)` or `:id{[0-9]+}`, and a modifier such as
+ * `?`.
+ */
 const PARAMETER = /(:\w+)(?:\((?:[^()]|\([^()]*\))*\)|\{(?![/.])(?:[^{}]|\{[^{}]*\})*\})?[?+*]?/g;
-/** Segments that name no resource. */
+/** Matches path segments that name no resource, such as "api", "v1" or a parameter. */
 const FILLER = /^(?::.*|api|v\d+|admin|create|add|new|update|edit|delete|remove|list|all|get|my|mine)?$/i;
 
 export function routesOf(
@@ -62,7 +71,7 @@ export function routesOf(
     live.length > 0 ? live : documented.map(({ prefix, ...each }) => ({ ...each, path: prefix + each.path }));
   const routes: Route[] = known.length > 0 ? known : guessed(calls, sources);
   routes.push(...compared(routes, declared, sources));
-  // Middleware may serve it, such as that for static files.
+  // Always try GET /, because middleware, such as a static file server, may serve it.
   if (!routes.some((route) => nameOf(route) === "GET /"))
     routes.unshift({ method: "GET", path: "/", fields: [], isGuessed: true });
   return routes.sort((x, y) => METHODS.indexOf(x.method) - METHODS.indexOf(y.method));
@@ -76,12 +85,15 @@ export function parametersOf(path: string): string[] {
   return [...path.matchAll(/:(\w+)/g)].map(([, name]) => name!);
 }
 
-/** The kind of resource that a path is about: "comment" for /articles/:slug/comments/:id. */
+/** Returns the kind of resource that a path is about, such as "comment" for /articles/:slug/comments/:id. */
 export function resourceOf(path: string): string {
   return kindOf(path.split("/").findLast((segment) => !FILLER.test(segment)) ?? "");
 }
 
-/** Whether a request, or another pattern, fits a pattern. Both are a method and a path. */
+/**
+ * Returns true if `name`, a request or another pattern, matches the route `pattern`. Both have the form "GET
+ * /todos/:id", or both are bare paths.
+ */
 export function matches(pattern: string, name: string): boolean {
   const [wanted, given] = [pattern, name].map((each) => each.replace(/\/?(?:\?.*)?$/, "").split("/")) as [
     string[],
@@ -90,7 +102,10 @@ export function matches(pattern: string, name: string): boolean {
   return wanted.length === given.length && wanted.every((part, i) => part.includes(":") || part === given[i]);
 }
 
-/** The route with the fewest parameters that the step fits, or else the step's own name for it. */
+/**
+ * Returns the route that a step belongs to: its declared route if `routes` has it, or else the matching route with the
+ * fewest parameters. Without a match, returns the route name derived from the step itself.
+ */
 export function routeAmong(routes: readonly string[], step: Step): string {
   if (step.route !== undefined && routes.includes(step.route)) return step.route;
   const fitting = routes.filter((route) => matches(route, step.request));
@@ -101,12 +116,15 @@ export function isWildcard({ path }: DeclaredRoute): boolean {
   return WILDCARD.test(path);
 }
 
-/** The path before the wildcard. */
+/** Returns the part of a route's path before its wildcard. */
 export function stemOf({ path }: DeclaredRoute): string {
   return patternOf(path.replace(WILDCARD, ""));
 }
 
-/** Whether a route belongs to a handler such as "ALL /api/*", or is an operation of a GraphQL endpoint. */
+/**
+ * Returns true if `route` is served by `handler`, which is either a wildcard such as "ALL /api/*" or a GraphQL
+ * endpoint.
+ */
 export function isBehind(handler: string, route: string): boolean {
   const [wanted, stem = "", ...operation] = handler.split(" ");
   if (!stem.endsWith("/*")) return route.startsWith(`${handler} `);
@@ -116,7 +134,10 @@ export function isBehind(handler: string, route: string): boolean {
   return matches(pattern, `${method} ${path.split("/").slice(0, pattern.split("/").length).join("/")}`);
 }
 
-/** Guesses at the writes that handlers dispatch by themselves, next to those of a framework. */
+/**
+ * Guesses POST routes that the framework does not list, from path literals that the source code compares with
+ * something. Handlers that dispatch requests themselves have such routes.
+ */
 function compared(known: readonly Route[], declared: readonly DeclaredRoute[], sources: Sources): Route[] {
   const mounts = declared.filter(({ isMounted }) => isMounted).map(stemOf);
   const paths = [...sources.text.matchAll(COMPARED)].map(({ groups }) => patternOf(groups!["path"]!));
@@ -131,7 +152,7 @@ function compared(known: readonly Route[], declared: readonly DeclaredRoute[], s
 function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], sources: Sources): Route[] {
   const byName = new Map<string, DeclaredRoute[]>();
   for (const route of declared) {
-    // A wildcard for all methods names no route. `hiddenHandlers` reports it.
+    // A wildcard for all methods yields no route here. `hiddenHandlers` reports it as untested.
     const methods = route.method !== "ALL" ? [route.method] : route.path.includes("*") ? [] : methodsOf(route, calls);
     for (const method of methods.filter((each) => METHODS.includes(each))) {
       const name = `${method} ${encodeURI(patternOf(route.path).replace(/^\/?/, "/"))}`;
@@ -143,7 +164,8 @@ function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], 
     const isGuessed = same.every((each) => each.method === "ALL" || each.path.includes("*"));
     if (!WITH_BODY.includes(method)) return { method, path, fields: [], isGuessed };
     const own = same.flatMap(({ handlers }) => handlers.slice(-1).map(String)).join("\n");
-    // The source of a validator does not name its schema, but the call that adds the route does.
+    // Also find the route's declaration in the source code. It names the validation schema, which the text of the
+    // middleware function does not.
     const fitting = calls.filter((each) => each.method === method && same[0]!.path.endsWith(each.path));
     const [best, second] = fitting.sort((x, y) => y.path.length - x.path.length);
     const call = best === undefined || best.path === second?.path ? "" : best.handler;
@@ -153,7 +175,10 @@ function ofDeclared(declared: readonly DeclaredRoute[], calls: readonly Call[], 
   });
 }
 
-/** Of a handler for all methods: GET, POST, and those that its source names. */
+/**
+ * Returns the methods to try for a handler that is registered for all methods: GET, POST, and any that its source
+ * mentions.
+ */
 function methodsOf({ path, handlers }: DeclaredRoute, calls: readonly Call[]): string[] {
   const own = calls.filter((each) => each.method === "ALL" && path.endsWith(each.path));
   const source = [...handlers, ...own.map(({ handler }) => handler)].join();
@@ -162,13 +187,19 @@ function methodsOf({ path, handlers }: DeclaredRoute, calls: readonly Call[]): s
   );
 }
 
-/** The paths in the source that no call of a router declares, also after a method as in "PUT /a". */
+/**
+ * Returns the path literals in the source code that are not part of a route declaration. A literal may start with a
+ * method, as in "PUT /a".
+ */
 export function loosePaths({ text }: Sources): string[] {
   const found = text.replace(CALL, "").matchAll(/["'`](?:[A-Z]+ )?(\/[\w\-./:]+)["'`]/g);
   return [...new Set([...found].map(([, path]) => path!))].slice(0, GUESSES_MAX);
 }
 
-/** A document may leave out the prefix of its paths. */
+/**
+ * Adds to a route the body fields and query parameters of its OpenAPI operation. Paths are matched by their ending,
+ * because the document may omit a prefix.
+ */
 function described(route: Route, operations: readonly Operation[]): Route {
   const shapeOf = (path: string): string => path.replace(/:\w+/g, ":").replace(/\/$/, "");
   const [operation] = operations
@@ -193,7 +224,8 @@ function guessed(calls: readonly Call[], sources: Sources): Route[] {
         patterns.push(patternOf(`${each} ${path === "/" && mount !== "" ? mount : mount + path}`));
         handlers.set(patterns.at(-1)!, handler);
       }
-  // A service without a router compares paths and methods itself.
+  // A service without a router compares paths and methods itself, so combine the method and path literals in its
+  // source.
   const named = WITH_BODY.filter((method) => new RegExp(`["'\`]${method}["'\`]`).test(text));
   const others = new Set(["/", ...[...text.matchAll(ANY_PATH)].map(({ groups }) => patternOf(groups!["path"]!))]);
   const known = new Set([...handlers.keys()].map((each) => each.slice(each.indexOf(" ") + 1)));

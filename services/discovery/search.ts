@@ -1,4 +1,4 @@
-/** Looks for a request that a route accepts: with which account, for which resource, and with which body. */
+/** Searches for a request that a route accepts, by varying the account, the resources in the path, and the body. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Step } from "../flows/flow.ts";
 import { jsonOrText } from "../flows/session.ts";
@@ -12,7 +12,10 @@ import type { Filled } from "./pool.ts";
 import { REFERRING } from "./values.ts";
 import { distinct, plain } from "./words.ts";
 
-/** Who sends a request, and for what. `token` is a reference. */
+/**
+ * The sender and path of an attempted request. `token` is a flow reference to the token to send, and `scheme` says how
+ * to send it.
+ */
 export type Target = {
   readonly account: Account | null;
   readonly scheme: Scheme | null;
@@ -23,31 +26,38 @@ export type Target = {
 export type Attempt = { readonly target: Target; readonly step: Step; readonly outcome: Outcome };
 
 export type Task = {
-  /** The likeliest first; not empty. */
+  /** The combinations of account and path to try, the likeliest first. Never empty. */
   readonly targets: readonly Target[];
-  /** Null for a request without a body. */
+  /** The guessed request body, which the search corrects. Null for a request without a body. */
   readonly guess: Guess | null;
-  /** What to send if the service does not say what it wants: the fields of a similar request. */
+  /**
+   * Fallback body fields, usually from a similar request, for a service that does not reveal which fields it expects.
+   */
   readonly otherFields: readonly Field[];
   readonly role: Role;
-  /** The signatures of the failures that no variation has helped. The search adds to them. */
+  /**
+   * Signatures of the failures that no variation of the body could fix, so that they are not explored again. The search
+   * adds to this set.
+   */
   readonly deadEnds: Set<string>;
-  /** The others are tried if the service does not parse the first. */
+  /** The body encodings to try. Those after the first are tried only if the service does not parse the body. */
   readonly encodings: readonly Encoding[];
   readonly send: (target: Target, body: PlainJson | undefined, encoding: Encoding) => Promise<Attempt>;
-  /** The text that was sent for a template. */
+  /** Returns the text that was sent for a template, with placeholders such as `$id` filled in. */
   readonly sentAs: (template: string) => string;
-  /** Makes the unique values of the next attempt new ones. */
+  /** Makes the next attempt use fresh unique values, such as another email address. */
   readonly renew: () => void;
 };
 
 export type Encoding = "json" | "form" | "text";
 
 const ATTEMPTS_MAX = 70;
-/** Each of these restarts the program or waits for a timeout. */
+/** Maximum number of attempts that crash the program or get no response. Each costs a restart or a timeout. */
 const SILENCES_MAX = 3;
 const RENEWALS_MAX = 2;
-/** No other request would help: a table, a server or the handler is missing. */
+/**
+ * Matches errors that no change to the request can fix: a table, a server or the handler's implementation is missing.
+ */
 const HOPELESS = /ERROR (?:42P01|1146)|no such table|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|GuestError|not implemented/i;
 const TOO_FEW = /(?:least|than|>=) ?(?:2|two)\b/;
 const DENIAL =
@@ -57,14 +67,17 @@ export function isAccepted({ response, isCrash }: Outcome): boolean {
   return response.status !== null && response.status < 400 && !isCrash && !isSentToLogin(response);
 }
 
-/** Some services answer a missing login with 400 or 500, or with a redirection. */
+/**
+ * Returns true if a request was rejected for lack of authentication or permission. Some services report that with 400,
+ * 500 or a redirect to the login page.
+ */
 export function isDenied({ response }: Outcome): boolean {
   if (response.status === null) return false;
   if (response.status === 401 || response.status === 403 || isSentToLogin(response)) return true;
   return response.status >= 400 && DENIAL.test(response.text.slice(0, 300));
 }
 
-/** Whether a value that must be unique was taken. */
+/** Returns true if a request was rejected because a value that must be unique was already taken. */
 export function isConflict({ request, response }: Outcome): boolean {
   if (response.status === null || response.status < 400) return false;
   return (
@@ -76,7 +89,7 @@ function isSentToLogin({ status, headers }: Outcome["response"] & { readonly sta
   return status === 302 && headers.some(([name, value]) => name === "location" && /\/(?:log|sign)-?in\?\w/.test(value));
 }
 
-/** The attempt that succeeded, or else the most telling failure. */
+/** Returns the attempt that succeeded, or else the failed attempt that got furthest. */
 export function search(task: Task): Promise<Attempt> {
   return new Search(task).run();
 }
@@ -111,11 +124,15 @@ class Search {
     return isAccepted(best.outcome) ? this.#completed(await this.#enriched(best)) : best;
   }
 
-  /** Checks often depend on an optional field, such as a coupon or a limit. */
+  /**
+   * Adds optional fields to an accepted request, as far as it still succeeds. The service's checks often run only if
+   * such a field, like a coupon or a limit, is present.
+   */
   async #completed(accepted: Attempt): Promise<Attempt> {
     const { guess, role, renew } = this.#task;
     if (guess === null || this.#encoding !== "json" || !["create", "update", "action"].includes(role)) return accepted;
-    // A new object keeps the default of each flag. The search for states inverts it.
+    // When creating an object, send each Boolean field with the default that the response showed. The later search for
+    // states tries the opposite value.
     const shown = role === "create" ? leavesOf(jsonOrText(textOf(accepted.outcome.response))) : [];
     const all = guess.absent(accepted.outcome.reads).map((field) => {
       const value = shown.find(({ path }) => plain(path.at(-1) ?? "") === plain(field.path.at(-1)!))?.value;
@@ -135,7 +152,10 @@ class Search {
     return best;
   }
 
-  /** A denial rules out a way to log in. Any other failure shows that it works, and rules out the resource. */
+  /**
+   * Tries the targets (account and path) in order, and returns the best attempt. After a denial, other credentials are
+   * tried. Any other failure shows that the credentials work, so only other paths are tried.
+   */
   async #overTargets(targets: readonly Target[]): Promise<Attempt> {
     let best: Attempt | null = null;
     for (let left = targets; left.length > 0; ) {
@@ -151,9 +171,10 @@ class Search {
     return best!;
   }
 
-  /** Retries while the error responses indicate what to change. */
+  /** Sends the request, and retries with a corrected body as long as the error responses indicate what to change. */
   async #corrected(target: Target): Promise<Attempt> {
-    // Once a field has been given up, the response only says that it is missing.
+    // Remember the failure with the largest body. After a field is dropped, the error only says that it is missing,
+    // which is less informative.
     for (let fullest: Attempt | null = null, sizeMax = 0; ; ) {
       const size = this.#task.guess?.size ?? 0;
       const attempt = await this.#send(target);
@@ -165,7 +186,7 @@ class Search {
     }
   }
 
-  /** Null if no variation gets any further. */
+  /** Tries variations of a failed request's body. Returns null if none gets further than the failed request. */
   async #varied(failed: Attempt): Promise<Attempt | null> {
     const { guess } = this.#task;
     const { reads, response } = failed.outcome;
@@ -198,7 +219,10 @@ class Search {
     return null;
   }
 
-  /** An empty body that is accepted has probably changed nothing. */
+  /**
+   * If the service accepted an empty body, tries to fill the body with fields, because the empty request probably
+   * changed nothing.
+   */
   async #enriched(accepted: Attempt): Promise<Attempt> {
     const { guess, encodings, renew } = this.#task;
     const { reads } = accepted.outcome;
@@ -220,7 +244,10 @@ class Search {
     return !this.#isBare();
   }
 
-  /** The account's own password changes nothing either. */
+  /**
+   * Returns true if the body would change nothing: it is empty, or it is an update that only sends the account's own
+   * password.
+   */
   #isBare(): boolean {
     const { guess, role } = this.#task;
     return (
@@ -229,7 +256,7 @@ class Search {
     );
   }
 
-  /** Returns whether the next attempt will differ. */
+  /** Corrects the guessed body from a failed attempt. Returns true if the next attempt will differ. */
   #learn(outcome: Outcome): boolean {
     const { guess, sentAs, renew } = this.#task;
     const { request, response, reads, log, errors } = outcome;
@@ -241,9 +268,10 @@ class Search {
     const complaints = isRefusal
       ? all.filter(({ path, verdict }) => reads.isListed && path.length > 0 && verdict === "missing")
       : all;
-    // The options of a ban may widen it to the account itself.
+    // Add only required fields to a request such as a ban. An optional field may widen the ban to the sender's own
+    // account.
     if (this.#task.role === "sanction" && !complaints.some(({ verdict }) => verdict === "missing")) return false;
-    if (isError) renew(); // it may have stored something
+    if (isError) renew(); // the failed request may already have stored its unique values
     if (complaints.some(({ verdict }) => verdict === "taken") && !guess.isEmpty && this.#renewals++ < RENEWALS_MAX) {
       const before = JSON.stringify(guess.body);
       renew();
@@ -251,7 +279,8 @@ class Search {
     }
     if (!isRefusal && guess.wrap(reads)) return true;
     const hasNewFields = reads.paths.some((path) => !guess.has(path));
-    // Until the fields that it looked for are there, other complaints may only be their consequence.
+    // While fields that the service tried to read are missing, other errors may only be a consequence. Use only errors
+    // that name a field, and TypeErrors.
     const isCorrected = guess.correct(
       hasNewFields ? complaints.filter(({ path, message }) => path.length > 0 || /Cannot/.test(message)) : complaints,
       reads,
@@ -263,7 +292,7 @@ class Search {
   async #send(target: Target): Promise<Attempt> {
     const { guess, send } = this.#task;
     const body = this.#encoding === "text" ? "$id" : guess?.body;
-    // Two items come first, since a request may succeed only once.
+    // Try the body with two items per array before the body with one, because a request may succeed only once.
     const paired = this.#encoding === "text" ? body : guess?.paired;
     let attempt = await send(target, paired, this.#encoding);
     if (JSON.stringify(paired) !== JSON.stringify(body) && !isAccepted(attempt.outcome)) {
@@ -284,7 +313,7 @@ class Search {
   }
 }
 
-/** How far a request has got. */
+/** Ranks how far a request got: 0 unauthenticated, 1 forbidden, 2 not found, 3 another failure, 4 accepted. */
 function rankOf(outcome: Outcome): number {
   if (isAccepted(outcome)) return 4;
   if (isDenied(outcome)) return outcome.response.status === 403 ? 1 : 0;

@@ -1,4 +1,4 @@
-/** Learns how a route wants its requests signed, from the HMACs that it computes and from its responses. */
+/** Learns how requests to a route must be signed, from the HMACs that its handler computes and from its responses. */
 import type { Signature, Step } from "../flows/flow.ts";
 import { hmacOf } from "../flows/signature.ts";
 import { type Outcome, textOf } from "./caller.ts";
@@ -13,7 +13,10 @@ export const COMPANION: RegExp =
   /(?:event|hook|message|svix|delivery)-id$|-(?:delivery|timestamp|event|event-type|topic|domain)$/;
 
 const TIMED = "$time.$body";
-/** Forms of the header, each with its usual signature, for libraries that compute the HMAC by themselves. */
+/**
+ * Common formats of a signature header, each with its usual signing options. The options are used if no HMAC is
+ * observed, as when a library has its own implementation.
+ */
 const FORMS: readonly (readonly [string, Omit<Signature, "secret">])[] = [
   ["$signature", {}],
   ["sha256=$signature", {}],
@@ -28,7 +31,10 @@ const FORMS: readonly (readonly [string, Omit<Signature, "secret">])[] = [
 const ALGORITHMS = { 20: "sha1", 32: "sha256", 64: "sha512" } as const;
 const SECRETS_MAX = 4;
 
-/** Null if no signature makes a difference. `names` are the headers to send. */
+/**
+ * Returns a way of signing that the route accepts, or null if no signature changes its response. `names` are the
+ * headers to send.
+ */
 export async function signingOf(
   { env, text }: Sources,
   names: readonly string[],
@@ -64,7 +70,10 @@ export async function signingOf(
   return null;
 }
 
-/** Those that give the same digest, with the parts of the request replaced by their placeholders. */
+/**
+ * Returns the signing configurations that reproduce an observed HMAC from an environment variable. In their payload,
+ * the request's body, time and id are replaced by placeholders.
+ */
 function signaturesOf({ payload, digest }: Computed, { request }: Outcome, env: Sources["env"]): Signature[] {
   const algorithm = ALGORITHMS[digest.length as 32];
   if (algorithm === undefined || !payload.includes(request.body!)) return [];

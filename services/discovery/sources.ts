@@ -1,4 +1,4 @@
-/** Hints about requests, from the source, schemas and seeds of a program. */
+/** Extracts hints about valid requests from a program's source code, schemas and seed data. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { choicesIn, type Field, type Hint, hintIn } from "./hints.ts";
 import { distinct, escaped, kindOf, plain, wordsOf } from "./words.ts";
@@ -9,13 +9,16 @@ const BODY = "(?:req|request|ctx|c|context)(?:\\.req|\\.request)?\\.(?:body\\b|j
 const FIELD = new RegExp(`${BODY}\\??\\.(\\w+)\\b(?!\\()`, "g");
 const DESTRUCTURED = new RegExp(`\\{([^{}]*)\\}\\s*=\\s*(?:await\\s+)?${BODY}(?:\\??\\.(\\w+)\\b(?!\\())?`, "g");
 const LIBRARY = "(?:z|Joi|yup|Yup|Type|t|v|S|vine)\\s*\\.";
-/** `title: z.string()`, `title: Joi.string()`, `title: Type.String()` and `title: { type: "string" }`. */
+/**
+ * Matches field declarations such as `title: z.string()`, `title: Joi.string()`, `title: Type.String()` and `title: {
+ * type: "string" }`.
+ */
 const DECLARED = new RegExp(`(\\w+)["']?:\\s*(?:${LIBRARY}(?![oO]bject)|\\{\\s*type:\\s*["'](?!object))`, "g");
 const SCHEMA = /\bconst\s+(\w+)\s*=\s*(?:\w+\.[oO]bject\()?\{[\s\S]{0,2000}?\}\)?;/g;
 const COLUMN_TYPE = "(?:big|small)?int(?:eger)?|numeric|decimal|double|bool(?:ean)?|uuid|timestamp\\w*|date";
 const ADDRESS = /["'`]([\w.+-]+@[\w-]+(?:\.[\w-]+)+)["'`]|username["']?\s*[:=]\s*["'`](\w+)["'`]/g;
 const PASSWORD = /(?:passw(?:or)?d\w*["']?\s*[:=]\s*|hash\w*\(\s*)(["'`])(?!\$)((?:(?!\1|\$\{)[^\s\\]){3,40})\1/gi;
-/** The fields of one account lie within so many characters. */
+/** Number of characters after a seeded email address that are searched for "admin", as part of the same account. */
 const RECORD_CHARS = 150;
 const SEEDED_MAX = 5;
 
@@ -24,11 +27,13 @@ export class Sources {
   readonly text: string;
   readonly #seeds: readonly string[];
   readonly env: { readonly [name: string]: string };
-  /** With the migrations and seeds. */
+  /** The program's source code, followed by its migrations and seed files. */
   readonly #whole: string;
   readonly #hints: Map<string, Hint> = new Map();
 
-  /** `files` are the texts of the program, and `seeds` those of its migrations and seeds. */
+  /**
+   * `files` are the contents of the program's source files, and `seeds` the contents of its migrations and seed files.
+   */
   constructor(files: readonly string[], seeds: readonly string[] = [], env: { readonly [name: string]: string } = {}) {
     this.#seeds = seeds;
     this.env = env;
@@ -37,7 +42,7 @@ export class Sources {
     this.text = files.join("\n");
   }
 
-  /** The fields that a handler reads, and those of the schemas that it names. */
+  /** Returns the body fields that a handler's source reads, and the fields of the schemas that it mentions. */
   fieldsOf(handler: string): Field[] {
     const words = new Set(handler.match(/\w+/g));
     const schemas = [...this.text.matchAll(SCHEMA)].filter(([, name]) => words.has(name!)).map(([source]) => source);
@@ -54,14 +59,19 @@ export class Sources {
     return distinct(paths).map((path) => ({ path, hint: declaredIn(text, path.at(-1)!) }));
   }
 
-  /** By the first declaration of this name anywhere, so it may be that of another route. */
+  /**
+   * Returns the constraints from the first declaration found of a field with this name. That declaration may belong to
+   * another route.
+   */
   hintOf(name: string): Hint {
     if (!this.#hints.has(name)) this.#hints.set(name, declaredIn(this.#whole, name));
     return this.#hints.get(name)!;
   }
 
-  /** The members of lists and enumerations that are named after the field, and the texts that it is compared with.
-   * With `isSure`, only those of a list in which the program looks it up. */
+  /**
+   * Returns likely values of a field: the members of lists and enums that are named after it, and the strings that it
+   * is compared with. With `isSure`, only the members of a list in `[…].includes(field)`.
+   */
   choicesOf(name: string, isSure: boolean): PlainJson[] {
     const word = wordsOf(name).split(" ").map(escaped).join("_?");
     const lists = new RegExp(
@@ -80,7 +90,10 @@ export class Sources {
     );
   }
 
-  /** By a foreign key of this name, or else by a table that it is named after. */
+  /**
+   * Returns the kind of resource that a field refers to, from a foreign key with its name or a table that it is named
+   * after. Undefined if there is neither.
+   */
   kindReferredBy(field: string): string | undefined {
     const column = wordsOf(field).replaceAll(" ", "_?");
     const pattern = `\\b${column}\\b[^,;\\n]{0,60}?references "?(?:public\\W+)?(\\w+)|table\\W+(?:if not exists\\W+)?(${column.replace(/_\?ids?$/, "")}s?)\\b`;
@@ -88,9 +101,9 @@ export class Sources {
     return found === null ? undefined : kindOf(found[1] ?? found[2]!);
   }
 
-  /** The names of headers that the program mentions. */
+  /** Returns the header names in the source code that match `pattern`, in lower case. */
   headers(pattern: RegExp): string[] {
-    // A name before a colon and a value is a header that the service sends.
+    // Skip a quoted name followed by a colon and a value. That is a header that the service sends rather than reads.
     const named = [
       ...this.text.matchAll(
         /["'`]((?:\w+-)+\w+)["'`](?!\s*:\s*[^\s{])|(?:headers\.|(?:headers\[|header\(|req\.get\()["'`])([\w-]+)/gi,
@@ -101,7 +114,10 @@ export class Sources {
     );
   }
 
-  /** The accounts that seeds seem to create: each address with the nearest password. Administrators come first. */
+  /**
+   * Returns the accounts that the application seems to seed: first from environment variables, then each email address
+   * in the code with the nearest password, administrators first.
+   */
   seeded(): Seeded[] {
     const configured = Object.entries(this.env).flatMap(([name, email]) => {
       const password = this.env[name.replace(/E?MAIL$|USER(?:NAME)?$/, "PASSWORD")];
@@ -129,7 +145,7 @@ export class Sources {
     return distinct([...configured, ...ranked]).slice(0, SEEDED_MAX);
   }
 
-  /** The texts that the sources insert as keys into the table of this kind. */
+  /** Returns the literal string ids that the code or the seed data inserts into the table for this kind of resource. */
   idsOf(kind: string): string[] {
     const table = `${[...kind.replace(/y$/, "")].map(escaped).join("_?")}(?:y|ies|e?s)?`;
     const insertion = new RegExp(
@@ -159,7 +175,7 @@ function declaredIn(text: string, field: string): Hint {
     .map((pattern) => pattern.exec(text)?.[1])
     .find((each) => each !== undefined);
   if (found === undefined) return {};
-  // Messages and examples are prose.
+  // Remove error messages and API examples from the declaration, so that their words are not mistaken for constraints.
   const bare = found.replace(/@Api\w+\([^@]*|(["'`])[^"'`]* [^"'`]*\1(?=\s*[,})])/g, (all) =>
     /^.,\s.$/.test(all) ? all : "",
   );

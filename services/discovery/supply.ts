@@ -1,4 +1,7 @@
-/** The values of fields that depend on the route and on the flow so far: accounts, tokens and foreign keys. */
+/**
+ * Supplies the field values that depend on the route and on earlier steps of the flow: account details, tokens and
+ * foreign keys.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Account, identityOf, MAIN, OTHER } from "./accounts.ts";
 import type { Role } from "./order.ts";
@@ -11,7 +14,7 @@ import { distinct, kindOf, plain } from "./words.ts";
 export type Situation = {
   readonly route: Route;
   readonly role: Role;
-  /** The one that sends the request, or that it signs up. */
+  /** The account that sends the request, or that the request signs up. Null if there is none. */
   readonly account: Account | null;
   readonly other: Account | null;
   readonly pool: Pool;
@@ -20,11 +23,14 @@ export type Situation = {
   readonly hasPeer?: boolean;
   readonly hasNewIdentity?: boolean;
   readonly given?: ((name: string) => string | undefined) | undefined;
-  /** References to the tokens and codes that responses have held, by their plain names. */
+  /**
+   * Flow references to the tokens and codes (for a password reset, for example) in earlier responses, by normalized
+   * field name.
+   */
   readonly secrets: ReadonlyMap<string, string>;
 };
 
-/** A header in which a gateway names the caller. */
+/** Matches the headers in which a gateway identifies the caller, such as x-user-id. */
 export const IDENTITY: RegExp = /^x-(?:user|account|customer|member|actor|tenant|org|organization|workspace)(?:-id)?$/;
 const OTHERS_MAX = 6;
 const GIVER = /^(?:from|source|src|sender|payer|debit)/;
@@ -53,7 +59,7 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
   if (role === "sign-up" && /mail|^(?:user)?name$/.test(name)) return { values: [] };
   if (/pass|pwd/.test(name)) return { values: role === "sign-up" || role === "create" ? [] : own };
   if (/mail|^username$/.test(name) && !REFERRING.test(field)) {
-    // Another address would lock the account out of its next login.
+    // An update of the account keeps its email address and username, because a change would break the next login.
     const isAccount = PERSON.test(resourceOf(route.path)) || /\/account$/.test(route.path);
     if (role === "update")
       return isAccount && own.length > 0 && !situation.hasNewIdentity
@@ -63,7 +69,8 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
     const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || TAKER.test(name));
     return { values: isForOther ? identityOf(other, /mail/.test(name) ? "email" : "username").slice(0, 1) : [] };
   }
-  // Objects begin as siblings, so that either can be moved below the other.
+  // Omit a field such as parentId on creation. Objects then start as siblings, so that either can be moved below the
+  // other.
   if (PEER.test(field) && role === "create" && !hasPeer && !pool.has(name.slice(0, -2)))
     return { values: [], isFinal: true };
   const values = referencesFor(situation, field, path);
@@ -100,7 +107,10 @@ export function identityHeaders(
   return Object.fromEntries(names.map((name) => [name, idOf(name)]));
 }
 
-/** Whether the name is that of the route's resource, or a usual one for a wrapper. */
+/**
+ * Returns true if a body field probably wraps the other fields: it is named after the route's resource, or has a name
+ * such as "data".
+ */
 export function isWrapperIn({ route, role }: Situation, name: string): boolean {
   const isAboutAccount = ["sign-up", "login", "credentials"].includes(role);
   if (/^(?:data|input|payload|attributes|params|credentials)$/.test(name) || (isAboutAccount && name === "user"))
@@ -121,7 +131,7 @@ function referencesFor({ route, account, pool }: Situation, field: string, path:
     (!pool.has(kindOf(name)) || isOwnKind)
   )
     return [];
-  // A new resource gets an id of its own.
+  // A request that creates a resource must not reuse the id of an existing resource.
   if (name === "id" && path.length === 1 && route.method === "POST" && !/\/\w*[^s]$/.test(route.path)) return [];
   const parent = kindOf(path.findLast((part, i) => part !== "0" && i < path.lastIndexOf(field)) ?? "");
   const kinds =

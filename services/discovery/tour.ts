@@ -1,4 +1,7 @@
-/** Visits all routes of a service in an order that works, from signing up to deleting the account. */
+/**
+ * Sends requests to all routes of a service in an order in which they can succeed, from signing up to deleting the
+ * account.
+ */
 import { referencesOf, type Step } from "../flows/flow.ts";
 import { type Account, accountNamed, CSRF, MAIN, OTHER, SEEDED } from "./accounts.ts";
 import type { Explorer, Visit, Visited } from "./explorer.ts";
@@ -16,11 +19,11 @@ const ROUNDS_MAX = 3;
 const SOURCES_MAX = 5;
 const SHORTAGE = /insufficient|enough|exceed|balance|funds|credits|too low|higher|minimum|stock|\bfull\b|limit/i;
 const READS_MAX = 40;
-/** They show no data of the application. */
+/** Matches paths that return no application data, such as health checks, documentation and static files. */
 const TECHNICAL = /health|ready|live(?:ness)?z?$|metrics|swagger|openapi|docs?\b|documentation|\.\w{2,4}$|^\/$|ping$/;
 
 export class Tour {
-  /** The first success of each route, or else its last failure. */
+  /** For each route, the first successful request, or else the last failed request. */
   readonly results: Map<Route, Visited> = new Map();
   /** The GET routes that work without an account or an earlier request. */
   readonly open: Map<Route, Visited> = new Map();
@@ -28,9 +31,9 @@ export class Tour {
   readonly #routes: readonly Route[];
   readonly #creators: Map<Entity, Route> = new Map();
   #login: Route | undefined;
-  /** For a route that sends a link or a code, the one that takes it. */
+  /** Maps a route that emails a link or a code to the route that redeems it. */
   readonly #redeemers: Map<Route, Route> = new Map();
-  /** They have created an object without its optional parent. */
+  /** The routes that created an object without its optional parent. They are sent again later with a parent. */
   readonly #nestable: Route[] = [];
   #hasEvents = false;
 
@@ -39,20 +42,27 @@ export class Tour {
     this.#routes = ordered(routes);
   }
 
-  /** Without the reads and spare resources that turned out to be of no use, and without names that nothing refers to. */
+  /**
+   * The steps of the finished flow. Omits optional steps that no later step refers to, and removes step names that are
+   * not needed.
+   */
   get steps(): Step[] {
     const used = new Set<string>();
     const kept = this.#explorer.journal.steps.toReversed().flatMap((step) => {
       const { name, ...nameless } = step;
       if (this.#explorer.optional.has(step) && !used.has(name!)) return [];
       for (const each of referencesOf(step)) used.add(each);
-      // Episodes also send requests with the credentials of the second account.
+      // Steps of the second account always keep their names, because race checks also send requests with that account's
+      // credentials.
       return [used.has(name!) || step.as === OTHER ? step : nameless];
     });
     return kept.reverse();
   }
 
-  /** Everything that deletes nothing. */
+  /**
+   * Signs up and logs in, then sends the reads, creations, updates and actions. `tearDown` sends the destructive
+   * requests.
+   */
   async build(seeded: readonly Seeded[]): Promise<void> {
     const lists = this.#with("read").filter(({ path }) => !path.includes(":"));
     for (const route of lists) {
@@ -70,7 +80,8 @@ export class Tour {
         await this.#visit(route, { isOptional: i >= READS_MAX });
     const writes = [...this.#with("create"), ...this.#with("update"), ...this.#with("action")];
     const hooks = writes.filter((route) => isWebhook(route, this.results.get(route)));
-    // An event needs its object to be ready, and not yet cancelled.
+    // Before delivering webhook events, prepare the objects that they refer to, but send no cancellations or similar
+    // writes yet.
     if (hooks.length > 0) await this.#inRounds(writes.filter(({ path }) => !ENDING.test(path)));
     for (const route of hooks.filter((each) => this.results.has(each))) {
       const delivered = await deliverEvents(this.#explorer, route, this.results.get(route)!);
@@ -88,7 +99,7 @@ export class Tour {
       if (enabled) this.results.set(route, enabled);
     }
     for (const route of this.#nestable) await this.#visit(route, { hasPeer: true, owner: "nested" });
-    // The writes may have created what a read did not find before.
+    // Retry the reads that got a 404, because the writes may since have created their objects.
     for (const route of this.#with("read"))
       if (this.results.get(route)?.outcome.response.status === 404) await this.#visit(route);
   }
@@ -106,7 +117,7 @@ export class Tour {
         await this.#logIn(main);
       }
       const isOwn = main !== undefined && !route.path.includes(":");
-      // The account of the seeds must stay as it is, so that the flow can run again.
+      // Do not change or delete the account from the seed data, so that the flow can run again.
       if (isOwn && main.name === SEEDED && ["credentials", "delete-account"].includes(roleOf(route))) continue;
       hasLeft = false;
       if (roleOf(route) === "sanction") {
@@ -118,7 +129,7 @@ export class Tour {
     }
   }
 
-  /** Signs up two accounts, and logs in with them and with one of the seeds. */
+  /** Signs up two accounts and logs in with them, and also with one account from the seed data. */
   async #enter(seeded: readonly Seeded[]): Promise<void> {
     const { accounts } = this.#explorer;
     const hasLogin = this.#with("login").length > 0;
@@ -126,7 +137,7 @@ export class Tour {
       !path.includes(":") &&
       (resourceOf(path) === "user" || (hasLogin && /^(?:account|member|customer)$/.test(resourceOf(path))));
     const signUps = [...this.#with("sign-up"), ...this.#with("create").filter(isUsers)];
-    // Without passwords, an account begins with a mailed link or code.
+    // If there is no sign-up route, try passwordless login, where an emailed link or code creates the account.
     const byMail =
       signUps.length > 0 || !/mail/i.test(this.#explorer.sources.text) ? [] : this.#routes.filter(isPasswordless);
     signUps.push(...byMail);
@@ -167,7 +178,7 @@ export class Tour {
     return false;
   }
 
-  /** Such a token belongs to one session. */
+  /** Fetches a CSRF token for the account, if a route provides one. Such a token is valid for one session only. */
   async #fetchCsrf(account: Account): Promise<void> {
     const route = [...this.open].find(([{ path }, { outcome }]) =>
       CSRF.test(path + JSON.stringify(outcome.response)),
@@ -175,7 +186,10 @@ export class Tour {
     if (route !== undefined) await this.#visit(route, { account, isOptional: true });
   }
 
-  /** A route that fails may need what a later one does. */
+  /**
+   * Sends the routes in several rounds. A failed route is retried if a later route succeeded, which may have created
+   * what it needs.
+   */
   async #inRounds(routes: readonly Route[]): Promise<void> {
     for (let round = 0, left = routes; round < ROUNDS_MAX; round++) {
       const open = left.filter((route) => !this.#works(route));
@@ -187,7 +201,8 @@ export class Tour {
 
   async #write(route: Route): Promise<void> {
     const { accounts, pool } = this.#explorer;
-    // Another write may have created its object without showing it.
+    // If no object of the route's kind is known, fetch their list. Another write may have created one without returning
+    // it.
     const index = this.#with("read").findLast(({ path }) => route.path.startsWith(`${path}/:`));
     if (index !== undefined && !pool.has(resourceOf(index.path))) await this.#visit(index, { isOptional: true });
     const { outcome, created, target, step } = await this.#visit(route);
@@ -197,12 +212,13 @@ export class Tour {
       const list = this.#with("read").find(({ path }) => path === route.path);
       if (list !== undefined && created?.keys.has("id") !== true) await this.#visit(list, { isOptional: true });
       if (route.path.includes(":") || !pool.has(resourceOf(route.path)) || resourceOf(route.path) === "user") return;
-      // A second one, of another user, serves the actions that are forbidden on one's own.
+      // Create a second object, as another user if possible, for actions that are forbidden on a user's own objects.
       const other = target.account?.name === MAIN ? accounts.find(({ name }) => name === OTHER) : undefined;
       await this.#visit(route, { account: other ?? target.account, owner: OTHER, isOptional: true });
       return;
     }
-    // An earlier step may have left the resource in a state that rules this one out, as paying does for cancelling.
+    // Find the route that created the resource, to retry on a fresh resource. An earlier step may have left this one in
+    // a state that rules the request out, as paying does for cancelling.
     const creator = this.#creators.get(target.filled.entities.at(-1)!);
 
     if ((isAccepted(outcome) && !needsPeer) || isDenied(outcome) || outcome.isCrash) return;
@@ -210,17 +226,21 @@ export class Tour {
     const spare = creator && (await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true }));
     if (spare?.created !== undefined) {
       const second = await this.#visit(route, { about: spare.created, hasPeer: true });
-      // The first request had no other object to name.
+      // The second request supersedes the first, which had no other object to refer to.
       if (isAccepted(second.outcome)) this.#explorer.optional.add(step);
     } else if (needsPeer && !this.#works(route)) await this.#visit(route, { hasPeer: true });
-    // It may be meant for the other party, as accepting an invitation is.
+    // If the route still fails, try it as the second account. It may be meant for the other party, as accepting an
+    // invitation is.
     const account = accounts.find(({ name }) => name === OTHER);
     const about = target.filled.entities.at(-1);
     if (!this.#works(route) && account !== undefined && (outcome.response.status ?? 500) < 500)
       await this.#visit(route, { account, ...(about ? { about } : {}) });
   }
 
-  /** If a route is refused for an amount, tries a large one: in the request itself, or in one that may pay for it. */
+  /**
+   * If a route failed for insufficient funds, stock or the like, retries with large amounts: first in the request
+   * itself, then in other requests that may top up the balance.
+   */
   async #fund(route: Route): Promise<void> {
     const failure = this.results.get(route)?.outcome.response;
     if (!failure?.status || failure.status >= 500 || !(failure.status === 402 || SHORTAGE.test(failure.text))) return;
@@ -259,7 +279,7 @@ export class Tour {
     const route = await redeemMail(this.#explorer, open, visited, (each, visit) => this.#visit(each, visit));
     if (route === undefined) return;
     this.#redeemers.set(origin, route);
-    // A new password may end the sessions.
+    // Log in again after a password reset, which may have ended the account's sessions.
     const { account } = visited.target;
     if (/reset|password\b/i.test(route.path) && roleOf(origin) !== "login" && account !== null)
       await this.#logIn(account);

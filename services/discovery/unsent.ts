@@ -1,8 +1,14 @@
-/** Writes that the sources show, and that no list of routes names. Each is a gap until a flow sends it. */
+/**
+ * Finds writes that appear in the source code but in no list of routes. Each is reported as untested until a flow sends
+ * it.
+ */
 import { patternOf } from "./routes.ts";
 
 const COMMENT = /^\s*(?:\/\/.*|\/\*[\s\S]*?\*\/)/gm;
-/** HTTP clients have the same methods, so the name of the receiver decides. */
+/**
+ * Matches the declaration of a write route. The receiver must be named like an app or a router, because HTTP clients
+ * have the same methods.
+ */
 const CALL =
   /\b(?:app|server|fastify|\w*[rR]outer|\w*[rR]outes?)\s*\.(post|put|patch|delete)\s*\(\s*["'`](\/[\w\-./:]*)["'`]\s*,/g;
 const DECORATOR = /@(Controller|Post|Put|Patch|Delete)\(\s*(?:["'`]([\w\-./:]*)["'`]\s*)?\)/g;
@@ -10,7 +16,7 @@ const SELECTOR = "(?:action|op|operation|command|cmd|intent|mode|type|kind|event
 const COMPARED = new RegExp(`\\b(${SELECTOR})\\s*===?\\s*["'\`]([\\w.-]+)["'\`]`, "g");
 const SWITCH = new RegExp(`switch\\s*\\([\\w.?]*\\b(${SELECTOR})\\)([\\s\\S]*?)(?=\\bswitch\\b|$)`, "g");
 
-/** The write routes that these files declare, without the prefixes under which they are mounted. */
+/** Returns the write routes that these source texts declare, without the prefixes under which they are mounted. */
 export function writesIn(sources: readonly string[]): string[] {
   return sources.flatMap((source) => {
     const text = source.replace(COMMENT, "");
@@ -25,7 +31,10 @@ export function writesIn(sources: readonly string[]): string[] {
   });
 }
 
-/** Whether `route` may be the declared one, under some prefix and with values for its parameters. */
+/**
+ * Returns true if `route` may be the route `declared`, mounted under some prefix and with any values for its
+ * parameters.
+ */
 export function endsAs(route: string, declared: string): boolean {
   const [method, ...given] = partsOf(route);
   const [wanted, ...own] = partsOf(declared);
@@ -40,7 +49,10 @@ function partsOf(route: string): string[] {
   return [method!, ...path.split("/").filter(Boolean)];
 }
 
-/** The actions among which a handler chooses by a value of the request, each as "action=refund". */
+/**
+ * Returns the branches among which a handler's source chooses by a value in the request, each in the form
+ * "action=refund".
+ */
 export function actionsIn(handler: string): string[] {
   const cases = [...handler.matchAll(SWITCH)].flatMap(([, name, body]) =>
     [...body!.matchAll(/\bcase\s*["'`]([\w.-]+)["'`]/g)].map(([, value]) => [name!, value!]),

@@ -1,40 +1,43 @@
-/** The values that a field may take, the likeliest first, inferred from its name and by what is known of it. */
+/** Generates candidate values for a request field, the likeliest first, from its name and its known constraints. */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Hint } from "./hints.ts";
 import { distinct, kindOf, wordsOf } from "./words.ts";
 
-/** Where values come from that depend on the route and on the flow so far. */
+/** Provides the field values that depend on the route and on earlier steps of the flow. */
 export type Supply = {
-  /** Letters that keep the unique values of this request apart from those of other steps. */
+  /** Letters added to this request's unique values, so that they differ from the values of other steps. */
   readonly tag: string;
-  /** The kind that the route is about. */
+  /** The kind of resource that the route is about, such as "order". */
   readonly resource: string;
-  /** References, and the values of an account. With `isFinal`, no other value makes sense. `others` are a last resort. */
+  /**
+   * Returns the values that earlier steps provide for a field: references, or an account's details. With `isFinal`, no
+   * other value is tried. `others` are a last resort.
+   */
   readonly known: (path: readonly string[]) => {
     readonly values: readonly PlainJson[];
     readonly isFinal?: boolean;
     readonly others?: readonly PlainJson[];
   };
-  /** The keys that seeds give to the rows of this kind. */
+  /** Returns the ids of the seeded rows for this kind of resource. */
   readonly idsOf: (kind: string) => readonly string[];
   readonly choicesOf: (name: string, isSure: boolean) => readonly PlainJson[];
-  /** Whether a field of this name probably wraps the others, as in `{ user: { … } }`. */
+  /** Returns true if a field with this name probably wraps the other fields, as in `{ user: { … } }`. */
   readonly isWrapper: (name: string) => boolean;
 };
 
-/** Made up, and strong enough for the usual rules. */
+/** Made-up passwords for test accounts, which satisfy the usual strength rules. */
 export const PASSWORDS: readonly string[] = ["Example-pass1!", "Example1pass", "Example-pass1!@Longer#2"];
 export const REFERRING: RegExp = /(?:^|[_-])ids?$|[a-z](?:Ids?|ID|Uuid)$/;
-/** A reference to another object of the same kind. */
+/** Matches the names of fields that refer to another object of the same kind, such as parentId. */
 export const PEER: RegExp = /^(?:new_?)?(?:parent|manager|supervisor|depends|dependency|blocked_?by|blocker)\w*id$/i;
-/** An id that the client makes up for each request. */
+/** Matches the names of ids that the client generates for each request, such as requestId. */
 export const OWN_ID: RegExp =
   /^(?:client|provider)?_?(?:request|message|external|idempotency|delivery|correlation|operation)_?id$/i;
 export const ANY_UUID = "00000000-0000-4000-8000-000000000001";
 
 const LARGE = 10_000;
 const TEXT_CHARS_MAX = 500;
-/** The shortest word that `$id` stands for, and a long one. */
+/** Assumed range of the length of the unique word that replaces `$id`, in characters. */
 const WORD_CHARS = { min: 3, max: 8 };
 const LATER = ["2031-01-01T10:00:00.000Z", "2031-01-01"];
 const LATEST = ["2031-01-02T10:00:00.000Z", "2031-01-02"];
@@ -60,7 +63,10 @@ const BY_NAME: readonly (readonly [RegExp, readonly PlainJson[]])[] = [
   [/\byear$/, [2020]],
 ];
 
-/** `hint` is certain, and `likely` comes from a declaration that may belong to another route. */
+/**
+ * Returns the candidate values for a field, the likeliest first. `hint` is certain, while `likely` comes from a
+ * declaration that may belong to another route.
+ */
 export function valuesOf(path: readonly string[], hint: Hint, likely: Hint, supply: Supply): PlainJson[] {
   const name = path.findLast((part) => part !== "0") ?? "item";
   const known = supply.known(path);
@@ -95,24 +101,29 @@ export function valuesOf(path: readonly string[], hint: Hint, likely: Hint, supp
     [],
   ];
   const fitting = distinct(all).filter((value) => isReference(value) || fits(value, type, both));
-  // A number in a text, and the reverse, may pass where the declaration was misread.
+  // Unless the type is certain, end with a string and a number, in case the declaration was misread.
   return distinct([...choices, ...fitting, ...(hint.type === undefined ? [texts[0]!, 1] : [])]);
 }
 
-/** Whether nothing but its presence is known of a field, so that its value is the first suspect. */
+/**
+ * Returns true if neither constraints nor the name suggest a value for a field. Such a field is the first suspect when
+ * a request fails.
+ */
 export function isVague(name: string, hint: Hint): boolean {
   const words = wordsOf(name);
   const isText = /name|title|mail|pass|description|body|content|text|message/.test(words);
   return Object.keys(hint).length === 0 && !isText && !NUMERIC.test(words) && !STOCK.test(words);
 }
 
-/** Whether an optional field can be added without naming a missing object, or locking later requests out. */
+/**
+ * Returns true if an optional field is safe to add: it refers to no missing object, and cannot lock later requests out.
+ */
 export function isHarmless(name: string, value: PlainJson | undefined): boolean {
   if (value === undefined || /^id$|pass|^(?:dry|force|skip)|^to(?:Postgres|SQL)/.test(name)) return false;
   return !REFERRING.test(name) || Array.isArray(value) || /\{\{|\$id/.test(String(value));
 }
 
-/** The body with a large amount in place of each 1 or 100 that is no key. */
+/** Returns the body with a large amount in place of each 1 or 100, except in id fields. */
 export function enlarged(body: PlainJson): PlainJson {
   const replace = (name: string, value: PlainJson): PlainJson =>
     (value === 1 || value === 100) && !REFERRING.test(name) ? LARGE : value;
@@ -152,9 +163,9 @@ function byName(name: string, { format, min, max }: Hint, { tag, resource, choic
   return choicesOf(name, !CHOSEN.test(words)).slice(0, 4);
 }
 
-/** A unique word, then one of letters alone, then a sentence. */
+/** Returns candidate strings for a field: a unique word, a word of letters only, and a sentence. */
 function textsOf(name: string, { min = 0, max = TEXT_CHARS_MAX }: Hint, tag: string): string[] {
-  // The tag of an account is its name.
+  // A tag of more than two letters is based on an account's name, and serves as the stem by itself.
   const stem = tag.length > 2 ? tag : `${wordsOf(name).split(" ").at(-1)!.slice(0, 7)}${tag}`;
   const length = Math.min(min, TEXT_CHARS_MAX);
   const unique = `${stem.slice(Math.max(0, stem.length + WORD_CHARS.max - max)).padEnd(length - WORD_CHARS.min, "x")}$id`;

@@ -1,4 +1,7 @@
-/** Adds a step for each type of event that a route handles, signed if it wants that. */
+/**
+ * Adds a step to the flow for each type of event that a webhook route handles, with a signature if the route requires
+ * one.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Step } from "../flows/flow.ts";
 import type { Outcome } from "./caller.ts";
@@ -14,7 +17,10 @@ const TYPE = /(?:^|\.)(?:type|event|event_?(?:type|name)|topic)$|-(?:event|event
 const KEY =
   /(?:id|ref|reference|intent|customer|subscription|charge|invoice|order|session|sku|number|code|name|email|user)$/;
 const FORM = { "content-type": "application/x-www-form-urlencoded" };
-/** Stands for a word that differs in each delivery, since handlers remember the ids that they have seen. */
+/**
+ * Placeholder for a word that differs in each delivery of a webhook, because handlers ignore event ids that they have
+ * already seen.
+ */
 const FRESH = "$fresh";
 const IGNORED = "other";
 const TYPES_MAX = 24;
@@ -26,7 +32,10 @@ export function isWebhook({ method, path, graphql }: Route, first: Visited | und
   );
 }
 
-/** `first` is the result of an ordinary visit. Undefined if the route accepts no event. */
+/**
+ * Sends the events that a webhook route handles, and appends them to the flow. `first` is the result of an ordinary
+ * request to the route. Returns the result that should replace `first`, or undefined to keep it.
+ */
 export async function deliverEvents(explorer: Explorer, route: Route, first: Visited): Promise<Visited | undefined> {
   const { journal, sources } = explorer;
   const read = first.outcome.headersRead ?? [];
@@ -98,7 +107,8 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
     };
     journal.append(step, outcome.response);
     visited ??= { ...first, step, outcome };
-    // Other steps have used up the first object of its kind. An event about that one is their rival.
+    // If the event refers to a later object of its kind, also send it for the first object, which other steps have
+    // already changed. It may race with those steps.
     const text = JSON.stringify(stepOf(fields, type, used));
     const rival = JSON.parse(text.replace(/(\{\{\w+)-\d+\./g, "$1.")) as Step;
     if (JSON.stringify(rival) !== text) journal.appendRival(rival, await journal.attempt(rival));
@@ -107,7 +117,10 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
   return visited ?? (key && isAccepted(first.outcome) ? undefined : asRequest(signing));
 }
 
-/** What the source compares with a type, its cases, and its texts such as "invoice.paid" or "orders/create". */
+/**
+ * Returns candidate event types from the source code: strings that are compared with a type, `case` labels, and strings
+ * such as "invoice.paid" or "orders/create".
+ */
 function typesIn(source: string): string[] {
   const compared = /(?:(?:type|event|topic|event_?name)["'\])]*\s*[!=]==?|\bcase)\s*["'`]([\w./:-]+)["'`]/gi;
   const dotted = /(?<!require\(|from |import )["'](?!application|text)([a-z_]+(?:[./][a-z_]{4,})+)["']/g;

@@ -1,6 +1,9 @@
-/** Compares the names of fields, columns and resources, whatever their case and number. */
+/**
+ * Normalizes the names of fields, columns and resources, so that they can be compared regardless of case, punctuation
+ * and plural endings.
+ */
 
-/** "order item id" for orderItemId, order_item_id and order-item-id. */
+/** Splits a name into lower-case words: "order item id" for orderItemId, order_item_id and order-item-id. */
 export function wordsOf(text: string): string {
   return (text.replace(/([a-z\d])([A-Z])/g, "$1 $2").match(/[a-z\d]+/gi) ?? []).join(" ").toLowerCase();
 }
@@ -9,7 +12,7 @@ export function plain(name: string): string {
   return name.replace(/[^a-z\d]/gi, "").toLowerCase();
 }
 
-/** The kind of resource that a name stands for: "category" for Categories. */
+/** Returns the kind of resource that a name denotes, in lower case and singular: "category" for Categories. */
 export function kindOf(name: string): string {
   const word = plain(name);
   if (/(?:ss|us)$/.test(word)) return word;
@@ -23,7 +26,7 @@ export function escaped(text: string): string {
   return text.replace(/[^\w]/g, "\\$&");
 }
 
-/** Keeps the first of those with the same JSON. */
+/** Removes values with the same JSON, keeping the order of first occurrence. */
 export function distinct<T>(all: readonly T[]): T[] {
   return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
 }

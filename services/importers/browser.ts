@@ -1,4 +1,7 @@
-/** Turns the requests of a browser into steps, with the responses that supply their values. */
+/**
+ * Turns the recorded requests of a browser into the steps of a flow, including the reads whose responses supply values
+ * to later steps.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { decoded, methodOf, pathOf, referencesOf, routeOfStep, type Step } from "../flows/flow.ts";
 import { entriesOf, fieldsOfMultipart } from "../flows/form.ts";
@@ -10,17 +13,20 @@ import { splitUrl } from "./origins.ts";
 import { isToken, type Page, Pages } from "./pages.ts";
 import { FORM, jsonOf, MULTIPART, type Omissions, stepOf } from "./requests.ts";
 
-/** `draft` has the references to JSON responses. */
+/** One recorded request with its response. `draft` is its step with references to earlier JSON responses filled in. */
 type Visit = Page & Cookies & { readonly status: number; readonly draft: Step; readonly hasWritten: boolean };
 
 export const TRANSPORT_PATH: RegExp = /^\/(?:socket\.io|sockjs-node)\//;
 const OPERATION_FIELD = /^_*(?:action|method|op|operation|intent|cmd|command|do|controller|handler|(?:rest_)?route)$/i;
 const LONG_ID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?<![%\da-f])[\da-f]{24,}/g;
 const JSON_VALUE = /(?:"([^"\\]*)":\s*)?(?:"((?:[^"\\]|\\.)*)"|([\d.-]+))/g;
-/** More equal writes than these in a row are polling. */
+/** Maximum number of identical consecutive writes that are kept. Further repeats are treated as polling. */
 const REPEATS_MAX = 5;
 
-/** `host` is the application's. A step is named by its index. Without `keepsReads`, a read must supply something. */
+/**
+ * Converts recorded exchanges to steps, each named after its exchange's index. `host` is the application's host.
+ * Without `keepsReads`, a read is kept only if it has an effect or supplies a value or cookie to a later step.
+ */
 export function browserSteps(
   exchanges: readonly Exchange[],
   host: string,
@@ -33,7 +39,8 @@ export function browserSteps(
     `${routeOf(plain, plain, pages)} ${entriesOf(plain.body).map(([name]) => name)}`;
   const accepted = new Set(visits.filter(({ redirect }) => redirect !== "").map(formOf));
   const writes = visits.filter(({ plain }) => isWrite(plain));
-  // The first request of a route stands for all, since a session or a counter makes every page write.
+  // For each route, keep only the first request that wrote to the database, because a session or a counter can make
+  // every page write.
   const writers = new Map(
     visits
       .filter(({ hasWritten }) => hasWritten)
@@ -42,7 +49,7 @@ export function browserSteps(
   );
   const needed = new Set<string>();
   const steps: Linked[] = [];
-  // Backwards, so that a read is linked only once a later step needs it.
+  // Iterate backwards, so that it is already known whether a later step needs a read's response.
   for (const [i, visit] of [...visits.entries()].reverse()) {
     const { name, plain, status, redirect, captures, jar } = visit;
     const recent = writes.slice(0, writes.indexOf(visit) + 1).slice(-REPEATS_MAX - 1);
@@ -50,7 +57,7 @@ export function browserSteps(
       recent.filter((each) => JSON.stringify(each.plain) === JSON.stringify(plain)).length > REPEATS_MAX;
     const isRejected =
       isWrite(plain) && status === 200 && redirect === "" && /<form\b/i.test(visit.text) && accepted.has(formOf(visit));
-    // A link that redirects may have an effect, such as a logout.
+    // Besides writes, keep a GET that redirects and sets a cookie. It may have an effect, such as a logout.
     const isAction =
       isWrite(plain) ||
       writers.get(routeOf(plain, plain, pages)) === visit ||
@@ -116,7 +123,10 @@ function visitsOf(exchanges: readonly Exchange[], host: string, omissions: Omiss
   });
 }
 
-/** The request without its cookies, or the reason why it cannot be a step. */
+/**
+ * Returns the step for a recorded request, without its cookies. Returns a string with the reason if the request cannot
+ * be a step.
+ */
 function plainStepOf(exchange: Exchange, host: string): Step | string {
   const { method, body: text, bytes, status } = exchange;
   const given = Object.fromEntries(exchange.headers.filter(([, value]) => /^[^\r\n\0]+$/.test(value)));
@@ -127,7 +137,8 @@ function plainStepOf(exchange: Exchange, host: string): Step | string {
     "accept-language": language = "en",
     "sec-fetch-site": site,
   } = given;
-  // A HAR file lacks the contents of files.
+  // A HAR file omits the contents of uploaded files, so a multipart body with files is usable only if its bytes were
+  // recorded.
   const hasParts = type.startsWith(MULTIPART) && typeof text === "string" && (bytes || !/filename="[^"]/.test(text));
   const parts = hasParts ? fieldsOfMultipart(bytes ?? Buffer.from(text)) : [];
   const step = stepOf(parts.length > 0 ? { ...exchange, body: "" } : exchange);
@@ -145,7 +156,8 @@ function plainStepOf(exchange: Exchange, host: string): Step | string {
   if (method !== "GET" && site) headers["sec-fetch-site"] = site;
   const from = splitUrl(referer);
   if (referer !== "" && from.origin === host) {
-    // A page may put it into a form, as the place to return to.
+    // Keep the Referer header on writes and redirects, and if the page put its path into a form as the address to
+    // return to.
     const path = decoded(from.target.split("?")[0]!);
     const hasPath = (value: string): boolean => decoded(value).includes(path);
     if (method !== "GET" || status >= 300 || exchange.response.text.match(/value=[^\s>]+/g)?.some(hasPath))
@@ -164,7 +176,10 @@ function linkedStep(visits: readonly Visit[], i: number, pages: Pages, host: str
   const drafts = fieldsOf({ ...draft, headers });
   const withIds = (text: string): string =>
     text.replace(LONG_ID, (value) => pages.inText(i, { place: "body", name: "", owner: "", value }) ?? value);
-  /** A value may contain others: a URL, a credential with its scheme, JSON, or an id with an extension. */
+  /**
+   * Replaces a field's value, or the values nested in it, with references to earlier responses. Values can be nested in
+   * a URL, a credential with its scheme, JSON, or an id with a file extension.
+   */
   const inParts = (field: Field): string | number => {
     const { place, value } = field;
     if (typeof value === "number") return pages.inText(i, field) ?? value;
@@ -197,7 +212,8 @@ function linkedStep(visits: readonly Visit[], i: number, pages: Pages, host: str
     );
     if (echoed && visits.some((visit) => visit.name === `s${echoed.since}`))
       return String(value).replace(decoded(echoed.value), () => `{{s${echoed.since}.jar.${echoed.name}}}`);
-    // Rows with random ids may come in another order.
+    // A reference by list index is unreliable, because rows with random ids may be ordered differently in a replay.
+    // Prefer to find such a row by its label.
     const isInList = inJson !== value && /\.\d+\./.test(String(inJson)) && isToken(String(value));
     return (
       pages.inForm(i, field) ??
@@ -214,12 +230,16 @@ function linkedStep(visits: readonly Visit[], i: number, pages: Pages, host: str
   };
 }
 
-/** Ids are parameters, and the operations behind one URL are different routes. */
+/**
+ * Returns the route name of a request. Ids in the path become ":id". If a field selects an operation behind a shared
+ * URL, the operation is part of the name.
+ */
 function routeOf(plain: Step, step: Step, pages: Pages): string {
   const withParameters = (path: string): string =>
     path.replace(/[^/]+/g, (segment) => (segment.includes("{{") || pages.isVariable(segment) ? ":id" : segment));
   let method = methodOf(plain);
-  // The name of an operation may also be a whole parameter, or end the name of an empty field.
+  // Besides a field's value, an operation can be named by a bare query parameter (`?/login`) or by the end of an empty
+  // field's name.
   const operations = new Set<string>(/(?<=[?&])\/\w+(?=&|$)/.exec(plain.request) ?? []);
   for (const { place, name, owner, value } of fieldsOf(plain)) {
     const text = String(value);

@@ -1,9 +1,10 @@
 /**
- * Turns the requests of a Postman collection or of .http files into a flow. Unlike a recording, they have no responses.
+ * Turns the requests of a Postman collection or of .http files into a flow. Unlike recorded requests, these have no
+ * responses.
  *
- * A variable without a value gets one by its name. An empty or pasted token refers to the last login, and an id to the
- * last request that created such a resource. Requests that pass no values on are sorted: sign-up, login, creations, the
- * rest, deletions.
+ * A variable without a value gets one based on its name. An empty or pasted token becomes a reference to the last
+ * login, and an id a reference to the last request that created such a resource. If no request passes values to
+ * another, the requests are sorted: sign-up, login, creations, the rest, deletions.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { STEPS_MAX } from "../flows/file.ts";
@@ -20,36 +21,39 @@ import { assignmentsIn, expectsRefusal } from "./scripts.ts";
 import { Secrets } from "./secrets.ts";
 import { SOME_CREATION, SOME_LOGIN, Variables } from "./variables.ts";
 
-/** Its texts may hold variables. */
+/** A request as written in a Postman collection or a .http file. Its strings may contain `{{variables}}`. */
 export type Declared = {
-  /** For messages. */
+  /** The request's location in its file, for error messages. */
   readonly place: string;
-  /** By which later requests refer to its response. */
+  /** The name by which later requests refer to this request's response. */
   readonly name?: string | undefined;
-  /** What is defined from this request on. */
+  /** The variables that are defined from this request onwards, as pairs of name and template. */
   readonly variables: HeaderList;
   readonly method: string;
   readonly url: string;
-  /** `Authorization: Basic user:password` is not encoded yet. */
+  /** The request headers. Credentials in `Authorization: Basic user:password` are not yet encoded in base64. */
   readonly headers: HeaderList;
-  /** As in `RawRequest`, or a query of GraphQL with its variables. */
+  /** The body: text, the fields of a form, null if it is unavailable, or a GraphQL query with its variables. */
   readonly body:
     | string
     | HeaderList
     | null
     | { readonly query: string; readonly variables: string; readonly operationName?: string };
-  /** The scripts that run before and after it. */
+  /** The source of the script that runs before the request. `after` is the script that runs after the response. */
   readonly before: string;
   readonly after: string;
-  /** The header or parameter that holds an API key. */
+  /** The name of the header or query parameter that holds an API key, if any. */
   readonly credential?: string | undefined;
-  /** Why it cannot be used, if its reader knows. */
+  /** The reason why the request cannot be used, if the file's parser found one. */
   readonly obstacle?: string | undefined;
 };
 
 const LOGOUT = /(?:log|sign)-?_?out/i;
 
-/** Throws UsageError. */
+/**
+ * Converts the requests to one flow, with notices about those that were left out. Throws UsageError if variables expand
+ * without end.
+ */
 export function declaredFlows(
   requests: readonly Declared[],
   name: string,
@@ -77,7 +81,10 @@ export function declaredFlows(
   return { flows, omitted: omissions.writes, notices: [...omissions.lines, ...secretNotices(flows, [secrets])] };
 }
 
-/** JSON as people write it in these tools: with comments, final commas, and variables in the place of values. */
+/**
+ * Parses JSON as people write it in Postman and .http files: with comments, trailing commas and unquoted variables.
+ * Returns undefined if the text is still invalid.
+ */
 export function lenientJson(text: string): PlainJson | undefined {
   const bare = text.replace(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[\s\S]*?\*\//g, "$1");
   const token = /("(?:[^"\\]|\\.)*")|,(?=\s*[}\]])|(\{\{[^{}"]+\}\}|\$n\b|\bexample\b)/g;
@@ -101,7 +108,8 @@ function expandedSteps(
     const headers = request.headers.map(([key, value]) => [expand(key), withBasicEncoded(expand(value))] as const);
     const body = bodyOf(request.body, headers, expand);
     const method = expand(request.method).toUpperCase();
-    // A test of an error has no effect, and its script must not replace a good token.
+    // Skip a request whose script expects an error status. It has no effect, and its script must not overwrite a valid
+    // token.
     if (expectsRefusal(request.after) || method === "OPTIONS") return [];
     run(request.after);
     if (request.name !== undefined) variables.nameRequest(request.name, name);
@@ -135,8 +143,9 @@ function withBasicEncoded(value: string): string {
 }
 
 /**
- * Requests that pass values on were written to run in their order, except for a logout in the folder about logging in.
- * Others are a list to pick from, so they are sorted: accounts, creations, the rest, deletions.
+ * Orders the steps. If requests pass values to each other, they were written to run in their order, so only logouts and
+ * late logins move. Otherwise they are an unordered list, and are sorted: sign-ups, logins, creations, the rest,
+ * deletions, logouts.
  */
 function ordered(steps: readonly Step[]): Step[] {
   const isScripted = steps.some((step) => referencesOf(step).some((name) => !name.startsWith("some-")));
@@ -151,7 +160,10 @@ function ordered(steps: readonly Step[]): Step[] {
   return sortedBy(steps, rankOf);
 }
 
-/** A folder often ends by deleting what the next folder uses. Such a deletion waits for the last write that uses it. */
+/**
+ * Moves each deletion after the last write that uses the deleted resource. A folder of requests often ends by deleting
+ * what the next folder needs.
+ */
 function withLateDeletions(steps: readonly Step[]): Step[] {
   const placeOf = (step: Step, i: number): number => {
     const creator = methodOf(step) === "DELETE" ? referencesOf({ request: step.request }).at(-1) : undefined;
@@ -169,7 +181,10 @@ function sortedBy(steps: readonly Step[], rankOf: (step: Step, i: number) => num
   return ranked.sort((x, y) => x.rank - y.rank).map(({ step }) => step);
 }
 
-/** Refers to the last login and creation where the user would paste a token or an id. `try` corrects the field. */
+/**
+ * Where the user would paste a token or an id, inserts a reference to the last login or the last matching creation. The
+ * response field is a guess, which `seedbed try` corrects.
+ */
 function withGuesses(step: Step, earlier: readonly Step[]): Step {
   const login = (earlier.findLast(isLogin) ?? earlier.findLast(isSignUp))?.name ?? SOME_LOGIN;
   const creatorOf = (noun: string): string | undefined => {

@@ -1,12 +1,15 @@
-/** What the sources of flows share: the values of a step with their names, and what a name says about its value. */
+/**
+ * Helpers for all importers of flows: access to the values of a step with their names, and patterns that classify a
+ * value by its name.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { type Capture, decoded, methodOf, pathOf, type Step } from "../flows/flow.ts";
 
 export type Field = {
   readonly place: "path" | "query" | "header" | "body";
-  /** For a segment of the path, the segment before it. The items of a list go by the name of the list. */
+  /** The field's name. A path segment is named after the preceding segment, and an array item after its array. */
   readonly name: string;
-  /** The name of the object that holds it, if there is one. */
+  /** The name of the object that contains the field, or "" if there is none. */
   readonly owner: string;
   readonly value: string | number;
 };
@@ -21,7 +24,10 @@ const LOGIN_PATH =
   /(?:log-?_?in|sign-?_?in|sessions?|tokens?|auth|authenticate|auth\/local)(?:\/(?:e?mail|local))?\/?$/i;
 const SIGN_UP_PATH = /(?:regist\w+|sign-?_?up|users?|accounts?|customers?|join)(?:\/(?:e?mail|local|create))?\/?$/i;
 
-/** The step with each of its values replaced. Those of the path and the query are decoded, and encoded again. */
+/**
+ * Returns the step with `change` applied to each of its values. Values in the path and the query are URL-decoded
+ * before, and encoded again after.
+ */
 export function mapFields(step: Step, change: (field: Field) => string | number): Step {
   const inTarget = (place: "path" | "query", name: string, text: string): string => {
     const value = decoded(place === "query" ? text.replaceAll("+", " ") : text);
@@ -41,7 +47,7 @@ export function mapFields(step: Step, change: (field: Field) => string | number)
     name,
     String(change({ place: "header", name, owner: "", value })),
   ]);
-  // A label must change with the value that it repeats.
+  // A capture's `near` label repeats a value that an earlier step sent, so it must be changed in the same way.
   const labelled = ([name, each]: [string, Capture]): [string, Capture] => [
     name,
     each.near ? { ...each, near: String(inBody(each.near, "near", "")) } : each,
@@ -76,12 +82,12 @@ export function isSignUp(step: Step): boolean {
   return hasPassword(step) && SIGN_UP_PATH.test(barePathOf(step));
 }
 
-/** Without the query. */
+/** Returns the step's path without the query string. */
 export function barePathOf(step: Step): string {
   return pathOf(step).split("?")[0]!;
 }
 
-/** The last segment of the path that is a plain word, such as "comments"; empty if there is none. */
+/** Returns the last segment of the step's path that is a plain word, such as "comments", or "" if there is none. */
 export function resourceOf(step: Step): string {
   const segments = barePathOf(step).split("/");
   return segments.findLast((segment) => /^[a-z][a-z_-]*$/i.test(segment)) ?? "";
@@ -91,7 +97,7 @@ function hasPassword(step: Step): boolean {
   return methodOf(step) === "POST" && fieldsOf(step).some(({ name }) => PASSWORD_NAME.test(name));
 }
 
-/** References stay as they are. */
+/** URL-encodes a single character. A longer text is a `{{reference}}`, and is returned unchanged. */
 function escaped(text: string): string {
   return text.length === 1 ? encodeURIComponent(text) : text;
 }

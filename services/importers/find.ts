@@ -27,8 +27,9 @@ const TEST_FILE = /[._-](?:test|spec)\.[cm]?[jt]sx?$|(?:^|[\\/])(?:tests?|__test
 const REQUEST_IN_TEST = /supertest|chai-http|\.inject\(|\bapp\.request\(|\btestClient\(|\bpactum\b|\.listen\(/;
 
 /**
- * The flows of the `named` files, or else of the HAR files, Postman collections and .http files below `root`. A named file
- * that is malformed or has no usable request throws UsageError. A file that was only found gets a notice instead.
+ * Returns the flows in the `named` files or, if none is named, in the HAR files, Postman collections and .http files
+ * below `root`. Throws UsageError if a named file is malformed or has no usable request. A file that was merely found
+ * gets a notice instead.
  */
 export function findFlows(root: string, named: readonly string[] = [], placeholders?: Placeholders): Sourced {
   const notices: string[] = [];
@@ -67,7 +68,7 @@ export function findFlows(root: string, named: readonly string[] = [], placehold
     add(shown(file), (name) =>
       postmanFlows(jsonIn(file), name, shown(file), variablesFor(textIn(file), environments), placeholders),
     );
-  // The files of one folder share their variables, so that one of them can log in for all.
+  // The .http files of one folder share their variables, so that one file can log in for all.
   for (const folder of new Set(ofKind("http").map((file) => path.dirname(file)))) {
     const own = ofKind("http").filter((file) => path.dirname(file) === folder);
     const read = own.flatMap((file) =>
@@ -98,7 +99,10 @@ export function findFlows(root: string, named: readonly string[] = [], placehold
   };
 }
 
-/** The test command for `seedbed record`, if the project's tests seem to send requests to it; otherwise null. */
+/**
+ * Returns the test command to suggest for `seedbed record`, or null if the project's tests do not seem to send HTTP
+ * requests.
+ */
 export function commandToRecord(root: string): string | null {
   const tests = filesBelow(root).filter((file) => TEST_FILE.test(path.relative(root, file)));
   const sending = tests.slice(0, 10 * FILES_MAX).filter((file) => REQUEST_IN_TEST.test(headOf(file, 16 * HEAD_BYTES)));
@@ -112,7 +116,10 @@ export function commandToRecord(root: string): string | null {
   return script === "test" ? `${manager} test` : `${manager} run ${script}`;
 }
 
-/** Of the environments that define variables of the collection, a local one overrides the others. */
+/**
+ * Merges the Postman environments that define variables used in the collection. An environment for localhost overrides
+ * the others.
+ */
 function variablesFor(
   collection: string,
   environments: readonly PostmanEnvironment[],
@@ -126,7 +133,7 @@ function variablesFor(
   return useful.flatMap(({ variables }) => variables);
 }
 
-/** Breadth first and sorted. It follows no links. */
+/** Lists the files below `root`, breadth first and sorted by name. Does not follow symbolic links. */
 function filesBelow(root: string): string[] {
   const files: string[] = [];
   let folders = [root];
@@ -147,7 +154,7 @@ function entriesOf(folder: string): fs.Dirent[] {
   try {
     return fs.readdirSync(folder, { withFileTypes: true }).sort((x, y) => (x.name < y.name ? -1 : 1));
   } catch {
-    // Such as the volume of a database, which belongs to another user.
+    // Skip an unreadable folder, such as a database volume that belongs to another user.
     return [];
   }
 }
@@ -163,7 +170,7 @@ function foundKindOf(file: string): Kind | null {
   return /"_postman_id"|"schema"\s*:\s*"https:\/\/schema\.(?:get)?postman\.com/.test(head) ? "collection" : null;
 }
 
-/** Throws UsageError. */
+/** Returns the kind of a file named with `--flows`. Throws UsageError if it is not a supported kind. */
 function namedKindOf(file: string): Kind | null {
   if (/^\.(?:http|rest|har)$/.test(extensionOf(file))) return foundKindOf(file);
   const advice = "--flows takes a HAR file, a Postman collection or environment, a .http file or a .flows.json file.";
@@ -180,13 +187,16 @@ function namedKindOf(file: string): Kind | null {
   return kind as Kind;
 }
 
-/** Empty if the file is unreadable or no text. Only its reader reports that. */
+/**
+ * Returns the first `bytes` bytes of a file as text, or "" if the file cannot be read. Reporting that is left to the
+ * file's parser.
+ */
 function headOf(file: string, bytes: number): string {
   let descriptor: number | undefined;
   try {
     descriptor = fs.openSync(file, "r");
     const buffer = Buffer.alloc(bytes);
-    // Without its zeros, UTF-16 shows its ASCII too.
+    // Removing the zero bytes makes ASCII text in a UTF-16 file searchable too.
     return buffer.toString("latin1", 0, fs.readSync(descriptor, buffer)).replaceAll("\0", "");
   } catch {
     return "";

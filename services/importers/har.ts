@@ -14,7 +14,7 @@ import { FOREIGN_TOKEN, FORM, Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
 const text = z.string().nullish();
-/** Some exporters parse the values of a body. */
+/** Accepts any JSON value and converts it to text, because some exporters parse the values of a request body. */
 const anyText = z.preprocess((value) => (typeof (value ?? "") === "string" ? value : JSON.stringify(value)), text);
 const pairs = z.array(z.object({ name: z.string(), value: anyText.optional(), fileName: text })).nullish();
 const entry = z.object({
@@ -39,7 +39,10 @@ const STATIC_PATH =
   /\.(?:[cm]?[jt]sx?|vue|svelte|s?css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$|^\/(?:@|_next\/|node_modules\/|__vite|__webpack)/i;
 const STATIC_TYPE = /^(?:image|font|audio|video)\/|css|javascript|event-stream/i;
 
-/** `source` begins every message. Throws UsageError. */
+/**
+ * Converts a parsed HAR file to at most one flow. `source` names the file in messages. Throws UsageError if the file is
+ * malformed.
+ */
 export function harFlows(value: unknown, name: string, source: string, placeholders?: Placeholders): Sourced {
   demandDocument(document, value, source, "Export the HAR file again.");
   const timeOf = ({ startedDateTime }: z.infer<typeof entry>): number => Date.parse(startedDateTime ?? "") || 0;
@@ -63,7 +66,7 @@ export function harFlows(value: unknown, name: string, source: string, placehold
     lost.add(step.name);
     return false;
   });
-  // A browser has one cookie jar.
+  // Drop the steps' client names (`as`), because a HAR file comes from one browser with one cookie jar.
   const steps = withoutRepeats(usable.map(({ as: _, ...step }) => step));
   const hasCredentials = own.some(({ headers }) => headers.some(([key]) => /^(?:authorization|cookie)$/.test(key)));
   const complete = hasCredentials ? steps : withTokens(steps, own);
@@ -86,12 +89,13 @@ function exchangeOf({ request, response }: z.infer<typeof entry>): Exchange & { 
   const { postData } = request;
   const content = response?.content;
   const listOf = (list: z.infer<typeof pairs>): HeaderList =>
-    // Firefox joins the values of set-cookie with line breaks.
+    // Split multi-line values, because Firefox joins several Set-Cookie headers with line breaks.
     (list ?? []).flatMap(({ name, value }) =>
       (value ?? "").split("\n").map((line) => [name.toLowerCase(), line] as const),
     );
   const fields = postData?.params ?? [];
-  // Chrome exports the fields of a form as they were sent, and Firefox decodes them.
+  // Detect whether the form fields are still URL-encoded. Chrome exports them as they were sent, while Firefox decodes
+  // them.
   const all = fields.map(({ name, value }) => name + (value ?? "")).join("");
   const isEncoded =
     postData?.mimeType?.startsWith(FORM) && all.includes("%") && !/[^\w.~*!'()+%-]|%(?![\da-f]{2})/i.test(all);
@@ -113,12 +117,15 @@ function exchangeOf({ request, response }: z.infer<typeof entry>): Exchange & { 
   };
 }
 
-/** Chrome leaves out the Authorization header by default. Requests after a login get its token as a bearer token. */
+/**
+ * Adds the token of the last login as a bearer token to later requests, because Chrome omits the Authorization header
+ * from HAR files by default.
+ */
 function withTokens(steps: readonly Step[], exchanges: readonly Exchange[]): Step[] {
   let authorization: string | undefined;
   return steps.map((step) => {
     if (isLogin(step) || isSignUp(step)) {
-      const { text } = exchanges[Number(step.name!.slice(1))]!.response; // steps are named by their index
+      const { text } = exchanges[Number(step.name!.slice(1))]!.response; // a step's name is "s" plus its exchange's index
       const key = /"((?:access_?|auth_?)?token|jwt)"\s*:\s*"/i.exec(text)?.[1];
       if (key !== undefined) authorization = `Bearer {{${step.name}.body.${key}}}`;
       return step;

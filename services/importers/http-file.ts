@@ -8,7 +8,7 @@ import type { HeaderList } from "./recorder/log.ts";
 import { FORM } from "./requests.ts";
 
 type Line = { readonly text: string; readonly number: number };
-/** Gives the text of a file that a request includes, or null. */
+/** Returns the contents of a file that a request includes, or null if the file is missing or not allowed. */
 type Include = (file: string) => string | null;
 
 const METHODS = "GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS|CONNECT|TRACE|GRAPHQL|GRPC|WEBSOCKET";
@@ -17,14 +17,15 @@ const VARIABLE = /^@([^\s=]+)\s*=\s*(.*)$/;
 const COMMENT = /^\s*(?:#|\/\/)/;
 const LOCAL = /local|dev|test/i;
 
-/** The requests of one file. `source` begins every message. Throws UsageError. */
+/** Parses the requests of one .http file. `source` names the file in messages. Throws UsageError for a syntax error. */
 export function httpRequests(content: string, source: string, include: Include): Declared[] {
   const blocks: Line[][] = [[]];
   for (const [i, text] of content.split(/\r\n|\r|\n/).entries())
     if (/^\s*###/.test(text)) blocks.push([]);
     else blocks.at(-1)!.push({ text, number: i + 1 });
   const parsed = blocks.map((lines) => blockOf(lines, source, include));
-  // A variable holds in the whole file, until it is defined again.
+  // A variable is visible in the whole file, even before its first definition. A redefinition applies from its position
+  // onwards.
   let pending: HeaderList = parsed.flatMap(({ variables }) => variables).toReversed();
   return parsed.flatMap(({ variables, request }) => {
     pending = [...pending, ...variables];
@@ -35,7 +36,10 @@ export function httpRequests(content: string, source: string, include: Include):
   });
 }
 
-/** Includes scripts and bodies from inside the project. Any other file may hold secrets. */
+/**
+ * Returns a function that reads included scripts and bodies. It reads only JSON, XML, GraphQL and JavaScript files
+ * below `root` or `folder`, because other files may hold secrets.
+ */
 export function includeFrom(folder: string, root: string): Include {
   return (name) => {
     const file = path.resolve(folder, name);
@@ -44,7 +48,10 @@ export function includeFrom(folder: string, root: string): Include {
   };
 }
 
-/** The variables of the most local environment of both tools, for the files in `folder`. Throws UsageError. */
+/**
+ * Returns the environment variables that REST Client or JetBrains' HTTP client defines for the files in `folder`,
+ * preferring a local, dev or test environment. Throws UsageError for a malformed environment file.
+ */
 export function httpEnvironment(folder: string, root: string): HeaderList {
   const settings = Object(lenientJson(textOf(path.join(root, ".vscode", "settings.json"))));
   const files = [...new Set([root, folder])].flatMap((each) =>
@@ -94,7 +101,7 @@ function blockOf(
   let url = start;
   while (/^\s*[?&]|^\s+\/(?!\/)/.test(lines[at + 1]?.text ?? "")) url += lines[++at]!.text.trim();
   const headers: [string, string][] = [];
-  // People forget the empty line before a JSON body.
+  // Headers end at an empty line or at the start of a JSON body, because authors often forget the empty line.
   for (at++; at < lines.length && !/^\s*(?:$|\{(?!\{)|\[)/.test(lines[at]!.text); at++) {
     const { text, number } = lines[at]!;
     const [, key, value] = /^\s*([^\s:]+)\s*:(.*)$/.exec(text) ?? [];
@@ -123,7 +130,10 @@ function blockOf(
   return { variables, request };
 }
 
-/** `< {% … %}` before the request and `> {% … %}` after it are scripts. `<>` and `>>` name files for responses. */
+/**
+ * Separates a request's lines from its scripts: `< {% … %}` runs before it, and `> {% … %}` after it. Drops lines that
+ * start with `<>` or `>>`, which name files for responses.
+ */
 function withoutScripts(
   all: readonly Line[],
   source: string,

@@ -6,31 +6,39 @@ import type { HeaderList } from "./recorder/log.ts";
 
 export type Cookies = {
   readonly jar: string | undefined;
-  /** The cookies of the request that responses have set, each with the index of the first response that set its name. */
+  /**
+   * The request's cookies that earlier responses set. `since` is the index of the first response that set a cookie with
+   * that name.
+   */
   readonly issued: readonly { readonly name: string; readonly value: string; readonly since: number }[];
-  /** Those that scripts have set, or that are older than the recording. */
+  /** The request's other cookies, which scripts set or which predate the recording. */
   readonly others: HeaderList;
-  /** The response adds a cookie or ends a session, which is more than a refresh. */
+  /** True if the response adds a cookie or deletes a session cookie. Refreshing an existing cookie does not count. */
   readonly changesJar: boolean;
 };
 
-/** `pairs` has every "name=value" that it has held. */
+/**
+ * The cookie jar of one browser context. `pairs` has every "name=value" that the jar has held, and `names` maps each
+ * current cookie to the index of the response that first set it.
+ */
 type Jar = { readonly pairs: Set<string>; readonly names: Map<string, number>; mergedInto?: Jar };
 
-/** One result for each exchange. */
+/** Returns, for each exchange, the cookie jar that it belongs to and the origin of its cookies. */
 export function cookiesAlong(exchanges: readonly Exchange[]): Cookies[] {
   const jars: Jar[] = [];
   const all = exchanges.map(({ headers, status, response }, i) => {
     const sent = headers.flatMap(([name, value]) => (name === "cookie" ? cookiesIn(value) : []));
     const heldBy = ({ pairs }: Jar): HeaderList => sent.filter((pair) => pairs.has(pair.join("=")));
-    // All contexts may share a constant cookie, such as the language. Then the jar with the fewest others fits best.
+    // Choose the jar that holds most of the request's cookies. All jars may share a constant cookie, such as the
+    // language, so ties go to the jar with the fewest cookies.
     const [best, ...rest] = jars
       .filter((each) => !each.mergedInto && heldBy(each).length > 0)
       .sort((x, y) => heldBy(y).length - heldBy(x).length || x.names.size - y.names.size);
     const set = Object.entries(cookiesOf({ status, ...response }));
     const jar: Jar = best ?? { pairs: new Set(), names: new Map() };
     if (best === undefined && set.length > 0) jars.push(jar);
-    // The first requests of one context may be concurrent, and each begin a jar.
+    // Merge other jars whose tokens this request also sent. The first requests of one browser context may be
+    // concurrent, and each start a jar.
     for (const other of rest) {
       if (!heldBy(other).some((pair) => isToken(pair[1]) && !jar.pairs.has(pair.join("=")))) continue;
       other.mergedInto = jar;

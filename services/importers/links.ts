@@ -1,7 +1,7 @@
 /**
- * Turns recorded exchanges into steps. A value that an earlier response gave becomes a reference to that response.
+ * Turns recorded exchanges into steps. A value that an earlier response contained becomes a reference to that response.
  *
- * For a small integer the names must match too: `/posts/1` and `post_id: 1` refer to the `id` from `POST /posts`, and
+ * For a small integer the names must match too: `/posts/1` and `post_id: 1` refer to the `id` from `POST /posts`, but
  * `stars: 1` does not.
  */
 import type { PlainJson } from "../../checkers/history.ts";
@@ -12,21 +12,21 @@ import type { HeaderList } from "./recorder/log.ts";
 import { FOREIGN_TOKEN, jsonOf, type Omissions, type RawRequest, stepOf } from "./requests.ts";
 
 export type Exchange = RawRequest & {
-  /** The body, if its bytes are known. */
+  /** The raw request body, if its bytes were recorded. */
   readonly bytes?: Buffer;
   readonly status: number;
-  /** The application wrote to a server while it handled this request. */
+  /** True if the application wrote to a server, such as its database, while it handled this request. */
   readonly hasWritten?: boolean;
-  /** The names of the headers are in lower case. */
+  /** The response's headers, with names in lower case, and its body. */
   readonly response: { readonly headers: HeaderList; readonly text: string };
 };
 
-/** Its name is unique, and `as` is the name of the step that began its cookie jar. */
+/** A step with a unique name, whose values refer to earlier responses. Its `as` identifies its cookie jar. */
 export type Linked = Step & { readonly name: string };
 
 type Origin = {
   readonly reference: string;
-  /** Such as "articleid" for the id of an article. */
+  /** What the value denotes, in normalized form, such as "articleid" for the id of an article. */
   readonly meaning: string;
   readonly isIdentifier: boolean;
   readonly isWrite: boolean;
@@ -40,7 +40,10 @@ const LINKED_HEADER =
   /^(?:location|etag|authorization|x-(?!powered|ratelimit|request|response|content|frame).*|.*token)$/;
 const VALUES_MAX = 2_000;
 
-/** Refused requests are left out silently: they are tests of errors, and have no effect. */
+/**
+ * Converts recorded exchanges to steps that refer to earlier responses. Rejected requests are left out without a
+ * notice, because they test errors and have no effect.
+ */
 export function linked(exchanges: readonly Exchange[], omissions: Omissions): Linked[] {
   const origins = new Origins();
   const steps: Linked[] = [];
@@ -54,7 +57,7 @@ export function linked(exchanges: readonly Exchange[], omissions: Omissions): Li
       continue;
     }
     const name = `s${i}`;
-    // The cache of the client made it a 304.
+    // Do not expect a 304 in a replay, because only the recording client's cache caused it.
     const step = { name, ...origins.link(plain, name, response.headers), ...(status === 304 ? {} : { status }) };
     if (hasForeignToken(step) || [step.as ?? "", ...referencesOf(step)].some((other) => lost.has(other))) {
       omissions.add(FOREIGN_TOKEN, step.request);
@@ -65,7 +68,10 @@ export function linked(exchanges: readonly Exchange[], omissions: Omissions): Li
   return steps;
 }
 
-/** Whether the step carries a credential that the application must have issued, and no reference supplies. */
+/**
+ * Returns true if the step contains a literal token or session cookie: one that the application must have issued, but
+ * that no recorded response supplied.
+ */
 export function hasForeignToken(step: Step): boolean {
   return fieldsOf(step).some(({ place, name, value }) => {
     const text = String(value).replace(/\{\{[^{}]*\}\}/g, "");
@@ -78,12 +84,12 @@ export function hasForeignToken(step: Step): boolean {
   });
 }
 
-/** Where each value came from. */
+/** Tracks which recorded response each value came from, so that later requests can refer to that response. */
 export class Origins {
   readonly #byValue: Map<string, Origin[]> = new Map();
-  /** What the client made up. A response that repeats such a value is not its origin. */
+  /** The values that the client itself chose. A response that merely echoes such a value is not its origin. */
   readonly #sent: Set<string> = new Set();
-  /** By "name=value". */
+  /** For each cookie, keyed by "name=value", the step whose response set it and that step's cookie jar. */
   readonly #cookies: Map<string, { readonly step: string; readonly jar: string }> = new Map();
 
   link(plain: Step, name: string, responseHeaders: HeaderList): Step {
@@ -102,7 +108,8 @@ export class Origins {
     const explicit = cookies.flatMap(({ key, value, set }) => {
       if (set !== undefined) return set.jar === as || /[.{}]/.test(key) ? [] : `${key}={{${set.step}.cookies.${key}}}`;
       const text = this.#linked({ place: "header", name: key, owner: "", value: decoded(value) }, resource);
-      // Analytics scripts set those that begin with "_".
+      // Drop cookies whose names begin with "_", which analytics scripts set, unless they look like session or CSRF
+      // cookies.
       return text !== decoded(value)
         ? `${key}=${text}`
         : /^_(?!_?(?:host|secure|sess|csrf))/i.test(key)
@@ -113,7 +120,10 @@ export class Origins {
     return { ...step, ...(as === undefined ? {} : { as }), ...(Object.keys(headers).length === 0 ? {} : { headers }) };
   }
 
-  /** `isLost`: the step is left out, so other origins of the same values are better. */
+  /**
+   * Records the values in a step's response as possible origins. `isLost` means that the step is left out of the flow,
+   * so other origins of the same values are preferred.
+   */
   learn(plain: Step, step: Linked, { headers, text }: Exchange["response"], isLost: boolean): void {
     const wordsOf = (each: Step): string[] =>
       fieldsOf(each).map(({ value }) => String(value).replace(/^\w+ (?=\S+$)/, ""));
@@ -122,13 +132,15 @@ export class Origins {
     let count = 0;
     const add = (path: string, key: string, owner: string, value: string): void => {
       const isIdentifier = IDENTIFIER_KEY.test(key);
-      // A new row may have the number that its request used for another row.
+      // Skip values that the response only echoes from a request. Numbers are kept, because a new row's id may equal
+      // another id in its request.
       if (!/^\d+$/.test(value) && (own.has(value) || (this.#sent.has(value) && !isIdentifier))) return;
       if (value === "" || count++ >= VALUES_MAX || !(isIdentifier || isDistinctive(value))) return;
       const meaning = meaningOf(key, ENVELOPE.test(owner) ? resourceOf(step) : owner);
       const known = this.#byValue.get(value) ?? [];
       const same = known.find((origin) => origin.meaning === meaning);
-      // Tests that empty their database get the same ids again, so the latest creation counts.
+      // The latest creation replaces an earlier origin of the same value, because tests that empty their database get
+      // the same ids again.
       const isCreation = step.request.startsWith("POST ") && !isLost && !(own.has(value) && !OWN_KEY.test(key));
       if (
         same !== undefined &&
@@ -155,12 +167,12 @@ export class Origins {
       if (LINKED_HEADER.test(name) && !name.includes(".")) add(`headers.${name}`, name, "", value);
       const [key, content] = name === "set-cookie" ? (cookiesIn(value)[0] ?? []) : [];
       if (key === undefined) continue;
-      this.#cookies.set(`${key}=${content}`, { step: step.name, jar: step.as! }); // a step that sets cookies has a jar
+      this.#cookies.set(`${key}=${content}`, { step: step.name, jar: step.as! }); // a step that receives cookies always has a jar
       if (!/[.{}]/.test(key)) add(`cookies.${key}`, key, "", decoded(content!));
     }
   }
 
-  /** A write that was given the value only repeats it. */
+  /** Returns true if the step already refers to this origin, in which case its response only echoes the value. */
   #isUsed(step: Step, { reference }: Origin): boolean {
     return JSON.stringify(step).includes(reference);
   }
@@ -180,7 +192,10 @@ export class Origins {
   }
 }
 
-/** Whether two equal values of this kind are one value, whatever their names. */
+/**
+ * Returns true if a value is unlikely to occur twice by chance, so that equal values can be linked regardless of their
+ * field names.
+ */
 function isDistinctive(text: string): boolean {
   return !/^\d{4}-\d\d-\d\d/.test(text) && (/^(?:\w+ )?\S{20,}$/.test(text) || /^(?=.*\d)\S{8,}$/.test(text));
 }

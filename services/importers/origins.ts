@@ -1,19 +1,25 @@
-/** Tells the application's requests from those to other servers. */
+/** Distinguishes requests to the application from requests to other servers. */
 
 export type Addressed = { readonly origin: string; readonly isWrite: boolean };
 
 const LOOPBACK = /^(?:(?:.*\.)?localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1\]|)(?::\d+)?$/;
 
-/** The origin has no scheme and no user, and all names of the loopback address are one. URLs in these tools need no scheme. */
+/**
+ * Splits a URL, whose scheme is optional, into its origin and its path with query. The origin has no scheme or user
+ * name, and every loopback address becomes "localhost".
+ */
 export function splitUrl(url: string): { origin: string; target: string } {
-  // A reference at the start is a link, such as a Location header.
+  // A URL that starts with a reference, as to a Location header, has no known origin.
   if (/^\{\{s\d+\.(?:body|headers)[^{}]*\}\}/.test(url)) return { origin: "", target: url };
   const [, host, rest] = /^(?:[a-z]+:\/\/)?(?:[^/?#]*@)?([^/?#]*)([^#]*)/i.exec(url)!;
   const origin = LOOPBACK.test(host!) ? `localhost${/:\d+$/.exec(host!)?.[0] ?? ""}` : host!.toLowerCase();
   return { origin, target: rest!.replace(/^\/*/, "/") };
 }
 
-/** This machine wins, then the site of `page`, then the most writes. Analytics may get more writes than the application. */
+/**
+ * Returns the origin that is most likely the application's. Prefers localhost, then the site of `page`, then the origin
+ * with the most writes. Writes alone would mislead, because an analytics service may receive more.
+ */
 export function mainOrigin(requests: readonly Addressed[], page: string = ""): string | undefined {
   const siteOf = (origin: string): string => origin.replace(/:\d+$/, "").split(".").slice(-2).join(".");
   const scores = new Map<string, number>();

@@ -1,4 +1,4 @@
-/** Turns the outside calls of a recording into entries of `<name>.outside.json`, without secrets. */
+/** Turns recorded calls to outside HTTP services into entries of `<name>.outside.json`, with secrets removed. */
 import * as fs from "node:fs";
 import type { PlainJson } from "../../checkers/history.ts";
 import { bodyOf, callRoute, fieldsOf, isId, membersOf } from "../outside/call.ts";
@@ -10,7 +10,7 @@ import type { Placeholders } from "../project/placeholders.ts";
 import type { Exchange } from "./links.ts";
 import { Secrets } from "./secrets.ts";
 
-/** Of one route and status. */
+/** Maximum number of recorded calls kept for one route and status. */
 const VARIANTS_MAX = 3;
 const TEXT_MAX = 200_000;
 const ROUTES_SHOWN_MAX = 20;
@@ -19,12 +19,15 @@ export function outsideFileOf(flowsFile: string): string {
   return `${flowsFile.replace(/(?:\.flows)?\.json$/i, "")}.outside.json`;
 }
 
-/** Throws UsageError for a malformed file. */
+/** Returns the calls in an `.outside.json` file, or none if it does not exist. Throws UsageError if it is malformed. */
 export function outsideCallsIn(file: string): readonly RecordedCall[] {
   return fs.existsSync(file) ? readRecorded(file) : [];
 }
 
-/** Adds the routes and statuses that the file lacks, so edits stay. Each `target` begins with its host. Returns the lines to print. */
+/**
+ * Adds to `file` the calls whose route and status it lacks, so that manual edits are preserved. Each exchange's
+ * `target` begins with its host. Returns the lines to print.
+ */
 export function writeOutside(
   file: string,
   exchanges: readonly Exchange[],
@@ -79,7 +82,7 @@ function entryOf({ method, target, headers, body, status, response }: Exchange, 
         Object.entries(value).map(([key, item]) => [key, masked(item, key.replace(/^.*\[|\]$/g, ""))]),
       );
     if (typeof value === "number") return secrets.ofNumber(name, value);
-    // Replays give each object a new id, which they find by the recorded one.
+    // Do not mask an `id`. A replay looks for the recorded id in order to replace it with a fresh id.
     if (name === "id" && typeof value === "string" && /^[\w-]+$/.test(value)) return secrets.kept(value);
     return typeof value === "string" ? secrets.of(name, value) : value;
   };
@@ -89,7 +92,8 @@ function entryOf({ method, target, headers, body, status, response }: Exchange, 
   );
   const isJson = /json/i.test(type ?? "");
   const content = masked(isJson ? bodyOf(response.text, type) : response.text, "");
-  // The path of a web hook is its password. An id that the response repeats is none.
+  // Replace ids and random-looking segments with "*", because the path of a webhook can be a secret. A segment that the
+  // response returns as its `id` is not secret.
   const id = String(membersOf(content)["id"]);
   const segments = path!.split("/").map((each) => (each !== id && (isId(each) || !isPlainSegment(each)) ? "*" : each));
   const fields = new URLSearchParams(masked(fieldsOf(query), "") as { [name: string]: string }).toString();
@@ -115,7 +119,7 @@ function headerIn(headers: Exchange["headers"], name: string): string | undefine
 }
 
 function routeOf({ request }: RecordedCall): string {
-  const [, method, host, path] = /^(\S+) ([^/]+)([^?]*)/.exec(request)!; // the entry is valid
+  const [, method, host, path] = /^(\S+) ([^/]+)([^?]*)/.exec(request)!; // the entry was already validated, so this matches
   return callRoute({ method: method!, host: host!, path: path! });
 }
 

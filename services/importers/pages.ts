@@ -8,17 +8,20 @@ import { singular } from "./links.ts";
 
 export type Page = {
   readonly name: string;
-  /** As it was sent. */
+  /** The request as it was sent, without references. */
   readonly plain: Step;
   readonly jar: string | undefined;
   readonly text: string;
   readonly redirect: string;
   readonly isScript: boolean;
-  /** `Pages` adds those that later steps need. */
+  /** The values to extract from this response. `Pages` adds a capture whenever a later step needs one. */
   readonly captures: { [name: string]: Capture };
 };
 
-/** `fits` gets the text before an occurrence of the value. */
+/**
+ * Where to look for the origin of a value. `fits` receives the text before an occurrence of the value, and decides
+ * whether that occurrence counts.
+ */
 type Search = {
   readonly pages: readonly Page[];
   readonly fits?: (left: string) => boolean;
@@ -33,9 +36,12 @@ const OCCURRENCES_MAX = 20;
 export class Pages {
   readonly #pages: readonly Page[];
   readonly #forms: Map<Page, readonly Form[]> = new Map();
-  /** The first request with each value. Later responses only repeat it. */
+  /**
+   * For each value, the index of the first request that sent it. Later responses may only echo the value, so they are
+   * not searched.
+   */
   readonly #firstUses: Map<string, number> = new Map();
-  /** What the user made up, such as titles. They label the rows that the recording has created. */
+  /** Texts that the user typed, such as titles. They serve as labels to find the rows that the recording created. */
   readonly #typed: string[] = [];
   readonly #slugs: Set<string> = new Set();
 
@@ -62,19 +68,22 @@ export class Pages {
     }
   }
 
-  /** Whether a segment of a path names a row, and may differ in a replay. */
+  /** Returns true if a path segment identifies a row (an id, a token or a slug), and so may differ in a replay. */
   isVariable(segment: string): boolean {
     const slug = slugOf(decoded(segment));
     const isSlug = slug !== "" && (this.#slugs.has(slug) || this.#slugs.has(slug.replace(/-[^-]*$/, "")));
     return /^\d+(?:-|$)|-\d+$/.test(segment) || isToken(segment) || isSlug;
   }
 
-  /** A reference to the hidden input of the form that request `i` submits. */
+  /**
+   * Returns a reference to the form input on an earlier page that supplied this field of request `i`, or undefined if
+   * there is none.
+   */
   inForm(i: number, { place, name, value }: Field): string | undefined {
     const { plain, jar } = this.#pages[i]!;
     if (place !== "body" || typeof value !== "string" || !mayDiffer(value) || /[{}"\\]|^\.|\.\.|\.$/.test(name))
       return undefined;
-    // Only what stays literal selects the form in a replay.
+    // Blank out values that may differ in a replay, because only constant values can identify the form then.
     const fields = fieldsOf(plain).filter((each) => each.place === "body");
     const body = fields.map((each) => ({ [each.name]: mayDiffer(String(each.value)) ? "{{}}" : each.value }));
     const has = (page: Page): boolean => {
@@ -82,12 +91,16 @@ export class Pages {
       if (!this.#forms.has(page)) this.#forms.set(page, valuesIn(page.text, pathOf(page.plain)).forms);
       return submittedAmong(this.#forms.get(page)!, pathOf(plain), body)[name] === value;
     };
-    // A token lasts as long as its session, but a version must be the latest.
+    // Take a token from the first page that has it, since it lasts for the session. Take other values, such as a
+    // version, from the latest page.
     const page = looksRandom(value) ? this.#pages.slice(0, i).find(has) : this.#pages.slice(0, i).findLast(has);
     return page && `{{${page.name}.html.submitted.${name}}}`;
   }
 
-  /** A reference to a capture, which it adds to its page. `needsLabel`: only one that finds its row by a text. */
+  /**
+   * Finds a field of request `i` in an earlier response, adds a capture to that page, and returns a reference to it.
+   * Undefined if not found. With `needsLabel`, the capture must locate its row by a nearby text.
+   */
   inText(i: number, field: Field, needsLabel: boolean = false): string | undefined {
     for (const search of this.#searchesFor(i, field))
       for (const page of search.pages) {
@@ -107,7 +120,7 @@ export class Pages {
     return undefined;
   }
 
-  /** Where the value may have come from, the most certain first. */
+  /** Returns the searches for the response that supplied a field of request `i`, the most reliable first. */
   #searchesFor(i: number, field: Field): Search[] {
     const { plain, jar } = this.#pages[i]!;
     const { place, name } = field;
@@ -124,7 +137,7 @@ export class Pages {
     if (TIME.test(value) || (place === "body" && /(?:version|revision)\]?$/i.test(name) && SMALL_NUMBER.test(value)))
       return [{ pages: latest, fits: isNamed }];
     if (!SMALL_NUMBER.test(value)) {
-      // A build may generate the ids of its operations, which only its scripts then have.
+      // Look for a header's value in scripts too, because a build may generate operation ids that appear only there.
       if (isToken(value) || /^\{".{40}/.test(value))
         return [{ pages }, { pages: place === "header" ? before.filter(({ isScript }) => isScript) : [] }];
       if (place === "path")
@@ -132,7 +145,8 @@ export class Pages {
       return /(?:token|nonce|slug|id)\]?$/i.test(name) && value.length > 3 ? [{ pages, fits: isNamed }] : [];
     }
     if (place === "header" || value === "0") return [];
-    // A small number needs more evidence than being equal: the same noun, the same control, or the name "id" on both sides.
+    // A small number may match by chance, so require more evidence: the same noun, the same form control, or the name
+    // "id" on both sides.
     const isUnnamed = place === "path" || nounOf(name) === "";
     const isId = isUnnamed || /(?:[\W_]id|[a-z]Id|ID|pk)s?\W*$/.test(name);
     const isInUrl = (left: string): boolean => left.endsWith("/") || (place === "query" && left.endsWith("="));
@@ -153,11 +167,14 @@ export class Pages {
     ];
   }
 
-  /** Of the occurrences of the value, takes the one that is least ambiguous. */
+  /**
+   * Returns a capture that extracts the value from `text`, using its least ambiguous occurrence. Undefined if there is
+   * none.
+   */
   #captureIn(text: string, given: string | number, { fits = () => true }: Search): Capture | undefined {
     const value = String(given);
     if (!text.includes(/[a-z\d]+/i.exec(value)?.[0] ?? "")) return undefined;
-    // Any symbol may be escaped.
+    // Any character other than a letter or digit may be escaped in the page, as in HTML, JSON or a URL.
     const start = value
       .slice(0, CONTEXT_CHARS_MAX)
       .replace(/[^a-z\d]/giu, '(?:[^a-zA-Z\\d]|&#?\\w+;|\\\\+(?:u....|["/\\\\nrt])|(?:%..){1,4})');
@@ -183,7 +200,7 @@ export class Pages {
     return candidates.sort((x, y) => x.doubt - y.doubt)[0]?.capture;
   }
 
-  /** The text before a value, as far back as it is the same in a replay. */
+  /** Returns the text just before position `at`, going back only as far as it will be the same in a replay. */
   #contextOf(text: string, at: number): string {
     const left = text.slice(Math.max(0, at - NEAR_CHARS_MAX), at);
     const fixed = this.#typed
@@ -192,13 +209,16 @@ export class Pages {
         mayDiffer(word) || this.isVariable(word) ? "\n" : word,
       )
       .slice(-CONTEXT_CHARS_MAX);
-    // The values of other attributes and fields are data, which may be private.
+    // Stop before the values of other attributes and fields, because they are data and may be private.
     return /(?:name=["'][^"'\n]*["'] \w+=["']|\/?[\w.-]*\\*\/|(?:&quot;|[^\w\n])?[\w.:$-]*(?:&quot;|[^\w\n,]){0,8})$/.exec(
       fixed,
     )![0];
   }
 
-  /** A text in the value's row: a typed one, or else, with `takesAny`, one that the page has once. */
+  /**
+   * Returns a nearby text that identifies the value's row. Prefers a text that the user typed. With `takesAny`, falls
+   * back on any text that occurs once in the page.
+   */
   #labelOf(text: string, matches: readonly Match[], { at, end, value }: Match, takesAny: boolean): string | undefined {
     const from = Math.max(0, at - NEAR_CHARS_MAX);
     const around = text.slice(from, end + NEAR_CHARS_MAX);
@@ -216,7 +236,7 @@ export class Pages {
   }
 }
 
-/** Whether a program has generated the text, so that two equal ones are one value. */
+/** Returns true if the text looks machine-generated, so that two equal texts are almost certainly the same value. */
 export function isToken(text: string): boolean {
   if (/\s|^\d{4}-\d\d-\d\d$|^\d\d:[\d:]+$|^[a-z]+\d$|^-?\d+\.\d+$/i.test(text) || SMALL_NUMBER.test(text)) return false;
   return looksRandom(text) || (text.length >= 6 && /\d|[a-z][A-Z]{2,}[a-z]|^[a-f]{8,}$/.test(text));
@@ -236,7 +256,10 @@ function slugOf(text: string): string {
   ).join("-");
 }
 
-/** "issue" for `/issues/`, `data-issue-id="` and `time[issueId]`. */
+/**
+ * Returns the last meaningful word of a text, in the singular: "issue" for `/issues/`, `data-issue-id="` and
+ * `time[issueId]`.
+ */
 function nounOf(text: string): string {
   const words = text.match(/[A-Z]?[a-z]+|[A-Z]+/g) ?? [];
   return singular(words.findLast((word) => !/^(?:ids?|pk|value|content|quot)$/i.test(word)) ?? "");

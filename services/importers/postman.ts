@@ -8,7 +8,10 @@ import type { Sourced } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { FORM, MULTIPART } from "./requests.ts";
 
-/** The schema of Postman allows a string for these objects. Each is short for one field. */
+/**
+ * Extends a schema to accept a string, which `expand` converts. Postman's format allows a string as shorthand for
+ * several of its objects.
+ */
 const orText = <T extends z.ZodType>(schema: T, expand: (text: string) => unknown) =>
   z.preprocess((value) => (typeof value === "string" ? expand(value) : value), schema);
 const text = z.string().nullish();
@@ -67,11 +70,14 @@ const environment = z.object({ name: text, values: z.array(pair) });
 type Request = z.infer<typeof request>;
 export type PostmanEnvironment = { readonly name: string; readonly variables: HeaderList };
 
-/** By the language of a raw body. */
+/** Content types for a raw body. The one that ends with the body's declared language is used. */
 const RAW_TYPES = ["application/json", "application/xml", "application/javascript", "text/html"];
 const EXPORT = "Export it again from Postman, as Collection v2.1.";
 
-/** `source` begins every message. Throws UsageError. */
+/**
+ * Converts a parsed Postman collection to a flow. `source` names the file in messages. Throws UsageError if the
+ * collection is malformed.
+ */
 export function postmanFlows(
   value: unknown,
   name: string,
@@ -79,7 +85,7 @@ export function postmanFlows(
   variables: HeaderList,
   placeholders?: Placeholders,
 ): Sourced {
-  const given: unknown = Object(value).collection ?? value; // Postman's API wraps it
+  const given: unknown = Object(value).collection ?? value; // Postman's API wraps the collection in an object
   if (Array.isArray(Object(given).requests)) throw new UsageError(`${source} is a collection of format 1. ${EXPORT}`);
   demandDocument(collection, given, source, EXPORT);
   const visit = (items: readonly Item[], outer: readonly Item[], place: string): Declared[] =>
@@ -103,16 +109,19 @@ export function postmanFlows(
   );
 }
 
-/** Throws UsageError. */
+/** Reads a parsed Postman environment. Throws UsageError if it is malformed. */
 export function postmanEnvironment(value: unknown, source: string): PostmanEnvironment {
   const given: unknown = Object(value).environment ?? value;
   demandDocument(environment, given, source, "Export the environment again from Postman.");
   const { name, values } = environment.parse(given);
-  // A value that is marked as secret gets an invented one, like a variable without a value.
+  // Drop variables that are marked as secret. They later get an invented value, like any variable without one.
   return { name: `${name ?? ""} ${source}`, variables: listOf(values.filter(({ type }) => type !== "secret")) };
 }
 
-/** `levels` are the collection, the folders and the item. */
+/**
+ * Converts one Postman request. `levels` are the collection, the enclosing folders and the item, from which it inherits
+ * scripts and authentication.
+ */
 function declaredOf(request: Request, levels: readonly Item[], place: string): Declared {
   const scriptOf = (kind: string): string =>
     levels
@@ -123,7 +132,8 @@ function declaredOf(request: Request, levels: readonly Item[], place: string): D
   const { headers, query, obstacle, credential } = credentialsOf(inherited);
   const { type, body } = bodyOf(request);
   const own = listOf(request.header);
-  // The boundary of a form is chosen later, so its type must be the usual one.
+  // The last Content-Type wins. A form must get the standard type rather than the request's own, because its multipart
+  // boundary is chosen later.
   const typed: HeaderList =
     typeof body === "string" ? [["content-type", type], ...own] : [...own, ["content-type", type]];
   const address = urlOf(request.url!);
@@ -178,7 +188,7 @@ function credentialsOf(given: z.infer<typeof auth>): {
   credential?: string;
 } {
   const type = given?.type ?? "noauth";
-  // Format 2.1 has a list of pairs where 2.0 has an object.
+  // The authentication settings are a list of pairs in format 2.1, and an object in format 2.0.
   const settings: unknown = given?.[type];
   const entries = Array.isArray(settings)
     ? settings.flatMap((each) => [[each?.key, each?.value]])

@@ -1,6 +1,7 @@
 /**
- * A reverse proxy that records. The application sees the host that flows use, localhost and its own port, and the
- * browser sees only that of the proxy: each is replaced by the other in URLs, headers and texts.
+ * A reverse proxy that records the requests of a browser. The application sees only its own address (localhost and its
+ * port, as in flows), and the browser sees only the proxy's. The proxy rewrites the address in URLs, headers and text
+ * bodies.
  */
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
@@ -17,10 +18,16 @@ import type { HeaderList } from "./recorder/log.ts";
 import { Omissions } from "./requests.ts";
 
 export type ProxyOptions = {
-  /** `writes` counts the messages so far that may have written to a server. */
+  /**
+   * The application. `writes` returns the number of messages so far that may have written to a server, such as its
+   * database.
+   */
   readonly target: { connect(): Promise<Socket>; readonly port: number; readonly writes?: () => number };
   readonly port?: number | undefined;
-  /** Withholds the sessions that the browser already has, since no flow could obtain them. */
+  /**
+   * If true, the proxy strips the session cookies that the browser already has, because a replayed flow could not
+   * obtain them.
+   */
   readonly startsLoggedOut?: boolean;
   readonly onExchange?: (exchange: Exchange) => void;
 };
@@ -42,7 +49,7 @@ const DECODERS = new Map<unknown, () => Transform>([
 ]);
 
 export class RecordingProxy {
-  /** In the order in which their responses began. */
+  /** The recorded requests and responses, in the order in which the responses began. */
   readonly exchanges: Exchange[] = [];
   readonly omissions: Omissions = new Omissions();
   readonly #options: ProxyOptions;
@@ -73,11 +80,12 @@ export class RecordingProxy {
     });
   }
 
-  /** Returns the URL. Throws UsageError if the port is taken. */
+  /** Starts listening, and returns the proxy's URL. Throws UsageError if the port is taken. */
   async listen(): Promise<string> {
     const { port, target } = this.#options;
     for (let attempt = 1; !this.#server.listening; attempt++) {
-      // With as many digits as the application's port, texts keep their length, which some formats state.
+      // Prefer a port with as many digits as the application's. Rewriting then preserves the length of texts, which
+      // some formats encode.
       const chosen = port ?? (target.port < 10_000 ? randomInt(7_000, 10_000) : 0);
       await once(this.#server.listen(chosen, "127.0.0.1"), "listening").catch(({ code }) => {
         if (port !== undefined || attempt === PORT_ATTEMPTS_MAX)
@@ -88,7 +96,7 @@ export class RecordingProxy {
     return `http://127.0.0.1:${this.#port}`;
   }
 
-  /** Waits briefly for the writes in progress. */
+  /** Stops the proxy, after waiting up to `CLOSE_MS_MAX` for write requests that are in progress. */
   async close(): Promise<void> {
     this.#server.close();
     await Promise.race([Promise.all(this.#writes.values()), delay(CLOSE_MS_MAX, null, { ref: false })]);
@@ -99,7 +107,8 @@ export class RecordingProxy {
   async #forward(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const method = request.method!;
     const target = this.#inward(request.url!);
-    // A 304 would hide the page that later requests take their values from.
+    // Also drop conditional headers, because a 304 response would hide the page from which later requests take their
+    // values.
     const isDropped = (name: string): boolean =>
       HOP_HEADER.test(name) || (method === "GET" && /^if-(?:none-match|modified-since)$/.test(name));
     const headers = Object.fromEntries(this.#headersOf(request).filter(([name]) => !isDropped(name)));
@@ -182,7 +191,7 @@ export class RecordingProxy {
       for await (const chunk of chunks) {
         keep(chunk);
         const text = rest + chunk.toString("latin1");
-        // The last word may be the first half of a host.
+        // Hold back the last word until the next chunk, because it may be the first part of an address to rewrite.
         rest = /[\w.:%]*$/.exec(text.slice(-WORD_CHARS_MAX))![0];
         yield Buffer.from(outward(text.slice(0, text.length - rest.length)), "latin1");
       }
@@ -221,7 +230,7 @@ export class RecordingProxy {
   }
 }
 
-/** Replaces the loopback host with this port, also where it is URL-encoded. */
+/** Replaces each loopback address with port `port` by `host`, also where it is URL-encoded. */
 function withHost(text: string, port: number, host: string): string {
   const pattern = new RegExp(`(?:localhost|127\\.0\\.0\\.1|0\\.0\\.0\\.0)(:|%3A)${port}(?!\\d)`, "gi");
   return text.replace(pattern, (_, colon: string) => host.replace(":", colon));

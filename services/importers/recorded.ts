@@ -13,16 +13,21 @@ import { Secrets } from "./secrets.ts";
 export type Sourced = {
   readonly flows: readonly Flow[];
   readonly notices: readonly string[];
-  /** The routes of the writes that no flow could keep. */
+  /** The routes of the write requests that had to be left out of the flows. */
   readonly omitted?: readonly string[];
 };
 
 type Shaped = { readonly steps: readonly Step[]; readonly shapes: readonly string[] };
 
-/** A flow keeps so many requests of one shape, and further ones only if later steps need them. */
+/**
+ * Maximum number of writes of one shape (same route and fields) that a flow keeps, unless later steps depend on more.
+ */
 const REPEATS_MAX = 2;
 
-/** `sequences` has the exchanges of each process, in their order. */
+/**
+ * Converts the requests of a test suite to flows. `sequences` has the exchanges of each process, in order. `duplicates`
+ * counts the flows that were dropped as redundant.
+ */
 export function recordedFlows(
   sequences: readonly (readonly Exchange[])[],
   source: string,
@@ -50,8 +55,9 @@ export function recordedFlows(
 }
 
 /**
- * One flow, because each page shows the effects of all earlier writes. It is for a database that is prepared as that of
- * the recording was, so its values stay as they were typed: a seeded account accepts no placeholder.
+ * Converts a browser recording to a single flow, because each page shows the effects of all earlier writes. Values stay
+ * as they were typed: the flow runs against a database that is prepared as it was for the recording, and a seeded
+ * account would reject a placeholder.
  */
 export function clickedFlows(exchanges: readonly Exchange[], host: string, source: string): Sourced {
   const omissions = new Omissions();
@@ -78,7 +84,7 @@ export function clickedFlows(exchanges: readonly Exchange[], host: string, sourc
   };
 }
 
-/** Numbers the flows whose names an earlier one has. */
+/** Appends " (2)", " (3)" and so on to the name of a flow if an earlier flow has the same name. */
 export function withUniqueNames(flows: readonly Flow[]): Flow[] {
   const taken = new Set<string>();
   return flows.map((flow) => {
@@ -89,7 +95,10 @@ export function withUniqueNames(flows: readonly Flow[]): Flow[] {
   });
 }
 
-/** Says which values were replaced, and which flows depend on an account that they do not create. */
+/**
+ * Returns notices that list the fields whose secrets were replaced, and the logins to accounts that their flow does not
+ * create.
+ */
 export function secretNotices(flows: readonly Flow[], secrets: readonly Secrets[]): string[] {
   const names = [...new Set(secrets.flatMap((each) => each.names))].join(", ");
   if (names === "" || flows.length === 0) return [];
@@ -101,7 +110,10 @@ export function secretNotices(flows: readonly Flow[], secrets: readonly Secrets[
   ];
 }
 
-/** Keeps the first requests of each shape, and those that kept steps depend on. */
+/**
+ * Drops repeated requests. Keeps the first requests of each shape (same route and fields), and the steps that kept
+ * steps depend on.
+ */
 export function withoutRepeats(steps: readonly Linked[]): Linked[] {
   const counts = new Map<string, number>();
   const isEarly = steps.map((step) => {
@@ -116,7 +128,10 @@ export function withoutRepeats(steps: readonly Linked[]): Linked[] {
   return steps.filter(({ name }) => needed.has(name)).slice(0, STEPS_MAX);
 }
 
-/** Steps that share a token, an id, a cookie or an account belong together. No test runner has to say where a test ends. */
+/**
+ * Groups the steps that share a token, an id, a cookie or an account. This recovers the individual tests without help
+ * from the test runner.
+ */
 function groupsOf(steps: readonly Linked[]): Linked[][] {
   const parents = new Map<string, string>();
   const rootOf = (name: string): string => {
@@ -134,12 +149,13 @@ function groupsOf(steps: readonly Linked[]): Linked[][] {
 
 /** For each step, the names of the earlier steps that it depends on. */
 function needsOf(steps: readonly Linked[]): Map<string, string[]> {
-  /** By an account, or by a path that the client chose. */
+  /** Maps an email address or username, or the path of a PUT, to the name of the step that created it. */
   const creators = new Map<unknown, string>();
   return new Map(
     steps.map((step) => {
       const accounts = accountsOf(step).map(({ value }) => value);
-      // Tests that empty their database sign up with the same email again.
+      // A sign-up does not depend on an earlier one with the same email address: tests that empty their database reuse
+      // addresses.
       if (isSignUp(step)) for (const account of accounts) creators.delete(account);
       const path = barePathOf(step);
       const used = [path, ...fieldsOf(step).map(({ value }) => value)].flatMap((value) => creators.get(value) ?? []);
@@ -151,14 +167,17 @@ function needsOf(steps: readonly Linked[]): Map<string, string[]> {
   );
 }
 
-/** The longest first. The order of the processes is accidental, so the result must not depend on it. */
+/**
+ * Pairs each list of steps with the shapes of its requests, and sorts the lists, longest first. Ties are broken by
+ * content, so the result does not depend on the arbitrary order of the test processes.
+ */
 function byShapes(lists: readonly (readonly Step[])[]): Shaped[] {
   const all = lists.map((steps) => ({ steps, shapes: steps.map(shapeOf) }));
   const keyed = all.map((each) => ({ ...each, key: JSON.stringify([each.shapes, each.steps]) }));
   return keyed.sort((x, y) => y.steps.length - x.steps.length || Number(x.key > y.key) - Number(x.key < y.key));
 }
 
-/** Requests of one shape differ only in their values. */
+/** Returns a request's shape: a key that is equal for requests that differ only in their values. */
 function shapeOf(step: Step): string {
   const keysOf = (value: PlainJson | undefined): unknown =>
     typeof value !== "object" || value === null
@@ -170,7 +189,7 @@ function shapeOf(step: Step): string {
             .sort();
   const route = routeOfStep(step).replace(/(?<=\/)(?!v\d+(?:\/|$))[^/]*[\d$][^/]*/g, ":n");
   const query = fieldsOf(step).flatMap(({ place, name }) => (place === "query" ? name : []));
-  // One path serves all operations of GraphQL.
+  // Include the GraphQL operation, because all operations share one path.
   const operation = namesOf({ ...step, route: "" }).join();
   const headers = Object.keys(step.headers ?? {}).filter((name) => /^authorization$|idempoten/.test(name));
   return JSON.stringify([route, query, operation, headers, keysOf(step.body), step.status]);
@@ -180,7 +199,10 @@ function isSubsequence(part: readonly string[], whole: readonly string[]): boole
   return whole.reduce((found, shape) => found + Number(shape === part[found]), 0) === part.length;
 }
 
-/** A flow with one client needs no names for its cookie jars. */
+/**
+ * Renames the steps' cookie jars to "client1", "client2" and so on. If only one jar is used by several steps, it needs
+ * no name.
+ */
 function withNamedJars(steps: readonly Step[]): Step[] {
   const jars = [...new Set(steps.flatMap(({ as }) => as ?? []))];
   const shared = jars.filter((jar) => steps.filter(({ as }) => as === jar).length > 1);

@@ -17,15 +17,18 @@ export type Recording = {
   /** The exit code of the command, or the signal that ended it. */
   readonly end: number | NodeJS.Signals;
   readonly isInterrupted: boolean;
-  /** What each process and thread has logged, in its order. */
+  /** The logged exchanges of each process and thread, in order. */
   readonly logs: readonly (readonly LogLine[])[];
-  /** A log has reached its limit. */
+  /** True if a log reached its size limit, so later requests are missing. */
   readonly isCut: boolean;
 };
 
 const DECOMPRESSED_BYTES_MAX = 8 << 20;
 
-/** The command shares the terminal. The logs hold secrets, so they are removed. Throws UsageError if it cannot start. */
+/**
+ * Runs a command in this terminal with the recorder loaded, and returns what it logged. The log files hold secrets, so
+ * they are deleted afterwards. Throws UsageError if the command cannot start.
+ */
 export async function recordCommandLine(words: readonly string[], root: string): Promise<Recording> {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-record-"));
   const remove = (): void => fs.rmSync(folder, { recursive: true, force: true });
@@ -34,7 +37,7 @@ export async function recordCommandLine(words: readonly string[], root: string):
     const ended = await run(words, await installRecorder(folder, root));
     const files = fs.readdirSync(folder).filter((name) => name.endsWith(LOG_EXTENSION));
     const contents = files.sort().map((name) => fs.readFileSync(path.join(folder, name)));
-    // A process that was killed may leave half a line.
+    // Drop the text after the last line break, because a killed process may leave a partial line.
     const logs = contents.map((bytes) =>
       bytes
         .toString()
@@ -54,7 +57,7 @@ export function exchangeOf({ method, target, request, status, response }: LogLin
   return { method, target, headers: request.headers, body: textOf(request), status, response: answer };
 }
 
-/** Returns the environment that loads it. */
+/** Bundles the recorder into `folder`. Returns the environment variables that make Node processes load it. */
 async function installRecorder(folder: string, root: string): Promise<NodeJS.ProcessEnv> {
   const file = path.join(folder, "recorder.cjs");
   const flag = `--require ${JSON.stringify(file)}`;
@@ -75,7 +78,8 @@ async function installRecorder(folder: string, root: string): Promise<NodeJS.Pro
   const { NODE_OPTIONS = "", PATH = "" } = process.env;
   const env = { ...process.env, NODE_OPTIONS: `${flag} ${NODE_OPTIONS}`.trim() };
   if (process.platform === "win32") return env;
-  // Scripts such as `NODE_OPTIONS=--experimental-vm-modules jest` replace the variable, so `node` must restore it.
+  // Scripts such as `NODE_OPTIONS=--experimental-vm-modules jest` overwrite that variable, so put a `node` wrapper on
+  // the PATH that restores the recorder's flag.
   const word = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
   const lines = [
     "#!/bin/sh",
@@ -86,13 +90,16 @@ async function installRecorder(folder: string, root: string): Promise<NodeJS.Pro
   return { ...env, PATH: `${folder}${path.delimiter}${PATH}` };
 }
 
-/** The command shares the terminal. `stop` ends it. Throws UsageError if it cannot start. */
+/**
+ * Runs a command in this terminal until it exits. Sends it SIGINT when `stop` resolves. Throws UsageError if it cannot
+ * start.
+ */
 export function run(
   [program, ...words]: readonly string[],
   env: NodeJS.ProcessEnv,
   stop?: Promise<unknown>,
 ): Promise<Pick<Recording, "end" | "isInterrupted">> {
-  // On Windows, npm is a batch file.
+  // Windows needs a shell, because npm is a batch file there.
   const isWindows = process.platform === "win32";
   const given = isWindows ? words.map((word) => `"${word.replaceAll('"', '""')}"`) : words;
   const child = spawn(program!, given, { env, stdio: "inherit", shell: isWindows });
@@ -115,7 +122,7 @@ export function run(
   }).finally(() => process.off("SIGINT", forward).off("SIGTERM", forward));
 }
 
-/** Null if the body was too large, or has an unknown compression. */
+/** Returns a logged body as text, decompressed. Null if it was too large or cannot be decompressed. */
 function textOf({ headers, body }: Message): string | null {
   if (body === null || body === "") return body;
   const encoding = headers.find(([name]) => name === "content-encoding")?.[1] ?? "identity";

@@ -1,4 +1,7 @@
-/** Makes the steps of a flow fit to run many times against a new database, and to be committed. */
+/**
+ * Prepares the steps of a flow to run many times against a fresh database, and to be committed to a repository without
+ * secrets.
+ */
 import { referencesOf, type Step } from "../flows/flow.ts";
 import { BOUNDARY, multipartOf } from "../flows/form.ts";
 import {
@@ -15,28 +18,34 @@ import {
 import { MULTIPART } from "./requests.ts";
 import type { Secrets } from "./secrets.ts";
 
-/** Besides accounts, these often have a unique constraint. */
+/** Matches the names of fields, other than email addresses and usernames, that often have a unique constraint. */
 const UNIQUE_NAME = /^(?:title|name|slug|sku|(?:x-)?idempotency[_-]?key|(?:x-)?request[_-]?id)$/i;
-/** An account named "admin" must not change `role: "admin"` or `/api/admin`. */
+/**
+ * Matches the names of fields and path prefixes whose values are never made unique. Renaming an account "admin" must
+ * not change `role: "admin"` or `/api/admin`.
+ */
 const FIXED_NAME = /^(?:|api|v\d+|roles?|type|kind|status|scopes?)$/i;
 
-/** `signUp` is a request of the same source that creates an account. Names are left only on steps that are referred to. */
+/**
+ * Returns the steps with missing sign-ups added, secrets replaced and values made unique. `signUp` is a request from
+ * the same source that creates an account. Only steps that others refer to keep a name.
+ */
 export function repeatable(steps: readonly Step[], signUp: Step | undefined, secrets: Secrets): Step[] {
   const complete = signUp === undefined ? steps : withAccounts(steps, signUp);
   return renamed(withUniqueValues(secrets.removedFrom(complete))).map(withEncodedParts);
 }
 
-/** A request that creates an account and needs no other. */
+/** Returns the first step that creates an account and refers to no other step. */
 export function signUpAmong(steps: readonly Step[]): Step | undefined {
   return steps.find((step) => isSignUp(step) && referencesOf(step).length === 0 && accountsOf(step).length > 0);
 }
 
-/** The emails and user names in the body. */
+/** Returns the literal email addresses and usernames in the step's body. */
 export function accountsOf(step: Step): Field[] {
   return fieldsOf(step).filter((field) => field.place === "body" && ACCOUNT_NAME.test(field.name) && isLiteral(field));
 }
 
-/** The logins to accounts that no earlier step creates. */
+/** Returns the steps that log in to an account that no earlier step creates. */
 export function strangeLogins(steps: readonly Step[]): Step[] {
   const known = new Set<unknown>();
   return steps.filter((step) => {
@@ -48,13 +57,16 @@ export function strangeLogins(steps: readonly Step[]): Step[] {
   });
 }
 
-/** Tests insert their users into the database, and a browser logs in to an account that exists. A flow must sign up. */
+/**
+ * Inserts a sign-up before each login to an account that the flow does not create. Tests often insert their users
+ * directly into the database, and a browser logs in to an existing account.
+ */
 function withAccounts(steps: readonly Step[], { name: _, as: __, ...signUp }: Step): Step[] {
   const logins = strangeLogins(steps);
   const isEmail = ({ value }: Field): boolean => String(value).includes("@");
   return steps.flatMap((step) => {
     if (!logins.includes(step)) return [step];
-    const password = fieldsOf(step).find(({ name }) => PASSWORD_NAME.test(name))!; // a login has one
+    const password = fieldsOf(step).find(({ name }) => PASSWORD_NAME.test(name))!; // a login step always has a password
     const added = mapFields(signUp, (field) => {
       if (PASSWORD_NAME.test(field.name)) return password.value;
       if (field.place !== "body" || !ACCOUNT_NAME.test(field.name)) return field.value;
@@ -65,14 +77,18 @@ function withAccounts(steps: readonly Step[], { name: _, as: __, ...signUp }: St
   });
 }
 
-/** Adds `$id` to the values that a write introduces, wherever they appear from then on. */
+/**
+ * Adds the placeholder `$id` to the emails, titles and similar values that a write introduces, wherever they appear
+ * from then on, so that each run uses unique values.
+ */
 function withUniqueValues(steps: readonly Step[]): Step[] {
   const variants = new Map<unknown, string>();
   const strange = new Set(strangeLogins(steps).flatMap((step) => accountsOf(step).map(({ value }) => value)));
   return steps.map((step) => {
     const hasAccount = accountsOf(step).length > 0;
     const introduced = fieldsOf(step).filter(({ place, name }) =>
-      // The name of a person need not be unique, and may not have digits.
+      // Leave `name` unchanged in a request about an account: a person's name need not be unique, and digits may be
+      // invalid in it.
       place === "body" && name === "name" ? !hasAccount : ACCOUNT_NAME.test(name) || UNIQUE_NAME.test(name),
     );
     for (const field of isWrite(step) ? introduced : []) {
@@ -85,11 +101,15 @@ function withUniqueValues(steps: readonly Step[]): Step[] {
   });
 }
 
-/** A single word is cut, because user names and codes have low limits of length. */
+/**
+ * Returns the value with `$id` inserted. A long single word is shortened first, because usernames and codes have tight
+ * length limits.
+ */
 function variantOf(value: string, variants: ReadonlyMap<unknown, string>): string {
   if (value.includes(" ")) return `${value} $id`;
   const [, start = value, domain = ""] = /^(.+)(@[^@]+)$/.exec(value) ?? [];
-  // Tests add the time to make a value unique, which would change the file at each recording.
+  // Remove a timestamp from an email address. Tests add one for uniqueness, and it would change the flows file at each
+  // recording.
   const kept =
     domain === "" ? [...start].slice(0, Math.max(10, start.length - 10)).join("") : start.replace(/\d{6}.*/, "");
   const isTaken = [...variants.values()].includes(`${kept}$id${domain}`);
@@ -100,7 +120,9 @@ function isLiteral({ value }: Field): boolean {
   return typeof value === "string" && !value.includes("{{");
 }
 
-/** Names each step that others refer to by its path. */
+/**
+ * Renames each step that others refer to after its path, such as "comments", and removes the names of the other steps.
+ */
 export function renamed(steps: readonly Step[]): Step[] {
   const used = new Set(steps.flatMap(referencesOf));
   const names = new Map<string | undefined, string>();

@@ -8,14 +8,14 @@ import { isPlainSegment } from "../project/harmless.ts";
 
 export type RawRequest = {
   readonly method: string;
-  /** The path and the query. */
+  /** The path and the query string. */
   readonly target: string;
   readonly headers: HeaderList;
-  /** The text, or the fields of a form. Null is a body that was not kept. */
+  /** The body as text, or the fields of a form. Null if the body was not recorded. */
   readonly body: string | HeaderList | null;
 };
 
-/** These complete "2 requests …". */
+/** A reason for leaving requests out. It completes a notice that begins like "cannot use 2 requests". */
 export const FOREIGN_TOKEN = "with a token that no response gave, such as one that a test signs itself";
 export const FORM = "application/x-www-form-urlencoded";
 export const MULTIPART = "multipart/form-data";
@@ -24,11 +24,14 @@ const UNUSABLE_BODY = "with a file, or a binary or very large body";
 const BODY_LENGTH_MAX = 100_000;
 const LEVELS_MAX = 50;
 const ROUTES_SHOWN_MAX = 4;
-/** They describe the client, the connection or its cache. */
+/** Matches headers that only describe the client, the connection or caching. They are left out of steps. */
 const INCIDENTAL_HEADER =
   /^(?:sec-.*|proxy-.*|x-forwarded-.*|host|connection|keep-alive|content-length|content-encoding|transfer-encoding|expect|te|user-agent|accept-(?:encoding|language)|referer|cache-control|pragma|priority|dnt|if-none-match|if-modified-since|upgrade-insecure-requests|postman-token|traceparent|tracestate|baggage|sentry-trace)$/;
 
-/** The step, or the reason why there is none. The fields of any form become an object. */
+/**
+ * Converts a request to a step, or returns a string with the reason why that is impossible. The fields of a form become
+ * an object.
+ */
 export function stepOf({ method, target, headers: list, body: given }: RawRequest): Step | string {
   const headers = new Map<string, string>();
   for (const [key, text] of list) {
@@ -51,12 +54,15 @@ export function stepOf({ method, target, headers: list, body: given }: RawReques
   };
 }
 
-/** Undefined unless the text is a JSON object or list of a usual depth. */
+/** Parses a JSON object or array. Returns undefined for any other text, or if it is nested deeper than `LEVELS_MAX`. */
 export function jsonOf(text: string): PlainJson | undefined {
   return /^\s*[[{]/.test(text) && findJsonProblem(text, LEVELS_MAX) === null ? JSON.parse(text) : undefined;
 }
 
-/** Undefined for no body, and null for one that a flow cannot hold. */
+/**
+ * Converts a request body to the body of a step. Returns undefined if it is empty, and null if it is binary, too large
+ * or has a file.
+ */
 function bodyOf(body: string | HeaderList, type: string): PlainJson | undefined {
   if (body.length === 0) return undefined;
   if (typeof body !== "string") return objectOf(body);
@@ -83,18 +89,20 @@ function objectOf(fields: HeaderList): PlainJson {
 
 export const OTHER_ORIGINS = "to other origins";
 
-/** The requests that were left out, by their reasons. */
+/** Collects the requests that were left out of a flow, grouped by reason. */
 export class Omissions {
   readonly #routes: Map<string, string[]> = new Map();
 
-  /** Only the plain words of the path are kept, since the rest may be secret. */
+  /**
+   * Records a request that was left out. Path segments other than plain words become ":id", because they may be secret.
+   */
   add(reason: string, request: string): void {
     const route = routeOfStep({ request }).replace(/(?<=\/)(?!(?::?[a-zA-Z_-]{1,24}|v\d+)(?:\/|$))[^/]+/g, ":id");
     if (!this.#routes.has(reason)) this.#routes.set(reason, []);
     this.#routes.get(reason)!.push(route);
   }
 
-  /** Those of the application, without the tokens in their paths. */
+  /** The routes of the omitted write requests to the application, with tokens in their paths replaced by ":id". */
   get writes(): string[] {
     const routes = [...this.#routes].flatMap(([reason, all]) => (reason === OTHER_ORIGINS ? [] : all));
     return routes
@@ -102,7 +110,7 @@ export class Omissions {
       .map((route) => route.replace(/(?<=\/)[^/]+/g, (segment) => (isPlainSegment(segment) ? segment : ":id")));
   }
 
-  /** One for each reason. Writes are named first. */
+  /** One notice for each reason. Each names a few routes, writes first. */
   get lines(): string[] {
     return [...this.#routes].map(([reason, all]) => {
       const routes = [...new Set(all)].sort((x, y) => Number(x.startsWith("GET ")) - Number(y.startsWith("GET ")));

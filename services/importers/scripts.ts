@@ -19,7 +19,10 @@ const VARYING = /Date\.now\(|new ?Date\(\)\.getTime|Math\.random\(|_\.random\(|\
 const TOKENS_MAX = 200;
 const TEMPLATE_LENGTH_MAX = 10_000;
 
-/** Templates use `{{variable}}`, and references to the response of the step named `step`. */
+/**
+ * Returns the variables that a script sets. Their templates may contain `{{variable}}`, and references to the response
+ * of the step named `step`.
+ */
 export function assignmentsIn(script: string, step: string): Assignment[] {
   const tokens = [...jsTokens(script)].flatMap(({ type, value }) =>
     /Comment$|WhiteSpace/.test(type) ? [] : type === "LineTerminatorSequence" ? "\n" : value,
@@ -47,14 +50,14 @@ export function assignmentsIn(script: string, step: string): Assignment[] {
   return assignments;
 }
 
-/** Whether the script asserts a status of 400 or more, and no other. */
+/** Returns true if the script asserts an HTTP status, and every status that it asserts is 400 or higher. */
 export function expectsRefusal(script: string): boolean {
   const assertion = /(?:\bstatus\(|(?:response\.(?:code|status)|responseCode\.code)\)?(?:[.\w]*\(| ?===? ?))(\d{3})\b/g;
   const statuses = [...script.matchAll(assertion)].map(([, status]) => Number(status));
   return statuses.length > 0 && statuses.every((status) => status >= 400);
 }
 
-/** The tokens up to the end of the statement or argument. */
+/** Returns the tokens from `start` to the end of the statement or argument. */
 function expressionAt(tokens: readonly string[], start: number): string[] {
   let depth = 0;
   let end = start;
@@ -67,13 +70,16 @@ function expressionAt(tokens: readonly string[], start: number): string[] {
   return tokens.slice(start, end);
 }
 
-/** Null if the expression is of another kind. Of `a || b`, `a` counts. */
+/**
+ * Converts an expression to a template. Returns null if it is not a concatenation of supported terms. For `a || b`,
+ * only `a` is used.
+ */
 function templateOf(tokens: readonly string[], locals: Map<string, string | null>, step: string): string | null {
   const terms = [""];
   let depth = 0;
   for (const token of tokens) {
     if (depth === 0 && (token === "||" || token === "??")) break;
-    // The pieces of a template literal end with "${" and begin with "}".
+    // The tokenizer splits a template literal into pieces that begin with "`" or "}", and end with "${" or "`".
     const piece = depth === 0 ? /^[`}](.*?)(?:`|\$\{)$/s.exec(token)?.[1] : undefined;
     if (piece !== undefined) terms.push(JSON.stringify(piece), "");
     else if (depth === 0 && token === "+") terms.push("");
@@ -99,7 +105,10 @@ function termOf(whole: string, locals: Map<string, string | null>, step: string)
   return below(body === undefined ? (locals.get(root) ?? null) : `{{${step}.body}}`, term.slice(root.length));
 }
 
-/** The reference to a part of what `template` refers to. */
+/**
+ * Extends a reference to a response body with property accesses such as `.user.id`. Returns null if `template` is no
+ * such reference, or an access is unsupported.
+ */
 function below(template: string | null, accessors: string): string | null {
   if (accessors === "") return template;
   if (!/^\{\{[\w-]+\.body[^{}]*\}\}$/.test(template ?? "") || accessors.replace(ACCESSOR, "") !== "") return null;

@@ -1,4 +1,7 @@
-/** Moves the secrets that a test needs unchanged out of flags and flows, into variables (services/secret-variables.ts). */
+/**
+ * Moves secrets whose real values a test needs out of command-line flags and flows, and into `SEEDBED_SECRET_*`
+ * variables (services/secret-variables.ts).
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -13,33 +16,47 @@ import { REFERENCES, Secrets } from "./secrets.ts";
 
 type IsPublic = (text: string) => boolean;
 
-/** Those that Seedbed or the shell set. */
+/**
+ * Matches references to variables that Seedbed or the shell sets, such as `$PORT`, and a value that is only a variable
+ * reference.
+ */
 const OWN_VARIABLE =
   /\$\{?(?:PORT|HOME|PATH|PWD|(?:DATABASE|REDIS)_URL|PG[A-Z]+|MYSQL_[A-Z_]+)\b\}?|^\$\{?[A-Z_]+\}?$/g;
 const SHELL_WORD = /(?:[^\s'"\\;&|<>()]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+/gs;
-/** What precedes a password in a command, besides the name of one. */
+/**
+ * Matches the text just before a password that a command passes without naming it, as in `mysql -p` or `redis-cli -a`.
+ */
 const BEFORE_PASSWORD =
   /(?:\b(?:mysql|mariadb)[^;&|]*\s-p|\b(?:redis|valkey)-cli[^;&|]*\s-a\s+|\bsshpass\s+-p\s*|\b(?:identified by|bearer|basic)\s+|\s(?:-u|--user)\s+[^\s:]+:)$/i;
-/** The content of an upload, and values that only have to be unique. */
+/**
+ * Matches the names of fields that look random but are not secret: the content of an upload, idempotency keys and
+ * request ids.
+ */
 const NO_SECRET = /^base64$|idempoten|request[-_]?id$/i;
 
 export class SecretKeeper {
-  /** The variable of each secret. */
+  /** Maps each secret to the name of the variable that replaces it. */
   readonly #names: Map<string, string> = new Map();
   readonly #placeholders: Placeholders;
   readonly #folder: string;
   readonly #taken: readonly string[];
-  /** The variables and flags whose passwords of servers became placeholders. */
+  /** The names of the variables and flags in which a server's password was replaced by a placeholder. */
   readonly #replaced: Set<string> = new Set();
 
-  /** The variables in `flows` are in use, even if they are not set here. `folder` gets the stored values. */
+  /**
+   * The secret variables that `flows` mention count as taken, even if they are not set on this machine. `save` stores
+   * the secrets below `folder`.
+   */
   constructor(placeholders: Placeholders, flows: readonly Flow[] = [], folder: string = ".") {
     this.#folder = folder;
     this.#placeholders = placeholders;
     this.#taken = secretNamesIn(flows);
   }
 
-  /** The private servers accept any password, so one in a URL needs no variable. */
+  /**
+   * Returns the value of an environment variable with its secrets replaced by variable references. A password in a
+   * server's URL just gets a placeholder, because Seedbed's private servers accept any password.
+   */
   ofVariable(name: string, given: string): string {
     const sample = given.replace(OWN_VARIABLE, "1");
     const hasPassword = withoutPasswords(sample, this.#placeholders) !== sample;
@@ -55,7 +72,10 @@ export class SecretKeeper {
     );
   }
 
-  /** Options, files and plain words stay, unless they follow the name of a secret. */
+  /**
+   * Returns a shell command with its secrets replaced by variable references. Options, file names and plain words are
+   * kept, unless they follow the name of a secret.
+   */
   ofCommand(command: string, outer = ""): string {
     return command.replace(SHELL_WORD, (word, at: number) => {
       const [, start = "", key, rest = word] = /^(([\w.-]+)=|-[a-z](?=.)|[\w.-]+:(?!\/\/)(?=.))(.*)$/s.exec(word) ?? [];
@@ -86,8 +106,9 @@ export class SecretKeeper {
   }
 
   /**
-   * Besides what is harmless anywhere, plain text stays if a response shows it, which none does with a password.
-   * Without `responses`, all plain text stays.
+   * Returns the flow with its secrets replaced by variable references. Besides values known to be public, plain text is
+   * kept if one of `responses` contains it, because no response shows a password. Without `responses`, all plain text
+   * is kept.
    */
   ofFlow(flow: Flow, responses?: readonly string[]): Flow {
     const wordsOf = (text: string): string =>
@@ -114,7 +135,7 @@ export class SecretKeeper {
     return this.withoutKnown({ ...flow, steps: flow.steps.map((step) => mapFields(step, hidden)) });
   }
 
-  /** The flow without the secrets that were found so far, under any name. */
+  /** Returns the flow with the secrets found so far replaced, in whichever field they appear. */
   withoutKnown(flow: Flow): Flow {
     const hidden = ({ place, name, value }: Field): string | number =>
       typeof value === "string" ? this.inText(value, place === "path" ? "" : name) : value;
@@ -128,7 +149,10 @@ export class SecretKeeper {
     return { ...flow, name: named(flow.name), steps: isSame ? flow.steps : steps };
   }
 
-  /** Under a harmless name, a short secret or a plain word stays, since it may be there by chance. */
+  /**
+   * Replaces the secrets found so far in a text. Unless `name` suggests a secret, a short or all-lower-case secret is
+   * kept, because it may occur by chance.
+   */
   inText(text: string, name = ""): string {
     const isDistinct = (each: string): boolean => isSecretName(name) || (each.length >= 8 && /[^a-z]/.test(each));
     const known = [...this.#names.keys()].filter(isDistinct);
@@ -137,7 +161,10 @@ export class SecretKeeper {
     return this.#without(name, text, parts);
   }
 
-  /** Stores the values of the variables in `written`, where git ignores them. Returns the lines to print. */
+  /**
+   * Saves the values of the secret variables that `written` mentions, in a folder that git ignores. Returns the lines
+   * to print.
+   */
   save(written: unknown): string[] {
     const folder = path.join(this.#folder, SECRETS_FOLDER);
     const used = secretNamesIn(written);
@@ -168,7 +195,10 @@ export class SecretKeeper {
         ];
   }
 
-  /** If a part is encoded in the text, all of the text is replaced, except for its references. */
+  /**
+   * Replaces each of `parts` in `text` by a variable reference. If a part occurs only in encoded form, replaces the
+   * whole text except for its existing references.
+   */
   #without(label: string, text: string, parts: readonly string[]): string {
     if (parts.length === 0) return text;
     const escaped = parts.toSorted((x, y) => y.length - x.length).map((part) => part.replace(/\W/g, "\\$&"));
@@ -194,19 +224,19 @@ export class SecretKeeper {
   }
 }
 
-/** The parts of a value that are not known to be harmless. */
+/** Returns the parts of a field's value that may be secret. */
 function secretsIn(field: Field, isPublic: IsPublic): string[] {
   const secrets = new Secrets(new Placeholders(isPublic));
   if (/^(?:\d|true|false)$/.test(String(field.value)) || secrets.ofField(field) === field.value) return [];
   const text = String(field.value);
   const parts = secrets.originals.filter((part) => part !== "");
-  // Seedbed's own passwords begin so.
+  // Passwords that begin with "Placeholder!" are Seedbed's own placeholders, and not secret.
   return parts.length === 0 || text.search(PEM_KEY) >= 0
     ? [text]
     : parts.filter((part) => !part.startsWith("Placeholder!"));
 }
 
-/** Words and short numbers, unlike a key or a strong password. */
+/** Returns true if a text consists only of words and short numbers, unlike a key or a strong password. */
 function isPlainText(text: string): boolean {
   const isPlain = (piece: string): boolean => piece.length < 7 || (/^\P{N}*$/u.test(piece) && !looksRandom(piece));
   return text.split(/[\s/_.,:-]+/).every(isPlain) && !looksRandom(text.replace(/\s/g, "-"));

@@ -1,4 +1,4 @@
-/** Removes the secrets from steps. */
+/** Replaces the secrets in steps with placeholders. */
 import type { Step } from "../flows/flow.ts";
 import { isPlainSegment, isSecretName } from "../project/harmless.ts";
 import { Placeholders, UUID } from "../project/placeholders.ts";
@@ -8,28 +8,39 @@ import { ACCOUNT_NAME, type Field, fieldsOf, mapFields, PASSWORD_NAME } from "./
 export const REFERENCES: RegExp =
   /(\{\{(?:[\w-]+\.(?:body|headers|cookies|html|captures|jar|mail|calls)|SEEDBED_SECRET_)[^{}]*\}\}|\$(?:id|n|key)\b)/;
 const GRAPHQL = /^(?:\s|#.*\n)*(?:(?:query|mutation|subscription|fragment)\b[^{]*)?\{[\s\S]*\}\s*$/;
-/** A string with the name before it, or a comment. */
+/** Matches a string literal or a comment in a GraphQL document. Captures the name of the argument before a string. */
 const LITERAL = /(?<=(?:(\w+)\s*:\s*)?)(?:"""([\s\S]*?)"""|"((?:[^"\\]|\\.)*)"|#(.*))/g;
 const BARE_PARAMETER = /(?<=\?(?:.*&)?)[^&=]+(?=&|$)/g;
-/** A segment of a path after which an identifier is a secret. */
+/** Matches a path segment after which an id is treated as a secret, as in /reset/<id>. */
 const BEFORE_SECRET = /token|reset|verif|confirm|invit|activat|secret|password|session|hook/i;
-/** A shorter secret is replaced only under its own name, since it may be a plain word elsewhere. */
+/**
+ * Minimum length for a secret to be replaced under other field names too. A shorter secret may be an ordinary word
+ * elsewhere.
+ */
 const RECOGNIZED_LENGTH_MIN = 8;
-/** A larger integer may be a code, unless its name is that of a quantity. */
+/** An integer of this size or larger may be a secret code, unless its field is named like a quantity. */
 const NUMBER_MAX = 100_000;
 
-/** Equal secrets get equal placeholders. A placeholder is never replaced again. */
+/**
+ * Replaces secrets with placeholders. Equal secrets get equal placeholders, and a placeholder is never replaced again.
+ */
 export class Secrets {
   readonly #ofProject: Placeholders;
   readonly #placeholders: Placeholders;
-  /** The values that some field has kept, such as the name of a user. */
+  /**
+   * The values that were left unchanged in some field, such as a username. They are kept in other non-secret fields
+   * too.
+   */
   readonly #plain: Set<string> = new Set();
   readonly #names: Set<string> = new Set();
   readonly #declared: Set<string> = new Set();
   readonly #passwords: Map<string, string> = new Map();
   readonly #replaced: Map<string, string> = new Map();
 
-  /** `ofProject` has the secrets of the programs' variables, which must still match those of the requests. */
+  /**
+   * `ofProject` holds the placeholders for secrets in the programs' environment variables. A request with the same
+   * secret gets the same placeholder, so the two still match.
+   */
   constructor(ofProject: Placeholders = new Placeholders()) {
     this.#ofProject = ofProject;
     this.#placeholders = ofProject.fork();
@@ -40,23 +51,23 @@ export class Secrets {
     return [...this.#passwords.keys(), ...this.#placeholders.originals];
   }
 
-  /** The names of their fields. */
+  /** The names of the fields in which secrets were replaced. */
   get names(): string[] {
     return [...this.#names];
   }
 
-  /** The source says that the header or parameter with this name holds a credential. */
+  /** Marks the header or query parameter with this name as holding a credential, because the imported file says so. */
   declare(name: string): void {
     this.#declared.add(name.toLowerCase());
   }
 
-  /** Returns a value that is no secret, such as an invented one, and keeps it from then on. */
+  /** Marks a value, such as an invented one, as not secret so that it is never replaced. Returns the value. */
   kept(value: string): string {
     if (value !== "password") this.#placeholders.keep(value);
     return value;
   }
 
-  /** The steps without secrets. A secret is also replaced where it appears under a harmless name. */
+  /** Returns the steps with their secrets replaced, even where a secret appears in a field with a harmless name. */
   removedFrom(steps: readonly Step[]): Step[] {
     if (this.#ofProject.keepsAll) return [...steps];
     for (const field of steps.flatMap(fieldsOf)) this.ofField(field);
@@ -68,7 +79,7 @@ export class Secrets {
       }));
   }
 
-  /** The value of a field or variable with this name. */
+  /** Returns the value of the field or variable `name`, with any secrets replaced by placeholders. */
   of(name: string, value: string): string {
     if (value === "" || this.#ofProject.keepsAll || [...this.#passwords.values()].includes(value)) return value;
     if (
@@ -80,7 +91,8 @@ export class Secrets {
     if (REFERENCES.test(value)) return this.#ofTemplate(name, value);
     const isSecret = isSecretName(name) || PASSWORD_NAME.test(name);
     if (this.#plain.has(value) && !this.#replaced.has(value) && !isSecret) return value;
-    // "password" is also what an undefined variable becomes, and must pass the rules for passwords.
+    // Do not reuse the project's placeholder for the value "password". Undefined password variables get that value too,
+    // and its replacement must satisfy password rules.
     const shared = value === "password" ? undefined : this.#ofProject.find(value);
     const masked = PASSWORD_NAME.test(name)
       ? (shared ?? (this.#ofProject.isIssued(value) ? value : this.#password(value)))
@@ -119,7 +131,7 @@ export class Secrets {
     if (!isPlainSegment(value)) return this.of("", value);
     if (this.#ofProject.isPublic(value)) return value;
     const known = this.#replaced.get(value) ?? this.#ofProject.find(value);
-    // A body may name the resource that a later path has.
+    // Keep this segment in later bodies too, so that a body and a path still name the same resource.
     if (known === undefined) this.#plain.add(value);
     return known ?? value;
   }
@@ -131,7 +143,7 @@ export class Secrets {
     });
   }
 
-  /** References stay. */
+  /** Replaces the secrets in a value that contains references, leaving the references intact. */
   #ofTemplate(name: string, template: string): string {
     if (this.#placeholders.isIssued(template)) return template;
     const sample = template
@@ -139,7 +151,7 @@ export class Secrets {
       .map((part, i) => (i % 2 === 1 ? "1" : part))
       .join("");
     if (withoutSecrets(name, sample, this.#placeholders.fork()) === sample) return template;
-    // The names in JSON and XML, and the scheme of a credential, stay too.
+    // Mask word by word, but keep JSON keys, XML tag and attribute names, and a scheme such as "Bearer".
     const words = /^(?:Bearer|Token|JWT) |<\/?[\w:-]+|\s[\w:-]+=(?=["'])|"[\w-]+"\s*:|([^\s"'<>{}[\],/]+)/gi;
     const masked = (part: string): string =>
       part.replace(words, (all, word) => (word === undefined ? all : this.of("", word)));
@@ -149,7 +161,10 @@ export class Secrets {
       .join("");
   }
 
-  /** It has both cases, digits and a symbol, and 16 characters. */
+  /**
+   * Returns the placeholder for a password. It has 16 characters, with both cases, digits and a symbol, to satisfy the
+   * usual rules.
+   */
   #password(secret: string): string {
     if (!this.#passwords.has(secret)) this.#passwords.set(secret, `Placeholder!7q${this.#passwords.size + 10}`);
     return this.#passwords.get(secret)!;

@@ -1,8 +1,11 @@
-/** Marks recorded flows in their `source`, so that `record` replaces only those that are unedited. */
+/**
+ * Stamps a recorded flow's `source` with a checksum of its steps, so that `seedbed record` replaces only flows that the
+ * user has not edited.
+ */
 import { crc32 } from "node:zlib";
 import type { Flow } from "../flows/flow.ts";
 
-/** `source` is the command that was recorded. */
+/** Returns the flow with the checksum appended to its `source`, which must be the command that was recorded. */
 export function stamped(flow: Flow): Flow {
   return { ...flow, source: sourceOf(flow.source ?? "", flow) };
 }

@@ -1,18 +1,29 @@
-/** The `{{variables}}` of Postman collections and .http files, with values for those that the user would fill in. */
+/**
+ * Expands the `{{variables}}` of Postman collections and .http files, and invents values for those that the user would
+ * fill in.
+ */
 import { UsageError } from "../../runtime/command/errors.ts";
 import { isSecretName } from "../project/harmless.ts";
 import { JWT, PASSWORD_NAME } from "./fields.ts";
 import type { Secrets } from "./secrets.ts";
 
-/** A reference to a step that does not exist. The token of a login replaces it, if there is one. */
+/**
+ * A placeholder step name in references to a token. It is later replaced by the name of a login step, if there is one.
+ */
 export const SOME_LOGIN = "some-login";
-/** The same for the id of what an earlier request has created. */
+/**
+ * A placeholder step name in references to an id. It is later replaced by the name of the step that created the
+ * resource.
+ */
 export const SOME_CREATION = "some-creation";
 
 const TOKEN_NAME = /^(?!.*(?:api|csrf|xsrf|url))(?:.*(?:token|jwt|bearer).*|auth|authorization)$/i;
-/** What authors write where the reader must paste a value. */
+/**
+ * Matches values that only ask the reader to paste a real value, such as "<token>" or "your-key-here", and the empty
+ * string.
+ */
 const TO_FILL_IN = /^(?:|<.*>|(?:your|paste|replace|insert|put)[ _-].*|.*[ _-]here|\.\.\.|x{3,}|todo|change_?me)$/i;
-/** The first that matches the name gives the value. */
+/** Invented values for undefined variables. The first pattern that matches the variable's name applies. */
 const INVENTED: readonly (readonly [RegExp, string])[] = [
   [PASSWORD_NAME, "password"],
   [/mail/i, "someone@example.com"],
@@ -34,7 +45,7 @@ const LENGTH_MAX = 1 << 20;
 
 export class Variables {
   readonly #values: Map<string, string> = new Map();
-  /** The named requests so far, with the names of their steps. */
+  /** Maps the name of each named request so far to the name of its step. */
   readonly #requests: Map<string, string> = new Map();
   readonly #secrets: Secrets;
   #generated: number = 0;
@@ -43,7 +54,7 @@ export class Variables {
     this.#secrets = secrets;
   }
 
-  /** The template is expanded at each use. */
+  /** Defines a variable. Its template is expanded anew at each use. */
   set(name: string, template: string): void {
     this.#values.set(name, template);
   }
@@ -52,7 +63,10 @@ export class Variables {
     this.#requests.set(name, step);
   }
 
-  /** `place` begins the message of the UsageError that variables cause if they are defined by each other. */
+  /**
+   * Returns the template with its variables expanded recursively. Throws UsageError, with `place` at the start of the
+   * message, if the expansion does not end.
+   */
   expanded(template: string, place: string, isUrl: boolean = false): string {
     let length = 0;
     const expand = (text: string, outer: readonly string[], isAtOrigin: boolean): string =>
@@ -63,7 +77,8 @@ export class Variables {
             `${place}: the variables in {{${outer[0] ?? name}}} expand without end. Define one by a value.`,
           );
         const isOrigin = isAtOrigin && /^(?:\w+:\/\/|\{\{[^{}]+\}\}:\/\/)?$/.test(text.slice(0, at));
-        // `@token = {{token}}` passes on a variable of the environment.
+        // A variable that refers to itself, as in `@token = {{token}}`, means a variable of the environment. It is
+        // treated as undefined.
         const value = this.#valueOf(name, isOrigin, outer.includes(name));
         length += value.length + 1;
         return expand(value, [...outer, name], isOrigin);
@@ -87,13 +102,16 @@ export class Variables {
       return (
         scheme + this.#secrets.kept(invented(JWT.test(value) && !TOKEN_NAME.test(name) ? "token" : name, isOrigin))
       );
-    // A secret must not escape through a field with a harmless name.
+    // Mask a secret variable now, because it may be used in a field whose name does not suggest a secret.
     return isOrigin || !(isSecretName(name) || PASSWORD_NAME.test(name)) || value.includes("{{")
       ? value
       : scheme + this.#secrets.of(name, value.slice(scheme.length));
   }
 
-  /** `{{$guid}}`, `{{$randomEmail}}`, `{{$random.integer(1, 9)}}` and the like differ at each use. */
+  /**
+   * Returns a value for a dynamic variable such as `{{$guid}}`, `{{$randomEmail}}` or `{{$random.integer(1, 9)}}`.
+   * UUIDs, emails and words differ at each use.
+   */
   #dynamic(name: string): string {
     const serial = ++this.#generated;
     if (/[gu]uid/i.test(name)) return `00000000-0000-4000-8000-${String(serial).padStart(12, "0")}`;
@@ -110,7 +128,7 @@ function invented(name: string, isOrigin: boolean): string {
   if (/(?:^|[a-z_-])(?:Id|ID)$|(?:^|[_-])id$|slug$/.test(name))
     return `{{${SOME_CREATION}.body.${name.replace(/\W/g, "_")}}}`;
   const value = INVENTED.find(([pattern]) => pattern.test(name))?.[1] ?? "example";
-  // ADMIN_EMAIL and USER_EMAIL are two accounts.
+  // Include the variable's name in the value, so that ADMIN_EMAIL and USER_EMAIL become different accounts.
   const owner = name.toLowerCase().replace(/e-?mail|user_?(?:name)?|login|[^a-z\d]/g, "");
   return value.replace(/^someone/, `$&${owner}`);
 }

@@ -1,4 +1,7 @@
-/** Responses of an outside service from its OpenAPI 2 or 3 document: the example of a success, or a sample of its schema. */
+/**
+ * Builds responses of an outside service from its OpenAPI 2 or 3 document: the example of a successful response, or a
+ * sample generated from its schema.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import { resolved } from "../discovery/hints.ts";
 import type { Foreign } from "../discovery/frameworks/framework.ts";
@@ -7,7 +10,7 @@ import { membersOf, type OutsideRequest, type OutsideResponse } from "./call.ts"
 import { withNewIds } from "./recorded.ts";
 
 const DEPTH_MAX = 4;
-/** Schemas refer to each other, and a sample of all of them would be huge. */
+/** Maximum number of values in a generated sample. Schemas refer to each other, so a complete sample could be huge. */
 const VALUES_MAX = 2_000;
 const GOOD = /^(?:succe|paid|active|ok$|complete|approved|accepted|sent|delivered|confirmed)/i;
 const TEXTS: { readonly [format: string]: string } = {
@@ -19,7 +22,10 @@ const TEXTS: { readonly [format: string]: string } = {
   uuid: "00000000-0000-4000-8000-000000000000",
 };
 
-/** Undefined if the document describes no success of this request. */
+/**
+ * Returns a successful response to the request as the OpenAPI document describes it, or undefined if it describes none.
+ * `number` makes the id of a created object unique.
+ */
 export function describedResponse(
   document: Foreign,
   request: OutsideRequest,
@@ -33,7 +39,7 @@ export function describedResponse(
       const parts = (base + template).split(/\{[^{}]*\}/).map((part) => part.replace(/\W/g, "\\$&"));
       return new RegExp(`^${parts.join("[^/]+")}$`).test(target);
     });
-  // "/users/me" comes before "/users/{id}".
+  // Prefer the matching path with the fewest parameters, so that "/users/me" wins over "/users/{id}".
   const [template] = Object.keys(document.paths ?? {})
     .filter((each) => resolved(document.paths[each], document)[method] !== undefined && matches(each))
     .sort((x, y) => x.split("{").length - y.split("{").length);
@@ -54,7 +60,10 @@ export function describedResponse(
   return withNewIds({ status, body: echoing(body, { ...membersOf(request.body), ...id }) }, request, number);
 }
 
-/** A field that the request has too gets its value, in the type of the response. */
+/**
+ * Copies the request's values (`given`) into the response fields with the same names, if their types match. Numeric
+ * strings are converted to numbers.
+ */
 function echoing(body: PlainJson, given: { readonly [name: string]: PlainJson }): PlainJson {
   if (membersOf(body) !== body) return body;
   const fields = Object.entries(membersOf(body)).map(([name, own]) => {
@@ -66,7 +75,7 @@ function echoing(body: PlainJson, given: { readonly [name: string]: PlainJson })
   return Object.fromEntries(fields);
 }
 
-/** Below the top level it has only the required fields, if the schema names any. */
+/** Generates a sample value for a schema. A nested object gets only its required fields, if its schema lists any. */
 function sampleOf(given: Foreign, document: Foreign, depth: number, budget: { left: number }): PlainJson {
   const schema = resolved(given, document);
   const choices: PlainJson[] = Array.isArray(schema.enum) ? schema.enum : [];

@@ -1,4 +1,7 @@
-/** The file `<name>.outside.json`: responses of outside services, and how they answer calls with other ids. */
+/**
+ * Reads and writes `<name>.outside.json`, the recorded responses of outside services, and adapts those responses to
+ * calls with other ids.
+ */
 import { z } from "zod";
 import type { PlainJson } from "../../checkers/history.ts";
 import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
@@ -8,9 +11,9 @@ import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import { fieldsOf, isId, membersOf, type OutsideRequest, type OutsideResponse } from "./call.ts";
 
 export type RecordedCall = OutsideResponse & {
-  /** Such as "GET api.example.com/rates?base=EUR". An id or a star in the path stands for any segment. */
+  /** The recorded call, such as "GET api.example.com/rates?base=EUR". An id or "*" in the path matches any segment. */
   readonly request: string;
-  /** The body of the request. Of several responses of one route, it selects the one to the most similar request. */
+  /** The recorded request body. If a route has several responses, the one whose request is most similar is used. */
   readonly sent?: PlainJson;
 };
 
@@ -37,7 +40,10 @@ const DOCUMENT = z.strictObject({
   calls: z.array(RESPONSE.extend({ request, sent: z.json().optional() })).max(RECORDED_MAX),
 });
 
-/** The first mistake with its place; null if there is none. */
+/**
+ * Validates a value against a schema. Returns a message with the first error and its location, or null if the value is
+ * valid.
+ */
 export function mistakeIn(schema: z.ZodType, value: unknown): string | null {
   const issue = schema.safeParse(value).error?.issues[0];
   if (issue === undefined) return null;
@@ -48,7 +54,7 @@ export function mistakeIn(schema: z.ZodType, value: unknown): string | null {
   return `${place}${describeIssue(issue, found)}`;
 }
 
-/** Throws UsageError with the place of the first mistake. */
+/** Returns the calls in an `.outside.json` file. Throws UsageError with the location of the first error. */
 export function readRecorded(file: string): readonly RecordedCall[] {
   const complain = (what: string): never => {
     throw new UsageError(`${shownPath(file)}: ${what}`);
@@ -63,14 +69,15 @@ export function readRecorded(file: string): readonly RecordedCall[] {
   return mistake === null ? (value as { readonly calls: readonly RecordedCall[] }).calls : complain(mistake);
 }
 
-/** `generated` says which command wrote the file. */
+/** Returns the contents of an `.outside.json` file. `generated` names the command that wrote it. */
 export function recordedText(calls: readonly RecordedCall[], generated?: string): string {
   return `${JSON.stringify({ format: FORMAT, generated, calls }, null, 2)}\n`;
 }
 
 /**
- * The response to the most similar request of this route; on a tie, the first success. It has the ids of this request's
- * path, and a POST gets a new `id`, because programs store it under a unique constraint.
+ * Returns the recorded response whose request is most similar to `asked`, preferring a success on a tie, or undefined
+ * if none matches the route. The response gets the ids from this request's path. A POST gets a new `id`, because
+ * programs store it under a unique constraint.
  */
 export function recordedResponse(
   calls: readonly RecordedCall[],
@@ -80,7 +87,7 @@ export function recordedResponse(
   const segments = asked.path.split("/");
   const fields = { ...asked.query, ...membersOf(asked.body) };
   const candidates = calls.flatMap(({ request, sent, ...response }) => {
-    const [, method, host, path, query = ""] = REQUEST.exec(request)!; // the file is valid
+    const [, method, host, path, query = ""] = REQUEST.exec(request)!; // the file was already validated, so this matches
     const own = path!.split("/");
     if (method !== asked.method || host!.toLowerCase() !== asked.host || own.length !== segments.length) return [];
     const others = own.flatMap((segment, i): [string, string][] =>
@@ -97,7 +104,10 @@ export function recordedResponse(
   return withNewIds(best.response, asked, number, best.renamed);
 }
 
-/** `renamed`: the new text of each other id. */
+/**
+ * Returns the response with its ids replaced. An object that a POST creates gets a new id based on `number`. `renamed`
+ * maps other old ids to their replacements.
+ */
 export function withNewIds(
   response: OutsideResponse,
   { method, path }: OutsideRequest,
@@ -109,7 +119,7 @@ export function withNewIds(
   const isCreated = method === "POST" && !renamed.has(String(id)) && !path.split("/").includes(String(id));
   if (isCreated && typeof id === "number") renamed.set(String(id), String(id + number));
   if (isCreated && typeof id === "string") {
-    // A UUID stays one.
+    // Overwrite the end of a long id instead of appending, so that a UUID remains a valid UUID.
     const digits = String(number).padStart(6, "0");
     renamed.set(id, id.length >= 12 ? `${id.slice(0, -digits.length)}${digits}` : `${id}${digits}`);
   }
@@ -117,7 +127,7 @@ export function withNewIds(
     if (Array.isArray(value)) return value.map((item) => rename(item, ""));
     if (typeof value === "object" && value !== null)
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, rename(item, key)]));
-    // A short id may equal an amount.
+    // Replace a number only in a field named "id", because a short id may equal an unrelated amount.
     if (typeof value === "number") return name === "id" ? Number(renamed.get(String(value)) ?? value) || value : value;
     if (typeof value !== "string") return value;
     if (name === "id" && renamed.has(value)) return renamed.get(value)!;

@@ -1,4 +1,7 @@
-/** Finds the response to a call among the sources of an outside host. */
+/**
+ * Finds the response to a call to an outside service, by trying the handler, the recorded responses, the OpenAPI
+ * documents and a guess.
+ */
 import { createHash } from "node:crypto";
 import { isThenable } from "../../nemesis/issue.ts";
 import { shownPath, UsageError } from "../../runtime/command/errors.ts";
@@ -22,17 +25,20 @@ export type Answer =
   | { readonly cause: string; readonly remedy: string };
 
 export type Responder = {
-  /** Of the responses in files; null if there are none. */
+  /** A hash of the recorded responses and OpenAPI documents, or null if there are none. */
   readonly hash: string | null;
-  /** The host names that those files describe. */
+  /** The host names that appear in the recorded responses and OpenAPI documents. */
   readonly names: ReadonlySet<string>;
   answer(request: OutsideRequest, context: OutsideContext): Answer;
 };
 
-/** As with the code of guests, the files are read once for the process. */
+/** Caches the responder for each options object, so that its files are read only once per process. */
 const responders = new WeakMap<OutsideOptions, Responder>();
 
-/** File names are absolute. Throws UsageError for a file that is missing or invalid. */
+/**
+ * Returns the responder for these options, whose file names must be absolute. Throws UsageError if a file is missing or
+ * invalid.
+ */
 export function responderOf(options: OutsideOptions): Responder {
   if (!responders.has(options)) runAs(null, () => responders.set(options, makeResponder(options)));
   return responders.get(options)!;

@@ -1,6 +1,7 @@
 /**
- * The host that answers for all outside HTTP services. It has only simulated connections, so no call reaches a real host.
- * What it has done belongs to the run, not to a boot: a crash of the host is an outage in which nothing is forgotten.
+ * The simulated host that emulates all outside HTTP services. It has only simulated connections, so no call reaches a
+ * real host. Its record of calls lasts for the whole run: a crash of this host is an outage in which nothing is
+ * forgotten.
  */
 import { OUTSIDE_KINDS, type OutsideFault, outsideFaults } from "../../nemesis/kinds/outside.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
@@ -22,20 +23,23 @@ import { parseRequest, responseBytes } from "./wire.ts";
 
 export type Done = {
   readonly call: OutsideCall;
-  /** The idempotency key with its host, or null. */
+  /** The host name and idempotency key of the call. Null if it had no key, or if a retry should be executed again. */
   readonly key: string | null;
   readonly response: OutsideResponse;
   readonly atUs: number;
 };
 
-/** What the repetitions of a call get instead of its result, at most until the fault ends. */
+/** The response that retries of a call get instead of its real result, until `untilUs` or the end of the fault. */
 type Interim = { readonly response: OutsideResponse; readonly fault: OutsideFault; readonly untilUs: number };
 
 const CALLS_MAX = 20_000;
 const KEY_HEADER = /^(?:(?:x-)?idempotency-key|paypal-request-id)$/;
 const KEY_LENGTH_MAX = 255;
 const KEY_LIFETIME_US = 86_400_000_000;
-/** The errors of a call whose execution has begun. Others come from validation or from a gateway. */
+/**
+ * Error statuses that strict mode stores under the idempotency key, because execution had begun. Other errors come from
+ * validation or from a gateway.
+ */
 const STORED_ERRORS = [402, 500];
 
 export function defaultFaultsOf({ strict = false }: OutsideOptions): typeof OUTSIDE_KINDS {
@@ -43,11 +47,17 @@ export function defaultFaultsOf({ strict = false }: OutsideOptions): typeof OUTS
 }
 
 export class OutsideService {
-  /** In the order in which they were carried out. Episodes put an earlier list back. */
+  /**
+   * The executed calls, in order. An episode (a systematic race or crash check) restores an earlier list when it resets
+   * the state.
+   */
   done: readonly Done[] = [];
-  /** The source that has answered each route. */
+  /** For each route that was called, the source that supplied its latest response. */
   readonly sources: Map<string, Source> = new Map();
-  /** Episodes set it: what replaces the reply to a request that has been carried out, if anything. */
+  /**
+   * Decides whether the response to an executed call is replaced by a connection reset or a 500. False means that it is
+   * delivered. Set by the systematic fault checks (episodes).
+   */
   losesReply: (done: Done) => "reset" | 500 | false = () => false;
   onCall: (call: OutsideCall) => void = () => {};
   readonly isStrict: boolean;
@@ -56,7 +66,7 @@ export class OutsideService {
   readonly #controlOf: () => Control | undefined;
   #count = 0;
 
-  /** `controlOf` returns the simulation whose faults apply, if any. */
+  /** `controlOf` returns the simulation whose faults apply to this service, or undefined if there is none. */
   constructor(options: OutsideOptions, controlOf: () => Control | undefined) {
     this.#responder = responderOf(options);
     this.#controlOf = controlOf;
@@ -67,7 +77,10 @@ export class OutsideService {
     return this.done.map(({ call }) => call);
   }
 
-  /** Keys do not expire in episodes, which return to earlier states. */
+  /**
+   * The virtual time. Without a simulation to read it from, it is 0, so idempotency keys never expire in episodes,
+   * which restore earlier states.
+   */
   get #nowUs(): number {
     return this.#controlOf()?.nowUs ?? 0;
   }
@@ -80,7 +93,9 @@ export class OutsideService {
 
   #accept(host: Host, connection: Connection): ConnectionHandlers {
     let input: Buffer = Buffer.alloc(0);
-    /** Responses keep the order of their requests. */
+    /**
+     * True while a request is being served. The next request waits, so that responses keep the order of their requests.
+     */
     let isBusy = false;
     const next = (): void => {
       if (isBusy || input.length === 0) return;
@@ -112,7 +127,10 @@ export class OutsideService {
     };
   }
 
-  /** `reply` gets null for a reply that is lost. */
+  /**
+   * Serves one request, applying any active fault. Calls `reply` with the response, or with null if the response is
+   * lost.
+   */
   #serve(host: Host, request: OutsideRequest, reply: (response: OutsideResponse | null) => void): void {
     const fault = this.#faultFor(host);
     if (fault?.kind === "http-429") reply({ ...failure(429, "Too many requests."), headers: { "retry-after": "1" } });
@@ -180,7 +198,8 @@ export class OutsideService {
     }
     const { response, source } = answer;
     const { status = 200, body = null, hasEffect = hasEffectByDefault(request, status) } = response;
-    // A request that was turned away may be repeated with its key.
+    // Decide whether to store the response under the idempotency key. If it is not stored, as after a 429, a retry with
+    // the same key is executed again.
     const isKept =
       hasEffect || (isStrict ? status < 400 || STORED_ERRORS.includes(status) : status !== 429 && status < 500);
     const call = { ...request, response: { status, body }, hasEffect };
@@ -210,7 +229,7 @@ function serverError(host: Host, status: number = host.random.pick([500, 502, 50
   return failure(status, "The service has failed.");
 }
 
-/** In the form of Stripe and OpenAI, whose clients read it. */
+/** Returns an error response in the format of Stripe and OpenAI, so that their client libraries can parse it. */
 function failure(status: number, message: string, type: string = "api_error"): OutsideResponse {
   return { status, body: { error: { type, message } } };
 }

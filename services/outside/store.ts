@@ -1,4 +1,6 @@
-/** The calls that have changed something in an outside service, as one collection for each route. */
+/**
+ * Presents the calls that changed something in an outside service as a data store, with one collection for each route.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import { callRoute, membersOf } from "./call.ts";
@@ -28,15 +30,18 @@ export class OutsideStore implements Store<Calls> {
     return { done, state: [...collections.values()] };
   }
 
-  /** The service also forgets the idempotency keys of the later calls. Its ids go on. */
+  /**
+   * Restores an earlier list of calls. The service thereby forgets the idempotency keys of later calls, but does not
+   * reuse their ids.
+   */
   async restore({ done }: Calls): Promise<void> {
     this.#service.done = done;
   }
 }
 
 /**
- * Equal PUTs or DELETEs have the effect of one (RFC 9110, 9.2.2), and each method undoes the other. A response with
- * `hasEffect: true` declares that every call counts.
+ * Returns the calls whose effects remain. Identical PUTs or DELETEs count once (RFC 9110, 9.2.2), and a PUT and a
+ * DELETE of one resource undo each other. If a response sets `hasEffect: true`, every such call counts.
  */
 function effectsOf(done: readonly Done[]): Done[] {
   const byResource = new Map<string | Done, Done[]>();

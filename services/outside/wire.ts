@@ -1,4 +1,4 @@
-/** HTTP/1.1 on the side of the outside host. */
+/** Parses HTTP/1.1 requests and serializes responses for the host that emulates outside services. */
 import { createHash } from "node:crypto";
 import { STATUS_CODES } from "node:http";
 import { bodyOf as framed, headOf } from "../../servers/http/message.ts";
@@ -7,14 +7,17 @@ import { bodyOf, fieldsOf, type OutsideRequest, type OutsideResponse } from "./c
 
 export type Parsed =
   | { readonly request: OutsideRequest; readonly length: number }
-  /** The head is complete, and its sender waits for "100 Continue" before it sends the body. */
+  /** The headers are complete, and the client waits for "100 Continue" before it sends the body. */
   | "continue"
   | "incomplete"
   | { readonly refused: string };
 
 const HEAD_BYTES_MAX = 64 * 1024;
 const REQUEST_BYTES_MAX = 32 * 1024 * 1024;
-/** The host frames each response itself. */
+/**
+ * Matches framing headers. They are removed from a configured response, because the emulator frames each response
+ * itself.
+ */
 const FRAMING = /^(?:content-length|transfer-encoding|content-encoding|connection)$/i;
 
 export function parseRequest(bytes: Buffer): Parsed {
@@ -49,7 +52,10 @@ function bodyAt(bytes: Buffer, start: number, headers: OutsideRequest["headers"]
   }
 }
 
-/** Binary data by its size and its hash, so that two uploads can be compared. */
+/**
+ * Returns a request body as text. Binary data is represented by its size and hash, so that two uploads can still be
+ * compared.
+ */
 function textOf(bytes: Buffer): string {
   const text = readable(bytes);
   if (text === bytes.toString()) return text;

@@ -1,4 +1,7 @@
-/** The calls to AWS that the host of outside services has answered with a guess, which never returns what was stored. */
+/**
+ * Detects calls to AWS data services that got only a guessed response. A guess never returns what was stored, so such
+ * calls leave a route untested.
+ */
 import { installCommand } from "../../runtime/packages/package-manager.ts";
 import { findPackage } from "../../runtime/packages/packages.ts";
 import { optionalPackage } from "../../runtime/packages/package-table.ts";
@@ -7,7 +10,7 @@ import { signedService } from "../../servers/aws/names.ts";
 import { callRoute, type OutsideCall } from "../outside/call.ts";
 import type { OutsideService } from "../outside/service.ts";
 
-/** The services that hold an application's data, by their names in a signature. */
+/** Display names of the AWS services that hold application data, keyed by their names in a request signature. */
 const TITLES: ReadonlyMap<string | undefined, string> = new Map([
   ["s3", "S3"],
   ["sqs", "SQS"],
@@ -16,18 +19,25 @@ const TITLES: ReadonlyMap<string | undefined, string> = new Map([
 
 export type Guessed = { readonly call: OutsideCall; readonly service: string };
 
-/** Whether these are the first bytes of a client of one of those services, and which. */
+/**
+ * Returns "s3", "sqs" or "dynamodb" if a connection's first bytes are a signed request to that AWS service, and
+ * undefined otherwise.
+ */
 export function dataServiceIn(sent: Uint8Array): string | undefined {
   const service = signedService(Buffer.from(sent).toString("latin1").split("\r\n\r\n")[0]!);
   return TITLES.has(service) ? service : undefined;
 }
 
-/** Whether the server `aws` can stand in for the service. */
+/**
+ * Returns true if Seedbed's `aws` server can emulate the service: it is S3 or SQS, and the package fauxqs is installed.
+ */
 export function canServe(service: string | undefined): boolean {
   return (service === "s3" || service === "sqs") && runAs(null, () => findPackage("fauxqs")) !== null;
 }
 
-/** Among the calls from number `first` on. */
+/**
+ * Returns the calls to AWS data services that got a guessed response, among the outside calls from index `first` on.
+ */
 export function guessedIn(outside: OutsideService | null, first = 0): Guessed[] {
   return (outside?.done.slice(first) ?? []).flatMap(({ call }) => {
     const service = signedService(call.headers["authorization"] ?? call.query["X-Amz-Credential"] ?? "");
@@ -35,7 +45,7 @@ export function guessedIn(outside: OutsideService | null, first = 0): Guessed[] 
   });
 }
 
-/** Why a route with this call is a gap. */
+/** Returns the reason to report for a route that is untested because it made this call. */
 export function reasonOf({ service }: Guessed): string {
   const reason = `its data is in ${TITLES.get(service)}, whose responses are only guessed`;
   if (service === "dynamodb" || canServe(service)) return reason;

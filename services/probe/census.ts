@@ -1,4 +1,7 @@
-/** What one boot of a program has loaded and registered: its own source files, and the routes of its framework. */
+/**
+ * Records what one boot of a program has loaded and registered: its own source files, and the routes of its web
+ * framework.
+ */
 import { watchExpress } from "../discovery/frameworks/express.ts";
 import { watchFastify } from "../discovery/frameworks/fastify.ts";
 import { watchFeathers } from "../discovery/frameworks/feathers.ts";
@@ -8,14 +11,17 @@ import { watchKoa } from "../discovery/frameworks/koa.ts";
 import { INTROSPECTION } from "../discovery/graphql.ts";
 
 export class Census {
-  /** As the guest names them. */
+  /** The loaded source files outside node_modules, by their paths inside the simulated host. */
   readonly ownFiles: string[] = [];
   hasGraphql = false;
-  /** The introspection of the GraphQL schema that was used last. */
+  /**
+   * Returns the introspection result of the GraphQL schema that the program used last, or undefined if it has used
+   * none.
+   */
   ownSchema: () => Foreign = () => undefined;
-  /** The routers and HTTP servers that have got a request since a caller last emptied the set. */
+  /** The routers and HTTP servers that have received a request since a caller last cleared this set. */
   readonly asked: Set<Foreign> = new Set();
-  /** The HTTP ports that also take upgrades, as to a WebSocket. */
+  /** The HTTP ports whose server also accepts protocol upgrades, such as to WebSocket. */
   readonly upgradingPorts: Set<number> = new Set();
   readonly #frameworks: readonly Framework[] = [watchExpress, watchKoa, watchHono, watchFeathers].map((watch) =>
     watch((router) => this.asked.add(router)),
@@ -41,7 +47,10 @@ export class Census {
     if (server.listenerCount("upgrade") > 0) this.upgradingPorts.add(socket.localPort);
   }
 
-  /** NestJS registers its controllers with Express or Fastify. */
+  /**
+   * Returns the routes of all watched frameworks. That includes NestJS, which registers its controllers with Express or
+   * Fastify.
+   */
   routes(): DeclaredRoute[] {
     return [...this.#frameworks.flatMap(({ routes }) => routes()), ...this.#fastifyRoutes];
   }

@@ -1,7 +1,9 @@
-/** The channels, lists, streams and queues on which a program waits for messages, as read from the wire. */
+/** Detects from network traffic the channels, lists, streams and queues on which a program waits for messages. */
 import { PUSHED } from "../../servers/redis/decoder.ts";
 
-/** By command: those of its arguments that name the sources. */
+/**
+ * The Redis commands that wait for messages, each with a function that picks the channels or keys from its arguments.
+ */
 const SOURCES: readonly (readonly [RegExp, (args: string[]) => string[]])[] = [
   [/^[PS]?SUBSCRIBE /, (args) => args],
   [/^(?:B[LR]POP|BZPOPM(?:IN|AX)) /, (args) => args.slice(0, -1)],
@@ -15,28 +17,37 @@ const SOURCES: readonly (readonly [RegExp, (args: string[]) => string[]])[] = [
     },
   ],
 ];
-/** Libraries coordinate their own instances through these, and pass nothing on to the program. */
+/**
+ * Matches channels that libraries use to coordinate their own instances. Their messages never reach the application's
+ * code.
+ */
 const OF_LIBRARY = /^(?:socket\.io|__redis__:|amq\.rabbitmq\.|worker:migrate$)/;
-/** Postgres's NotificationResponse, which the decoder skips: a length, a process and the channel. */
+/**
+ * Matches a Postgres NotificationResponse ("A", a length, a process id, the channel), which the traffic decoder skips.
+ */
 const NOTIFICATION = /A\0\0.{6}([^\0]+)\0/gs;
 
 const SQS_POLL = /^POST \S+ ReceiveMessage .*"QueueUrl":"[^"]*\/([\w.-]+)"/;
 
-/** Whether each source has delivered a message. */
+/** Maps each channel or queue that a program waits on to whether it has delivered a message. */
 export class Consumers extends Map<string, boolean> {
   onRequest(protocol: unknown, request: string): void {
     for (const source of sourcesOf(protocol, request))
       if (!OF_LIBRARY.test(source) && !this.has(nameOf(source))) this.set(nameOf(source), false);
   }
 
-  /** `sent` is undefined for a reply that Redis has pushed. */
+  /**
+   * Notes whether a server's reply delivers a message. `sent` is the request, or undefined if the server pushed the
+   * reply.
+   */
   onReply(sent: { readonly protocol: string; readonly request: string } | undefined, reply: string): void {
     if (reply.startsWith(PUSHED)) this.#feed(/^\S+ \[[ps]?message, (\S+),/.exec(reply)?.[1]);
     this.#feed(/^\(pushed\) (?:re)?deliver tag \d+ from (.*?):(?: |$)/.exec(reply)?.[1]);
     if (sent?.protocol === "http" && reply.includes('"Messages"')) this.#feed(sourcesOf("http", sent.request)[0]);
     if (sent?.protocol !== "redis" || /^[PS]?SUBSCRIBE /.test(sent.request)) return;
     if (/^(?:nil$|\[\]$|QUEUED$|(?:ERR|NOGROUP|WRONGTYPE) )/.test(reply)) return;
-    // A read of a group's pending entries names the stream even if there are none.
+    // The reply must name the source and have entries for it, because a read of a consumer group's pending entries
+    // names the stream even if it has none.
     const isNamed = (source: string): boolean =>
       reply.replaceAll(" ", "[").includes(`[${source},`) && !reply.includes(`${source}, []`);
     for (const source of sourcesOf("redis", sent.request))
@@ -64,7 +75,10 @@ function sourcesOf(protocol: unknown, request: string): string[] {
   return select?.(request.split(" ").slice(1)) ?? [];
 }
 
-/** All keys and channels of one queue of Bull, BullMQ or Bee-Queue are one source. So are names that differ by an id. */
+/**
+ * Normalizes the name of a channel or queue. All keys of one Bull, BullMQ or Bee-Queue queue get the same name, as do
+ * names that differ only by an id.
+ */
 function nameOf(source: string): string {
   return (
     /^\{?(?:bull|bq)\}?:[^:]+/.exec(source)?.[0] ??

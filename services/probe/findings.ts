@@ -1,4 +1,7 @@
-/** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
+/**
+ * Accumulates what repeated boots of an application have revealed: the servers that it needs, its ports, and the
+ * addresses at which it expects them.
+ */
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
@@ -15,23 +18,26 @@ import type { Looked, LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
 
-/** Those of PGlite that applications use. */
+/** Matches the commonly used Postgres extensions that PGlite provides. */
 const EXTENSIONS = /^(?:uuid-ossp|pgcrypto|citext|pg_trgm|unaccent|hstore|ltree|fuzzystrmatch|btree_gi(?:n|st))$/;
 const TIMEOUTS_MAX = 4;
-/** Shorter ones are outlasted by ordinary faults. Longer ones would make runs too slow. */
+/**
+ * Range of the Redis expiry times that are reported, for faults to outlast. Ordinary faults already outlast shorter
+ * times, and longer times would make runs too slow.
+ */
 const EXPIRY_MS = { min: 200, max: 600_000 };
 const TIMER_MS = { min: 3_000, max: 120_000 };
 
 export class Findings {
   readonly missing: Missing[] = [];
-  /** The addresses that need no server: those in `missing`, and a program's own. */
+  /** The addresses for which no server will be provided: those in `missing`, and a program's own. */
   readonly unserved: Set<string> = new Set();
   readonly #servers: Map<string, ServerHost> = new Map();
   readonly #programs: Map<string, ProgramHost>;
   readonly #engine: LookRequest["engine"];
   readonly #outside: LookRequest["outside"];
   readonly #calls: Map<string, Source> = new Map();
-  /** The setup has .sql files, which wait for a database. */
+  /** True if the setup has .sql files, which can run only once a database is known. */
   readonly #hasScripts: boolean;
 
   constructor({ programs, engine, postgresAt, mysqlAt, outside, setup }: LookRequest) {
@@ -47,7 +53,7 @@ export class Findings {
     return Object.fromEntries<ServerHost | ProgramHost>([...this.#servers, ...this.#programs]);
   }
 
-  /** What all probes together have shown. */
+  /** Returns the hosts and the outside calls that all boots together have revealed. */
   settled(): Pick<Looked, "hosts" | "outside"> {
     return { hosts: this.hosts(), outside: Object.fromEntries(this.#calls) };
   }
@@ -56,7 +62,10 @@ export class Findings {
     this.#programs.set(program, { port, ...this.#programs.get(program)! });
   }
 
-  /** Returns whether the probe has seen a new address or extension. Servers come first: a program may need them to listen. */
+  /**
+   * Records what a boot revealed. Returns true if it found a new address, database or extension, so the application
+   * must be booted again. Servers are added before anything else, because a program may need them in order to listen.
+   */
   learn(probe: Probe): boolean {
     const { strays, ports, tables } = probe;
     for (const [call, source] of probe.outside?.sources ?? []) this.#calls.set(call, source);
@@ -90,7 +99,10 @@ export class Findings {
     return found.length > 0;
   }
 
-  /** The expiry times that Redis was given, then the longest timers of the programs. */
+  /**
+   * Returns the application's notable timeouts in ms: the expiry times that it set in Redis, then its timers, each
+   * longest first.
+   */
   timeoutsOf(probe: Probe): number[] {
     const { expiriesMs, timersMs } = probe;
     const within = (all: readonly number[], { min, max }: typeof EXPIRY_MS): number[] =>
@@ -105,7 +117,10 @@ export class Findings {
     );
   }
 
-  /** Returns whether a program has opened its first database. Throws UsageError if two hosts have opened the same one. */
+  /**
+   * Records the SQLite databases that programs opened. Returns true if a program has opened its first. Throws
+   * UsageError if two hosts opened the same file.
+   */
   #addSqlite({ databases, layout }: Probe): boolean {
     let isNew = false;
     for (const [name, files] of databases) {
@@ -124,12 +139,18 @@ export class Findings {
     return isNew;
   }
 
-  /** A description by the user takes precedence. */
+  /**
+   * Returns true if the AWS emulator should serve this address. Recorded responses or an OpenAPI document for the host
+   * take precedence.
+   */
   #isForAws(address: string, service: string | undefined): boolean {
     return canServe(service) && !responderOf(this.#outside ?? {}).names.has(address.split(":")[0]!);
   }
 
-  /** Returns whether the host of outside services has got calls that now go to the server for AWS. */
+  /**
+   * Routes to the AWS emulator the hosts whose calls have only had guessed responses so far. Returns true if that
+   * changed anything.
+   */
   #addAws({ outside }: Probe): boolean {
     const before = JSON.stringify(this.hosts());
     for (const { call, service } of guessedIn(outside)) {
@@ -144,7 +165,7 @@ export class Findings {
     return isNew;
   }
 
-  /** One host answers for all of them. */
+  /** Adds the single host that emulates all outside HTTP services, or adds these addresses to it. */
   #addOutside(addresses: readonly string[]): void {
     const free = [SERVERS.http.host, "outside-services"].find((name) => !this.#programs.has(name))!;
     const [name, known] = [...this.#servers].find(([, { server }]) => server === "http") ?? [free];
@@ -159,7 +180,7 @@ export class Findings {
   }
 
   #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
-    // The Sentinels of an application watch one Redis.
+    // Some addresses share one server: the members of a cluster, and all Redis Sentinels, which watch the same Redis.
     const isSame = (other: ServerHost): boolean =>
       SERVERS[server].detection?.isCluster ?? (server === "redis" && argv.length > 0 && other.argv !== undefined);
     const cluster = [...this.#servers].find(([, other]) => other.server === server && isSame(other));
@@ -180,7 +201,10 @@ export class Findings {
     });
   }
 
-  /** Returns whether one is new. PGlite loads an extension only when it starts. */
+  /**
+   * Adds the flags that load these extensions to PGlite servers. Returns true if any is new, because PGlite loads
+   * extensions only at startup.
+   */
   #addExtensions(names: ReadonlySet<string>): boolean {
     const flags = [...names].filter((name) => EXTENSIONS.test(name)).map((name) => `--extension=${name}`);
     let isNew = false;
@@ -193,7 +217,10 @@ export class Findings {
     return isNew;
   }
 
-  /** One program is a client of another. */
+  /**
+   * Records that one program connects to another, `listener`, at this address. The caller then starts after the
+   * listener, unless that would form a cycle.
+   */
   #connect(address: string, { from, port }: Stray, listener: string): void {
     const target = this.#programs.get(listener)!;
     const caller = this.#programs.get(from)!;
@@ -205,7 +232,10 @@ export class Findings {
   }
 }
 
-/** A program without packages would otherwise see its own directory as /app, and not the one in which it is started. */
+/**
+ * Sets a program's root to the folder of its package.json, if that lies outside the default root. Otherwise a program
+ * without dependencies would see its entry file's directory as /app, instead of the directory in which it is started.
+ */
 function withRoot(host: ProgramHost): ProgramHost {
   const { entry, project } = programOf(host.entry, host.root);
   const root = manifestFolder(path.dirname(entry));

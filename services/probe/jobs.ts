@@ -1,4 +1,4 @@
-/** Finds for each scheduled job the point of a flow, and the time, at which it has the most work. */
+/** For each scheduled job, finds the step of a flow and the clock time at which the job has the most work to do. */
 import type { Host } from "../../sim/host.ts";
 import type { Job, ProgramHost } from "../definition.ts";
 import { callerOf, onClient, setupCallOf, textOf } from "../discovery/caller.ts";
@@ -13,12 +13,18 @@ import type { Probe } from "./probe.ts";
 import type { Booted } from "./replays.ts";
 import { WRITE } from "./tables.ts";
 
-/** The last two are just before and after the dates that discovery sends. */
+/**
+ * The clock settings at which a job is tried: unchanged, three offsets, and just before and after the future dates that
+ * discovery sends.
+ */
 const CLOCKS = [undefined, "40m", "25h", "769h", "2031-01-01T09:55:00Z", "2031-01-03T10:00:00Z"];
 const JOBS_MAX = 8;
 const START_US = 5_000_000;
 const WORK_US = 500_000;
-/** A lease is renewed more often than this. */
+/**
+ * A job with a period below this may be a heartbeat, such as a lease renewal. It keeps running while other jobs are
+ * measured.
+ */
 const HEARTBEAT_MS = 30_000;
 const WRITES_LATE = "a request starts it, and it writes later than episodes wait";
 
@@ -32,8 +38,8 @@ export function jobsIn({ layout, jobs }: Probe): Job[] {
 }
 
 /**
- * Runs the pending timeouts that are longer than `waitedMs` and not among `early`. Each one that writes, or is not
- * simulated, is a gap.
+ * Fires the pending timeouts that are longer than `waitedMs` and not in `early`, the jobs from startup. Returns as
+ * untested each timeout that writes, or does something that cannot be simulated.
  */
 export async function delayedWrites(probe: Probe, early: readonly Job[], waitedMs: number): Promise<Gaps> {
   const { layout, jobs } = probe;
@@ -53,7 +59,10 @@ export async function delayedWrites(probe: Probe, early: readonly Job[], waitedM
   return gaps;
 }
 
-/** Null if the application has to be probed again. */
+/**
+ * Returns each job with the flow step and clock at which to run it, or with the reason why it is untested. Returns null
+ * if the application must be probed again.
+ */
 export async function placeJobs(looked: Looked, booted: Booted): Promise<Job[] | null> {
   const flows = looked.replayed.map(({ flow }) => flow).filter(({ steps }) => steps.some(isWriteStep));
   const [flow] = flows.sort((x, y) => y.steps.length - x.steps.length);
@@ -122,7 +131,8 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
     (jobs.scheduled.get(node)?.get(name)?.periodMs ?? 0) < HEARTBEAT_MS
   )
     return { gap: "it does the same in every state, as a heartbeat does" };
-  // The first runs may have used up the seeds, or left a mark that the work of the day is done.
+  // If no step gave the job more work, run it after the last creation. The earlier trial runs may have used up the
+  // seeded rows, or recorded that the day's work is done.
   const created = flow.steps.findLastIndex((step) =>
     /create|sign-up/.test(roleOf({ method: methodOf(step), path: routeOfStep(step) })),
   );

@@ -1,6 +1,6 @@
 /**
- * Boots an application without faults, and finds out which servers it needs, what it listens on and what it answers.
- * Whenever a program connects to a new address, the application is booted again with what belongs there.
+ * Boots an application without faults, and finds out which servers it needs, which ports it listens on and how it
+ * responds. Whenever a program connects to a new address, the application is booted again with a suitable server there.
  */
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -27,7 +27,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   const findings = new Findings(request);
   let awaitsLateWork = false;
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    // Until a program has connected to one, there is no server for SQL.
+    // Skip .sql setup files until a program has connected to an SQL server or opened SQLite.
     const hasSql = (serverFor("sql", findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
     const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
     let refusal = null as Undecided | null;
@@ -39,26 +39,28 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
         await probe.start();
         const isNew = findings.learn(probe);
         const own = probe.tables.consumers;
-        // Episodes do not repeat what the start delivers.
+        // Ignore messages delivered during startup, because the systematic checks (episodes) do not repeat the startup.
         for (const name of own.keys()) own.set(name, false);
         const found = isNew ? null : await task(probe);
         await probe.runWhile(WORKING_US, () => [...own].some(([name, isFed]) => !isFed && !consumers.get(name)));
         for (const [name, isFed] of own) if (!consumers.get(name)) consumers.set(name, isFed);
         const { fatal, hasAny } = probe.refusals;
         if (fatal === null && (isNew || findings.learn(probe))) return null;
-        // The first refusal may have come after the response to its request, or during another request.
+        // After the first unsupported operation, probe again with each request waiting for its background work.
+        // Otherwise the operation may be attributed to the wrong request.
         if (hasAny && !awaitsLateWork) awaitsLateWork = true;
         else if (fatal === null) return found;
         else refusal ??= fatal;
         return null;
       });
     const first = await booted((probe) => lookOnce(probe, findings, request));
-    // The flows may lack a request of discovery.
+    // Forget which consumers got a message during discovery, because the final flows may lack the request that caused
+    // it.
     for (const [name, isFed] of consumers) if (isFed) consumers.delete(name);
     const looked = await withFlows(first, request, booted);
     if (refusal !== null) {
       const { property, cause, remedy } = refusal;
-      // Only Postgres has other engines to fall back on.
+      // Only an unsupported Postgres feature is returned to the caller, which can retry with another Postgres engine.
       if (property !== POSTGRES && property !== SQL_ENGINE) throw new UsageError(`${cause}.\n${remedy}`);
       return { refusal: cause };
     }
@@ -106,7 +108,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     hosts: findings.hosts(),
     spoken,
     replayed: [],
-    // Later timeouts belong to requests.
+    // Exclude timeouts that were set after startup, because requests started them.
     jobs: request.flows && distinct([...early, ...jobsIn(probe).filter(({ name }) => !/^timeout|#/.test(name))]),
     missing: findings.missing,
     misdirected: [...probe.selfCalls].flatMap(([address, { from, port, sent }]) => {
@@ -117,7 +119,8 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     stepsDone: probe.stepsDone,
     timeoutsMs,
     startupMs: Math.ceil(probe.readyUs / 1000),
-    // The emulators' data would pass for growth.
+    // Measure memory leaks only without servers or databases, because an emulator's data in the same heap would look
+    // like a leak.
     retention:
       layout.nodes.some(({ definition }) => isServer(definition)) ||
       probe.databases.some(([, files]) => files.length > 0) ||
@@ -130,15 +133,15 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
       PRINTED_MAX,
     ),
     operations,
-    // Last, since it runs timers early.
+    // `delayedWrites` must run last, because it fires timers early.
     unreached: { ...unreached, ...(request.flows && (await delayedWrites(probe, early, WORKING_US / 1000))) },
   };
 }
 
-/** The last lines of the text files that the programs have written, each after its file's name. */
+/** Returns the last lines of each text file that the programs have written, prefixed with the file's path. */
 function loggedBy({ layout, control }: Probe): string[] {
   const files = layout.programs.flatMap(({ name }) => control.host(name).disk.visibleFiles());
-  // Only the last lines are shown, so logs come last.
+  // Sort log files last, because only the last lines are shown.
   const isLog = ({ path }: { readonly path: string }): number => Number(/log|err/i.test(path));
   return files
     .toSorted((x, y) => isLog(x) - isLog(y))
@@ -151,7 +154,10 @@ function loggedBy({ layout, control }: Probe): string[] {
     });
 }
 
-/** Other methods have the right to keep something. */
+/**
+ * Measures the memory that each standalone GET route leaves behind. Other methods are skipped, because they may
+ * legitimately keep data.
+ */
 async function retentionOf(probe: Probe, findings: Findings, spoken: Looked["spoken"]): Promise<Looked["retention"]> {
   const [group, http] = Object.entries(spoken).find(([, { speaks }]) => speaks === "http") ?? [];
   if (http?.speaks !== "http") return [];

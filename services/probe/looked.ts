@@ -1,4 +1,7 @@
-/** What `seedbed try` learns of an application before it injects faults: the types that pass between its processes. */
+/**
+ * The types in which `seedbed try` and its probe process exchange what is learned about an application before any fault
+ * is injected.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { PostgresEngine } from "../../servers/index.ts";
 import type { Application, ProgramHost, SetupStep } from "../definition.ts";
@@ -18,24 +21,24 @@ export {
   withOutsideFiles,
 } from "../definition.ts";
 
-/** What a GET of the same path shows of what was written: the last of it, or all. */
+/** What a GET returns after several writes to the same path: only the last written value, or all of them. */
 export type Keeps = "last" | "all";
 
-/** What a request has got. */
+/** The result of one request. */
 export type Answer = {
-  /** Such as "PUT /articles/:slug". */
+  /** The route's method and path pattern, such as "PUT /articles/:slug". */
   readonly route: string;
   readonly method: string;
   readonly path: string;
-  /** Null: it gave no response. */
+  /** The HTTP status, or null if there was no response. */
   readonly status: number | null;
-  /** The start of the response, or the network error. */
+  /** The start of the response body, or the network error. */
   readonly text: string;
-  /** The service closed the connection instead of responding. */
+  /** Set if the service closed the connection instead of responding. */
   readonly isClosed?: true;
-  /** Seedbed could not simulate its work, and `text` says why. */
+  /** Set if the request needed something that Seedbed cannot simulate. `text` then gives the reason. */
   readonly isRefused?: true;
-  /** What the hosts printed during a request that failed. */
+  /** The lines that the hosts printed during the request, if it failed. */
   readonly log?: readonly string[];
 };
 
@@ -43,17 +46,20 @@ export type Answer = {
 export type Known = Answer & {
   readonly headers?: { readonly [name: string]: string };
   readonly body?: PlainJson;
-  /** A failure may be the fault of a guessed parameter or body, or of a missing login. */
+  /** True if a failure of this request may be due to a guessed parameter or body, or to a missing login. */
   readonly isGuessed: boolean;
-  /** Only the sources, or a wildcard, suggest the route. */
+  /** True if no framework or document declares the route, and only the source code or a wildcard suggests it. */
   readonly isUndeclared?: boolean;
-  /** Those among which its handler chooses, such as "action=refund". */
+  /** The branches among which the handler chooses by a value in the request, such as "action=refund". */
   readonly actions?: readonly string[];
   readonly isAccepted: boolean;
-  /** It is accepted without a login, and takes nothing from an earlier response. */
+  /** True if the request succeeds on its own: without a login, and without values from earlier responses. */
   readonly isAlone: boolean;
   readonly keeps: Keeps | null;
-  /** A repetition with the same key gets the same response, and another key another one. */
+  /**
+   * True if repeating the request with the same idempotency key gets the same response, and a different key gets a
+   * different response.
+   */
   readonly isIdempotent: boolean;
 };
 
@@ -61,97 +67,129 @@ export type Spoken =
   | {
       readonly speaks: "http";
       readonly requests: readonly Known[];
-      /** The requests that ended a program, at most one for each route. */
+      /** The requests that crashed a program, at most one for each route. */
       readonly crashes: readonly Known[];
-      /** The discovered flow, before its replay. */
+      /** The steps of the discovered flow, before a replay has checked them. */
       readonly steps: readonly Step[];
-      /** The handlers that hide their routes, and the routes that were not tried, each with the reason. */
+      /**
+       * The handlers that hide their routes, and the routes that were not tried, each with the reason why it is
+       * untested.
+       */
       readonly gaps: { readonly [route: string]: string };
     }
   | { readonly speaks: "websocket" }
   | { readonly speaks: "tcp" };
 
-/** A step that did not get its status. It is not sent if one of its references has no value. */
+/**
+ * A step that was dropped from a flow because it did not get its expected status. `isSent` is false if it could not be
+ * sent, as when one of its references had no value.
+ */
 export type Dropped = Answer & { readonly isWrite: boolean; readonly isSent: boolean; readonly isCrash: boolean };
 
-/** `flow` has the steps that work in a new boot, each with its route and status. */
+/**
+ * The result of replaying a flow after a fresh boot. `flow` has the steps that succeeded, each with its route and
+ * status.
+ */
 export type Replayed = { readonly flow: Flow; readonly dropped: readonly Dropped[]; readonly isDiscovered?: true };
 
 export type Retention = {
   readonly path: string;
-  /** What each GET of the path leaves in memory; 0 when that does not grow, null when it could not be measured. */
+  /**
+   * The bytes that each GET of the path leaves in memory. 0 if memory does not grow, and null if it could not be
+   * measured.
+   */
   readonly bytes: number | null;
-  /** The first line of an error that ended the service meanwhile. */
+  /** The first line of the error that crashed the service during the measurement, or null. */
   readonly crash: string | null;
 };
 
-/** File names are absolute. */
+/** The input of the probe, which boots an application without faults to learn about it. File names are absolute. */
 export type LookRequest = {
   readonly programs: { readonly [name: string]: ProgramHost };
   readonly setup: readonly SetupStep[];
-  /** The address of a Postgres to provide even if no program connects to it. */
+  /** The address at which to provide Postgres even if no program connects to it. */
   readonly postgresAt?: string;
-  /** The same for MySQL. */
+  /** The address at which to provide MySQL even if no program connects to it. */
   readonly mysqlAt?: string;
-  /** A program that uses the service, where there is one: then nothing is guessed. */
+  /** The file of a client program that the user supplied, or null. With a client, no requests are discovered. */
   readonly client: string | null;
   readonly engine: PostgresEngine;
-  /** The files from which outside services answer. */
+  /** The files with recorded or described responses of outside services. */
   readonly outside?: Omit<OutsideOptions, "handler" | "guesses">;
-  /** The flows that the project has. Without this field, no flow is replayed. */
+  /** The project's existing flows. If undefined, no flow is replayed at all. */
   readonly flows?: readonly Flow[];
-  /** If a table is missing, the application will be probed again with its migrations. So no flow is replayed then. */
+  /**
+   * If true and a table is missing, no flow is replayed, because the application will be probed again with its
+   * migrations.
+   */
   readonly mayMigrate?: boolean;
-  /** Flows from other files, which are replayed after `flows`. Their paths and references may be corrected. */
+  /**
+   * Flows imported from other files, which are replayed after `flows`. The replay may correct their paths and
+   * references.
+   */
   readonly drafts?: readonly Flow[];
-  /** Its OpenAPI documents. */
+  /** The application's own OpenAPI documents. */
   readonly documents?: readonly unknown[];
-  /** The files that may define accounts in its seeds. */
+  /** The paths of seed files, which are searched for accounts and other data. */
   readonly seeds?: readonly string[];
 };
 
 /** A server that a program connects to and that Seedbed cannot provide. */
 export type Missing = { readonly address: string; readonly protocol: string | null };
 
-/** Why the engine of Postgres could not serve the application. */
+/** The probe's result if the chosen Postgres engine cannot serve the application. `refusal` is the reason. */
 export type Refused = { readonly refusal: string };
 
-/** The names of the tables that were created in Postgres or MySQL, and of those that a statement missed. */
+/**
+ * The names of the SQL tables that the programs created, and of those that a statement needed but that did not exist.
+ */
 export type Tables = {
   readonly created: readonly string[];
   readonly missing: readonly string[];
-  /** The last error that the server reported. */
+  /** The last error that the database reported, or null. */
   readonly error: string | null;
 };
 
 export type Looked = {
   /** The servers that the programs need, and the programs with their ports. */
   readonly hosts: Application["hosts"];
-  /** What the port of each program speaks; absent for a worker, or where nothing was asked. */
+  /**
+   * For each program, the protocol and routes of its port. Absent for a worker without a port, or if no requests were
+   * sent.
+   */
   readonly spoken: { readonly [program: string]: Spoken };
-  /** The flows of the request, in order, and then the discovered ones. Empty if no program speaks HTTP. */
+  /**
+   * The replayed flows: those of the `LookRequest` in order, then the discovered flows. Empty if no program speaks
+   * HTTP.
+   */
   readonly replayed: readonly Replayed[];
   readonly jobs?: Application["jobs"];
-  /** The ports, routes, consumers and timers that no flow reaches, by their names in the account, each with the reason. */
+  /**
+   * The ports, routes, consumers and timers that no flow reaches, by their names in the route report, each with the
+   * reason.
+   */
   readonly unreached?: { readonly [name: string]: string };
   readonly missing: readonly Missing[];
-  /** The programs' own HTTP ports to which they have connected without sending HTTP. */
+  /** The addresses at which a program connected to its own HTTP port without sending HTTP. */
   readonly misdirected?: readonly string[];
-  /** The calls to outside services, each with the source of its response. */
+  /** The routes of outside services that were called, each with the source of its response. */
   readonly outside?: { readonly [call: string]: Source };
   readonly tables: Tables;
-  /** How many steps of the setup have succeeded. */
+  /** The number of setup steps that succeeded. */
   readonly stepsDone: number;
-  /** Expiry times first, then the durations of timers. */
+  /** The application's notable timeouts: Redis expiry times first, then the durations of timers. */
   readonly timeoutsMs: readonly number[];
-  /** When the last program was ready. */
+  /** The virtual time from boot until the last program was ready. */
   readonly startupMs: number;
-  /** Of the GETs that succeed; null if memory was not measured. */
+  /** The memory that each successful standalone GET leaves behind. Null if memory was not measured. */
   readonly retention: readonly Retention[] | null;
-  /** Why a program ended by itself before anything was asked of it. */
+  /**
+   * Why the application cannot be tested: a program exited during startup, the setup did not finish, or no program did
+   * anything. Null otherwise.
+   */
   readonly trouble: string | null;
-  /** The first error and the last lines that the programs printed at startup, each once. */
+  /** The first error and the last lines that the programs printed at startup, without duplicates. */
   readonly printed: readonly string[];
-  /** What the client says that it can be asked for (its export `operations`); null: it says nothing. */
+  /** The operations that the user's client lists in its export `operations`. Null without a client or that export. */
   readonly operations: readonly unknown[] | null;
 };

@@ -1,7 +1,7 @@
 /**
- * The process that looks at a service: reads a LookRequest as JSON on stdin. Prints what it found (Looked or Refused) as JSON;
- * exit code 64 with a message on stderr for a program that cannot be loaded. In a process of its own, since a program
- * may never give the thread back.
+ * The entry point of the probe process. Reads a `LookRequest` as JSON from stdin, and prints the result (`Looked` or
+ * `Refused`) as JSON. If a program cannot be loaded, exits with code 64 and a message on stderr. The probe has its own
+ * process because the application may block the thread forever.
  */
 import { readFileSync } from "node:fs";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";

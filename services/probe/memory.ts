@@ -1,6 +1,7 @@
 /**
- * Finds out whether a GET leaves memory behind. The size of the heap depends on collector and compiler, so no seed could
- * replay this as a property of a run: it is measured once, without faults, in a process that does nothing else.
+ * Finds out whether a GET request leaks memory. Heap size depends on the garbage collector and the JIT compiler, so no
+ * seed could replay this as a property of a run. It is measured once, without faults, in a process that does nothing
+ * else.
  */
 import { setImmediate } from "node:timers/promises";
 import * as v8 from "node:v8";
@@ -11,26 +12,39 @@ import type { Retention } from "./looked.ts";
 
 const WARM_UP_REQUESTS = 100;
 /**
- * A leak grows in every round. A cache of up to 2,100 entries is full before the last one, and tables that have grown to
- * hold one round need no more for another of its size.
+ * The number of requests in each round of measurement. A leak grows in every round. A cache of up to 2,100 entries is
+ * full before the last round, and a table that has grown to hold one round needs no more space for another of the same
+ * size.
  */
 const ROUNDS = [400, 800, 800, 800];
-/** For each request; less than the smallest object with a text in it. */
+/** Minimum growth per request that counts as a leak. It is less than the smallest object that holds a string. */
 const LEAK_BYTES_MIN = 24;
-/** What expires is gone by then, as connections and timers must be (rest.ts). */
+/**
+ * Virtual time to wait after each round of requests, so that expiring data, connections and timers are gone (see
+ * rest.ts).
+ */
 const REST_US = 400_000_000;
 const PATIENCE_US = 5_000_000;
-/** Processor time for all paths: a handler may compute for long. */
+/** Limit on the CPU time for measuring all paths, because a handler may compute for a long time. */
 const BUDGET_MS = 80_000;
-/** On a busy machine, the measurement must still end before cli/try/probe-process.ts kills this process. */
+/**
+ * Limit on this process's uptime, so that even on a busy machine the measurement ends before cli/try/probe-process.ts
+ * kills the process.
+ */
 const UPTIME_MS_MAX = 240_000;
-/** A round that keeps more needs no confirmation, and the next ones might exhaust the heap. */
+/** If one round leaks more than this, the remaining rounds are skipped, because they might exhaust the heap. */
 const ROUND_BYTES_MAX = 100_000_000;
-/** After a collection, V8 sometimes reports up to 250 KB too much. The least of several readings counts. */
+/**
+ * Number of garbage collections per measurement. The lowest reading is used, because V8 sometimes reports up to 250 KB
+ * too much.
+ */
 const COLLECTIONS = 4;
 const CLIENT = "m1";
 
-/** Turns the compilers of this process off for good: their code would pass for growth. */
+/**
+ * Measures the memory that a GET of each path leaves behind. Permanently disables this process's JIT compilers, because
+ * their generated code would look like a leak.
+ */
 export async function measureRetention(
   control: Control,
   service: Address,
@@ -74,9 +88,9 @@ class MemoryProbe {
     for (const count of ROUNDS) {
       const diskBytes = disk.usedBytes;
       const growth = await this.#growthBy(count);
-      // What grows with time alone is not the fault of a request.
+      // Measure the growth without requests too, in order to subtract what grows with time alone.
       const idleGrowth = await this.#growthBy(0);
-      // Simulated files lie in the same heap.
+      // Give up if the service wrote files, because simulated files live in the same heap.
       if (growth === null || idleGrowth === null || disk.usedBytes > diskBytes) return null;
       bytes = Math.round((growth - Math.max(0, idleGrowth)) / count);
       if (bytes < LEAK_BYTES_MIN) return 0;
@@ -90,7 +104,10 @@ class MemoryProbe {
     return (await this.#request(requests)) ? (await this.#usedBytes()) - before : null;
   }
 
-  /** Sends requests, then lets the service rest. False when it has crashed, refused, or taken too long. */
+  /**
+   * Sends `count` requests, then lets the service idle. Returns false if it crashed, rejected a request or took too
+   * long.
+   */
   async #request(count: number): Promise<boolean> {
     const control = this.#control;
     const machine = control.host(this.#service.host);
@@ -110,10 +127,13 @@ class MemoryProbe {
     return (user + system) / 1000 < BUDGET_MS && performance.now() < UPTIME_MS_MAX;
   }
 
-  /** Without the output of the service, which the simulation keeps. */
+  /**
+   * Returns the heap size after garbage collection. First discards the service's printed output, which the simulation
+   * keeps.
+   */
   async #usedBytes(): Promise<number> {
     this.#control.world.prints.length = 0;
-    // Native objects go in one collection, and what they held in the next.
+    // Collect several times: one collection frees native objects, and the next frees what they referenced.
     let bytes = Number.POSITIVE_INFINITY;
     for (let i = 0; i < COLLECTIONS; i++) {
       await setImmediate().then(() => this.#collect());
@@ -124,7 +144,7 @@ class MemoryProbe {
   }
 }
 
-/** On a connection of its own, so that what is kept for a connection counts too. True for a status below 400. */
+/** Sends a GET on a new connection, so that leaks per connection count too. Returns true for a status below 400. */
 function get(host: Host, service: Address, path: string): Promise<boolean> {
   const request = `GET ${encodeURI(path)} HTTP/1.1\r\nHost: ${service.host}:${service.port}\r\nConnection: close\r\n\r\n`;
   return new Promise((resolve) => {

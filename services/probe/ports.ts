@@ -1,4 +1,4 @@
-/** Chooses the port of a program that gets the requests. Whatever else the program listens on is a gap. */
+/** Chooses which of a program's ports receives the requests. Its other ports are reported as untested. */
 import * as fs from "node:fs";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { fileOf, isWrite, type ProgramHost } from "../definition.ts";
@@ -14,7 +14,10 @@ import type { Probe } from "./probe.ts";
 
 type Choice = { readonly port: number; readonly spoken: Spoken };
 
-/** Prefers the port that the program already has, then HTTP with the most write routes. Null if the probe has stopped. */
+/**
+ * Runs discovery on a program's ports, and returns the chosen port with what remains untested. Prefers the configured
+ * port, then the HTTP port with the most write routes. Returns null if the probe stopped.
+ */
 export async function askPorts(
   probe: Probe,
   group: string,
@@ -22,7 +25,7 @@ export async function askPorts(
 ): Promise<(Choice & { readonly gaps: Gaps }) | null> {
   const { name: host, definition } = probe.layout.replicasOf(group)[0]!;
   const census = probe.censuses.get(host)!;
-  const ports = probe.ports.get(group)!; // the program has listened
+  const ports = probe.ports.get(group)!; // only called for a program that listens
   const routers = new Map<number, Set<Foreign>>();
   for (const port of ports.size > 1 ? [...ports] : []) {
     census.asked.clear();
@@ -70,7 +73,7 @@ async function ask(
   const { name: host, definition } = layout.replicasOf(group)[0]!;
   const { entry, root, env = {} } = definition as ProgramHost;
   const { files, project } = programOf(entry, root);
-  const census = probe.censuses.get(host)!; // the program has listened
+  const census = probe.censuses.get(host)!; // the program listens, so it has booted
   const own = new Set([...files, ...census.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
   const sources = [...own].filter((file) => !/node_modules|\.json$/.test(file) && fs.existsSync(file));
   const scripts = request.setup.map(fileOf).filter((file) => !file.includes("node_modules"));

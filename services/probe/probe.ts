@@ -1,4 +1,4 @@
-/** One world without faults in which an application runs, and what its programs are seen to do there. */
+/** The probe: runs an application once in a simulation without faults, and observes what its programs do. */
 import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
 import { type Executed, sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { timerDurationsOn } from "../../runtime/guests/timer-counts.ts";
@@ -21,45 +21,51 @@ import { sniff } from "./sniffer.ts";
 import { TableCensus, WRITE } from "./tables.ts";
 import { Jobs } from "../jobs/jobs.ts";
 
-/** A connection to an address at which the application has nothing. `sent`: its first data, after any TLS handshake. */
+/**
+ * A connection to an address at which no server exists yet. `sent` is the first data that the program wrote, after any
+ * TLS handshake.
+ */
 export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
 
 type Line = { readonly host: string | null; readonly text: string };
 
-/** Workers and timers get this long for what the requests have left to them. */
+/** Virtual time allowed for workers and timers to finish the background work of requests. */
 export const WORKING_US = 3_000_000;
 
 const REQUEST_CHANNEL = "http.server.request.start";
 const EVENTS_MAX = 2_000_000;
 const SUPERVISOR_US = 100_000;
 const STEP_US = 100_000;
-/** A program sends its first bytes, and opens its other connections, within this. */
+/** Time allowed for a program to send its first bytes on a new connection, and to open its other connections. */
 const SNIFF_US = 300_000;
 const START_US_MAX = 60_000_000;
 /** How long a program that listens on no port is watched before it counts as a worker. */
 const WORKER_US = 5_000_000;
-/** Accepts the stray connections. No host of an application can have this name. */
+/**
+ * The address of the host that accepts connections to unknown addresses. Its name cannot clash with an application's
+ * host.
+ */
 const SNIFFER: Address = { host: "any address", port: 1 };
 
 export class Probe {
   readonly control: Control;
   readonly layout: Layout;
   readonly jobs: Jobs;
-  /** By address, such as "localhost:5432". */
+  /** The connections to addresses without a server, keyed by address, such as "localhost:5432". */
   readonly strays: Map<string, Stray> = new Map();
-  /** The same for connections of a program to a port of its own. */
+  /** The connections from a program to one of its own ports, keyed by address. */
   readonly selfCalls: Map<string, Stray> = new Map();
   /** The ports that each program listens on. */
   readonly ports: Map<string, Set<number>> = new Map();
   readonly timersMs: Set<number> = new Set();
-  /** Those that Redis was given, as far as `takePrints` has seen. */
+  /** The expiry times that programs set in Redis. `takePrints` collects them from the emulator's output. */
   readonly expiriesMs: Set<number> = new Set();
-  /** Of the latest boot of each host. */
+  /** For each host, the files and routes that its latest boot loaded. */
   readonly censuses: Map<string, Census> = new Map();
   readonly tables: TableCensus = new TableCensus();
-  /** When the last program started, or first listened. */
+  /** The virtual time at which the last program became ready or first listened on a port. */
   readyUs = 0;
-  /** If set, it receives the names of the headers that programs look for. */
+  /** While this is set, the names of the request headers that programs read are appended to it. */
   headersRead: string[] | undefined;
   readonly refusals: Refusals;
   readonly #supervisor: Supervisor;
@@ -68,7 +74,7 @@ export class Probe {
   #accepted = 0;
   #strayUs = Number.POSITIVE_INFINITY;
 
-  /** Connections to the addresses in `missing` fail as they will in the scenario. */
+  /** Boots all hosts. Connections to the addresses in `missing` fail, as they will in the generated scenario. */
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
     this.layout = new Layout(hosts);
@@ -134,7 +140,7 @@ export class Probe {
     return this.#supervisor.stepsDone;
   }
 
-  /** Why a program has ended by itself; null if none has. */
+  /** The reason why a program exited on its own or the setup did not finish. Null if neither happened. */
   get trouble(): string | null {
     const { uncaught, violations } = this.control.world.properties;
     if (violations[0] !== undefined) return String(violations[0].details);
@@ -148,7 +154,10 @@ export class Probe {
     return uncaught[0] === undefined ? null : uncaught[0].error.split("\n").slice(0, 3).join("\n");
   }
 
-  /** Why there is nothing to test; null if a program has used the network or its disk. */
+  /**
+   * A message that there is nothing to test, if no program has used the network or its disk. Null otherwise, or if a
+   * program failed.
+   */
   get idleness(): string | null {
     const { control, layout } = this;
     const isBusy = ({ name, definition }: Node): boolean =>
@@ -158,7 +167,10 @@ export class Probe {
     return `In ${seconds} s no program listened on a port, connected to a server or wrote a file, so there is nothing to test.`;
   }
 
-  /** What the hosts have printed since the last call. The world keeps only so many lines. */
+  /**
+   * Returns and clears the lines that hosts have printed. Call it often, because the simulation keeps only a limited
+   * number.
+   */
   takePrints(): Line[] {
     const prints = this.control.world.prints.splice(0);
     for (const { text } of prints) {
@@ -168,7 +180,9 @@ export class Probe {
     return prints.filter(({ text }) => !text.startsWith("A key expires"));
   }
 
-  /** The uncaught errors and exits since the last call. They no longer count as `trouble`. */
+  /**
+   * Returns and clears the uncaught errors and exits since the last call, so that they no longer count as `trouble`.
+   */
   takeEnds(): Line[] {
     const { uncaught, violations } = this.control.world.properties;
     return [
@@ -179,7 +193,10 @@ export class Probe {
     ];
   }
 
-  /** Returns the function that measures what the programs do from now on. */
+  /**
+   * Starts measuring the programs' work. The returned function gives a score of their reads, writes and emails since
+   * then.
+   */
   measureWork(): () => number {
     const { mails } = this.#supervisor.outbox;
     const { length } = mails;
@@ -196,7 +213,10 @@ export class Probe {
     await this.runWhile(SNIFF_US, () => this.trouble === null);
   }
 
-  /** Also stops soon after a stray connection, since the world has to be built again with its server. */
+  /**
+   * Runs the simulation while `isNeeded` returns true, for at most `forUsMax`. Also stops soon after a connection to an
+   * unknown address, because the simulation must be rebuilt with a server there.
+   */
   async runWhile(forUsMax: number, isNeeded: () => boolean): Promise<void> {
     const { control } = this;
     const endUs = control.nowUs + forUsMax;
@@ -229,7 +249,8 @@ export class Probe {
               ...connection,
               write: (bytes) => {
                 if (seen?.sent.length === 0 && !isHandshake(bytes)) seen.sent = bytes;
-                // A request's timeout, and the renewal of a lock, are pending at this moment.
+                // Sample the pending timers when a program writes, because a request's timeout or a lock's renewal is
+                // pending then.
                 for (const ms of timerDurationsOn(name)) this.timersMs.add(ms);
                 return connection.write(bytes);
               },
@@ -244,7 +265,7 @@ export class Probe {
     const target = this.layout.nodes.find(({ name }) => name === host);
     const isServed =
       host === from ? this.ports.get(group)?.has(port) === true : target !== undefined && portOf(target, port) === port;
-    // A replica may look for its peers before they listen.
+    // A connection to another program's host is never unknown: a replica may look for its peers before they listen.
     const isProgram = host !== from && target !== undefined && !isServer(target.definition);
     const address = `${host === from ? "localhost" : host.replace(PLACEHOLDER_PREFIX, "")}:${port}`;
     if (isServed || isProgram || this.#missing.has(address)) return null;

@@ -1,8 +1,11 @@
-/** Which server a program expects at an address, judged by the first bytes that it sends, or else by the port. */
+/**
+ * Infers which kind of server a program expects at an address, from the first bytes that it sends or else from the
+ * port.
+ */
 import { isHttp } from "../../servers/http/decoder.ts";
 import { SERVER_NAMES, SERVERS } from "../../servers/kinds.ts";
 
-/** Servers that Seedbed does not provide. */
+/** The default ports of servers that Seedbed does not provide. */
 const BY_PORT: { readonly [port: number]: string } = {
   1433: "SQL Server",
   1883: "MQTT",
@@ -11,7 +14,10 @@ const BY_PORT: { readonly [port: number]: string } = {
   11211: "memcached",
 };
 
-/** A kind of server, the name of another protocol, or null. */
+/**
+ * Returns "HTTP", a kind of server that Seedbed provides, or the name of an unsupported protocol. Null if the protocol
+ * is unknown.
+ */
 export function protocolOf(port: number, sent: Uint8Array): string | null {
   const bytes = Buffer.from(sent);
   if (isHttp(bytes)) return "HTTP";

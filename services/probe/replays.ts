@@ -1,4 +1,7 @@
-/** Replays the flows of an application in new boots. Discovered flows count only if the others miss a route. */
+/**
+ * Replays an application's flows, each after a fresh boot. A discovered flow is used only if the other flows miss one
+ * of its routes.
+ */
 import type { Address } from "../../sim/host.ts";
 import { isWrite, type ProgramHost } from "../definition.ts";
 import { type Flow, isSetup, methodOf, namesOf } from "../flows/flow.ts";
@@ -8,17 +11,26 @@ import { replay } from "../discovery/replay.ts";
 import type { Looked, Replayed } from "./looked.ts";
 import type { Probe } from "./probe.ts";
 
-/** Runs a task in a new boot. Null if the application has to be probed again. */
+/** Boots the application afresh and runs a task on it. Returns null if the application must be probed again. */
 export type Booted = <T>(task: (probe: Probe) => Promise<T | null>) => Promise<T | null>;
 
-/** A boot may take seconds, and a test suite may have hundreds of flows. Those after the first ones share the last boot. */
+/**
+ * Maximum number of boots for replaying the given flows. A boot may take seconds and a test suite may have hundreds of
+ * flows, so the remaining flows share the last boot.
+ */
 const BOOTS_MAX = 8;
-/** Discovery has used a short word for `$id`. */
+/** The first session number of replays. It makes `$id` a longer word than discovery used. */
 const FIRST_NUMBER = 1_001;
-/** A dropped step may have had an effect on which a later one relied. */
+/**
+ * Maximum number of replays of a discovered flow. It is replayed again after a write is dropped, because later steps
+ * may have relied on that write's effect.
+ */
 const PASSES_MAX = 3;
 
-/** One result for each of `own` and `drafts`, in order, and then one for each discovered flow that is needed. */
+/**
+ * Returns one result for each flow in `own` and `drafts`, in order, and then one for each discovered flow that is
+ * needed. Null if the application must be probed again.
+ */
 export async function replayAll(
   own: readonly Flow[],
   drafts: readonly Flow[],
@@ -61,7 +73,8 @@ export async function replayAll(
     if (results === null) return null;
     all.push(...results);
   }
-  // A read may write too. One that needs no other request is among the scenario's requests.
+  // Reads need coverage too, because they may write. A read that needs no other request is already covered, since the
+  // scenario sends it directly.
   const alone = services.flatMap(({ requests }) =>
     requests.filter(({ isAlone, method }) => isAlone && !isWrite(method)),
   );

@@ -1,9 +1,12 @@
-/** Accepts the connections to unknown addresses, so that their clients show which protocol they speak. */
+/** Accepts connections to unknown addresses, so that each client's first bytes reveal its protocol. */
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { CAPABILITY, framed } from "../../servers/mysql/wire.ts";
 import type { Host } from "../../sim/host.ts";
 
-/** A client that is silent for this long may wait for the server to speak first, as MySQL's do. */
+/**
+ * After this much silence from a client, send a MySQL greeting, because MySQL clients wait for the server to speak
+ * first.
+ */
 const SILENCE_US = 150_000;
 
 export function sniff(host: Host, port: number): void {
@@ -16,7 +19,8 @@ export function sniff(host: Host, port: number): void {
 
 function mysqlGreeting(): Buffer {
   const flags = CAPABILITY.longPassword | CAPABILITY.database | CAPABILITY.protocol41 | CAPABILITY.secureConnection;
-  // The id of the connection, the first part of the challenge, and what the server can do.
+  // The fixed-size part of the handshake: the connection id, the first part of the challenge, the capabilities and the
+  // character set.
   const fixed = Buffer.alloc(31);
   fixed.writeUInt16LE(flags, 13);
   fixed[15] = 45;

@@ -1,4 +1,7 @@
-/** Which tables and extensions the programs create in Postgres or MySQL, and which tables they miss, as read from the wire. */
+/**
+ * Observes the programs' traffic to their servers: which SQL tables and extensions they create, which tables are
+ * missing, and how much they read and write.
+ */
 import type { Executed } from "../../runtime/guests/sqlite/databases.ts";
 import type { Net } from "../../sim/host.ts";
 import { trafficDecoder } from "../../servers/traffic.ts";
@@ -13,20 +16,25 @@ const ABSENCE = /(?<=(?:^|; )ERROR (?:42P01: relation "|1146: Table '))([^"']+)[
 const ERRORS_MAX = 10;
 const EXCHANGES_MAX = 500;
 const EMPTY_REPLY = /^(?:ERR|no rows|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$|\[\]$)/;
-/** What a write or a mail adds to `work`. A read that finds something adds 1. */
+/**
+ * The score that one write or one email adds to the measure of a request's work. A read that finds something adds 1.
+ */
 export const WRITE = 10;
 
 export class TableCensus {
   readonly extensions: Set<string> = new Set();
   readonly consumers: Consumers = new Consumers();
-  /** Since a caller last emptied the list. */
+  /** The requests that programs sent to servers, with their replies, since a caller last cleared this list. */
   exchanges: { readonly protocol: string; readonly request: string; readonly reply: string }[] = [];
   readonly #created: Set<string> = new Set();
   readonly #missed: Set<string> = new Set();
   #error: string | null = null;
   readonly #errors: string[] = [];
 
-  /** A program may look for a table, fail, and then create it. */
+  /**
+   * The created and the missing tables. A table does not count as missing if a program failed to find it and then
+   * created it.
+   */
   get found(): Tables {
     return {
       created: [...this.#created],
@@ -35,7 +43,10 @@ export class TableCensus {
     };
   }
 
-  /** How much `exchanges` have found and changed. It guides discovery, and no verdict depends on it. */
+  /**
+   * A score of how much data the requests in `exchanges` read and changed. It guides discovery, and no verdict depends
+   * on it.
+   */
   get work(): number {
     return this.exchanges.reduce((sum, { protocol, request, reply }) => {
       const { statement, unchanged } = shownOf(protocol);
@@ -55,7 +66,7 @@ export class TableCensus {
     if (outcome.startsWith("ERROR") && this.#errors.length < ERRORS_MAX) this.#errors.push(outcome);
   }
 
-  /** Those since the last call, as "ERROR 23502: …". */
+  /** Returns and clears the database errors since the last call, in the form "ERROR 23502: …". */
   takeErrors(): string[] {
     return this.#errors.splice(0);
   }
@@ -66,7 +77,7 @@ export class TableCensus {
       let isSql = false;
       const waiting: { readonly protocol: string; readonly request: string }[] = [];
       const onWrite = (bytes: Uint8Array): void => {
-        // The decoder of MySQL needs every request to read its response.
+        // Decode every write, because the MySQL decoder needs each request in order to parse its response.
         const { protocol, requests = [] } = decode("", { host: "", port: 0 }, bytes) ?? {};
         for (const request of requests as string[]) {
           const sent = { protocol: String(protocol), request };
@@ -113,7 +124,7 @@ export class TableCensus {
   }
 }
 
-/** Without schema and quotes, and in lower case. */
+/** Adds the names that `pattern` captures in `text` to the set, in lower case and without schema or quotes. */
 function addNames(names: Set<string>, text: string, pattern: RegExp): void {
   for (const [, name] of text.matchAll(pattern)) names.add(name!.replace(/^.*\.|["`]/g, "").toLowerCase());
 }

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import dotenv from "dotenv";
-// Later versions run the commands in `$(…)`.
+// Keep dotenv-expand at its pinned version: later versions execute the commands in `$(…)`.
 import { expand } from "dotenv-expand";
 import { parse } from "yaml";
 import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
@@ -18,31 +18,38 @@ const ENV_FILE = /^\.env(?:\.|$)|\.env$/;
 const DEPTH_MAX = 4;
 const UNRELATED = /^(?:dist|build|out|coverage|vendor|tests?|e2e|fixtures|examples?|docs?|__\w+__)$/;
 const COMPOSE_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-/** Takes the place of a dollar sign that begins no reference. */
+/** A private-use character that hides a literal dollar sign from dotenv-expand. */
 const DOLLAR = "\uf8ff";
 const INHERITED = Object.fromEntries(Object.getOwnPropertyNames(Object.prototype).map((name) => [name, ""]));
 
-/** The values are not expanded. Throws UsageError. */
+/** Returns the variables in a `.env` file, without expanding references. Throws UsageError if it cannot be read. */
 export function readEnvFile(file: string): Variables {
   const text = readTextFile(file, { bytesMax: MIB });
-  // dotenv takes the last line of an unquoted key, which ends in "=", for a name.
+  // dotenv mistakes the last line of an unquoted PEM key, which ends in "=", for a variable. Filter such names out.
   const keys = (text.match(/-----BEGIN [^\n]*\n[^-]*-----END/g) ?? []).flatMap((key) => key.split(/=*\s+/));
   const isPartOfKey = (name: string, value: string): boolean =>
     /^=?$/.test(value) && (keys.includes(name) || (!name.includes("_") && looksRandom(name)));
   return Object.fromEntries(Object.entries(dotenv.parse(text)).filter(([name, value]) => !isPartOfKey(name, value)));
 }
 
-/** A `$word` that names no variable stays, because a program without dotenv-expand would see it. */
+/**
+ * Expands references to the variables in `known`. An unknown `$word` is kept, because a program without dotenv-expand
+ * would see it unchanged.
+ */
 export function expanded(value: string, known: Variables): string {
   if (!value.includes("$")) return value;
-  // The values are final. dotenv-expand would expand them again, possibly forever.
+  // Hide the dollar signs in the known values, which are already expanded. dotenv-expand would expand them again,
+  // possibly forever.
   const final = Object.entries(known).map(([name, text]) => [name, text.replaceAll("$", DOLLAR)]);
   const text = value.replace(/(?<!\\)\$(\w+)/g, (all, name) => (Object.hasOwn(known, name) ? all : DOLLAR + name));
   const { parsed } = expand({ parsed: { "": text }, processEnv: { ...INHERITED, ...Object.fromEntries(final) } });
   return parsed![""]!.replaceAll(DOLLAR, "$");
 }
 
-/** Of several examples, the one for Postgres, or else the one with the shortest name. Without any, the file for development. */
+/**
+ * Returns the folder's example `.env` file, or null. Prefers an example for Postgres, then the shortest name, and falls
+ * back on a file for development.
+ */
 export function exampleIn(folder: string): string | null {
   const rank = (name: string): number =>
     /relational|postgres/i.test(name) ? 0 : EXAMPLE.test(name) ? name.length : 1_000;
@@ -51,7 +58,7 @@ export function exampleIn(folder: string): string | null {
   return files.find(isFile) ?? null;
 }
 
-/** The files of variables in a package and its folders, the nearest first. */
+/** Returns the `.env` files in a package and its subfolders, the shallowest first. */
 export function envFilesBelow(root: string): string[] {
   const files: string[] = [];
   for (let depth = 0, folders = [root]; depth <= DEPTH_MAX; depth++) {
@@ -72,7 +79,7 @@ export function envFilesBelow(root: string): string[] {
   return files.filter(isFile);
 }
 
-/** An example, or a file for development, that a package keeps in one of its folders. */
+/** Returns the first example or development `.env` file in a package or its subfolders, or null. */
 export function exampleBelow(root: string): string | null {
   const isExample = (file: string): boolean => [EXAMPLE, OF_DEVELOPMENT].some((each) => each.test(path.basename(file)));
   return envFilesBelow(root).find(isExample) ?? null;
@@ -83,11 +90,14 @@ function isReadable(folder: string): boolean {
     fs.accessSync(folder, fs.constants.R_OK | fs.constants.X_OK);
     return true;
   } catch {
-    return false; // it belongs to another user, as the volume of a container does
+    return false; // the folder may belong to another user, as a container's volume does
   }
 }
 
-/** The `environment` of the first service that Docker Compose builds from the project; null if there is none. */
+/**
+ * Returns the `environment` of the first Docker Compose service that is built from the project and has one. Null if
+ * there is none.
+ */
 export function composeVariablesIn(folder: string): { readonly file: string; readonly variables: Variables } | null {
   const { file = "", services = [] } = composeIn(folder) ?? {};
   const given = services.find(([, each]) => each.build !== undefined && each.environment)?.[1].environment;
@@ -103,7 +113,10 @@ type ComposeService = Partial<Record<"build" | "image" | "command" | "environmen
   readonly deploy?: { readonly replicas?: unknown };
 };
 
-/** Null without a file that can be read: the programs do not depend on it. */
+/**
+ * Returns the services in the folder's Docker Compose file. Returns null if the file is missing or invalid, because the
+ * programs do not depend on it.
+ */
 export function composeIn(folder: string): { file: string; services: [name: string, ComposeService][] } | null {
   const file = COMPOSE_FILES.map((name) => path.join(folder, name)).find(isFile);
   if (file === undefined) return null;

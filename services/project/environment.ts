@@ -1,4 +1,7 @@
-/** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
+/**
+ * Builds the environment variables that `seedbed try` gives to programs, from `.env` files, start scripts and `--env`,
+ * with secrets replaced.
+ */
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import * as path from "node:path";
 import { AWS_VARIABLES } from "../../servers/aws/guest.ts";
@@ -10,39 +13,50 @@ import { codeSearchOf } from "./project-files.ts";
 import type { Context } from "./scripts.ts";
 import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 
-/** An example leaves these empty for the user to fill in, and programs do not start without them. */
+/**
+ * Matches the names of an application's own signing secrets. Example `.env` files leave them empty, but programs do not
+ * start without them.
+ */
 const OWN_SECRET =
   /(?:JWT|COOKIE|SESSION|TOKEN|WEBHOOK|SIGNING)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
 const OWN_KEY = /JWT_(?:\w+_)?(PUBLIC|PRIVATE)_KEY(_BASE64)?$/;
-/** Such as `<db-port>`, but not the address in `Shop <mail@example.com>`. */
+/** Matches a blank for the user to fill in, such as `<db-port>`, but not the address in `Shop <mail@example.com>`. */
 const BLANK = /<[\w .'-]+>/g;
 const OWN_SECRET_LENGTH = 64;
-/** Configurations of knex and Sequelize, which have a section for each value of NODE_ENV. */
+/** The configuration files of knex and Sequelize, which have a section for each value of NODE_ENV. */
 const STAGED = ["knexfile", "config/config", "config/database"].flatMap((stem) =>
   ["js", "cjs", "ts", "json"].map((extension) => `${stem}.${extension}`),
 );
 
-/** In production, these get their credentials and region from the machine. */
+/**
+ * Matches an AWS client among the dependencies in package.json. In production it gets its credentials and region from
+ * the machine, so defaults are needed here.
+ */
 const AWS_CLIENT = /"(?:@aws-sdk\/client-(?:s3|sqs|dynamodb)|aws-sdk|sqs-consumer|sqs-producer)":/;
 
-/** One for each project, so that a secret has the same placeholder in all programs. */
+/**
+ * Computes the environment variables of a project's programs. One instance serves the whole project, so that a secret
+ * gets the same placeholder in all programs.
+ */
 export class Environment {
   readonly #root: string;
   readonly #given: Variables;
   readonly placeholders: Placeholders;
-  /** The files that `of` has read so far, with the names in each. */
+  /** The files that the method `of` has read so far, each with the names of its variables. */
   readonly files: Map<string, readonly string[]> = new Map();
   readonly #notices: Set<string> = new Set();
   readonly #replaced: Set<string> = new Set();
 
-  /** `given`: the values of `--env`. They are meant for the test, so they lose only the passwords of servers. */
+  /**
+   * `given` holds the values of `--env`. They are meant for the test, so only server passwords in them are replaced.
+   */
   constructor(root: string, given: Variables) {
     this.#root = root;
     this.#given = given;
     this.placeholders = new Placeholders(codeSearchOf(root));
   }
 
-  /** What `of` has read and changed so far. */
+  /** Messages for the user about the files that were read and the secrets that were replaced so far. */
   get notices(): readonly string[] {
     const names = [...this.#replaced].join(", ");
     return [
@@ -56,7 +70,10 @@ export class Environment {
     ];
   }
 
-  /** `--env` overrides the script, which overrides the files that it names, which override `.env`. */
+  /**
+   * Returns a program's environment variables. `--env` overrides the script, which overrides the files that it names,
+   * which override `.env`.
+   */
   of({ folder, envFiles, variables }: Context): Variables {
     const env = new Map<string, string>();
     const set = (name: string, value: string, masked: string): void => {
@@ -67,7 +84,8 @@ export class Environment {
     const given = Object.entries(this.#given);
     for (const [name, value] of given) set(name, value, withoutPasswords(value, this.placeholders));
     for (const value of env.values()) this.placeholders.keep(value);
-    // A reference yields the placeholder, so a secret cannot reach a variable with a harmless name.
+    // Expand references from values that are already masked, so that a secret cannot reach a variable with a harmless
+    // name.
     for (const name of new Set([...Object.keys(variables), ...Object.keys(all)])) {
       if (env.has(name)) continue;
       const value = expanded(all[name]!, Object.fromEntries(env));
@@ -80,7 +98,7 @@ export class Environment {
     return { ...own, ...Object.fromEntries(Object.entries(AWS_VARIABLES).filter(([name]) => !own[name])) };
   }
 
-  /** Where a variable of `of` comes from, for the user. */
+  /** Returns where a variable's value comes from, such as "from --env", for messages to the user. */
   originOf(name: string, { variables }: Context): string {
     if (Object.hasOwn(this.#given, name)) return "from --env";
     if (Object.hasOwn(variables, name)) return "from the script";
@@ -88,13 +106,14 @@ export class Environment {
     return file === undefined ? "Seedbed's default" : `from ${path.relative(process.cwd(), file)}`;
   }
 
-  /** The arguments of a script, with its variables filled in and without secrets. */
+  /** Returns a script's arguments with variables expanded and secrets replaced. */
   arguments(words: readonly string[], env: Variables): string[] {
     return words.map((word, i) => {
       const [, start = "", own, rest = word] = /^(--([\w-]+)=)(.*)$/s.exec(word) ?? [];
       const flag = own ?? (word.startsWith("-") ? undefined : /^--([\w-]+)$/.exec(words[i - 1] ?? "")?.[1]);
       const value = expanded(rest, env);
-      // A variable's value has no secret left, or was typed with --env.
+      // Replace only passwords in a positional argument, or in a value from a variable, which is already masked or was
+      // given with --env.
       if (flag === undefined || value !== rest) return start + withoutPasswords(value, this.placeholders);
       const masked = withoutSecrets(flag, value, this.placeholders);
       if (masked !== value) this.#replaced.add(`--${flag}`);
@@ -102,7 +121,10 @@ export class Environment {
     });
   }
 
-  /** Without NODE_ENV these tools take the section "development", but the default of guests is "production". */
+  /**
+   * Sets NODE_ENV to "development" for a project that configures knex or Sequelize by stage. These tools default to
+   * that stage, but simulated programs default to "production".
+   */
   #stageOf(folder: string): Variables {
     const isStaged = STAGED.some((name) => /\bdevelopment["']?\s*:/.test(textOf(path.join(folder, name))));
     return isStaged || isFile(path.join(folder, ".sequelizerc")) ? { NODE_ENV: "development" } : {};
@@ -132,7 +154,7 @@ export class Environment {
   }
 }
 
-/** An example with the secrets and the key pair that it leaves to the user. */
+/** Fills in the values that an example `.env` file leaves to the user, including signing secrets and a key pair. */
 function completed(example: Variables): Variables {
   let pair: KeyPairKeyObjectResult | undefined;
   const invented = (name: string): string => {
@@ -147,7 +169,10 @@ function completed(example: Variables): Variables {
   );
 }
 
-/** Replaces what only describes a value, such as `postgres://<user>@<host>` or `PORT=your_port`. */
+/**
+ * Returns a working value in place of one that only describes it, such as `postgres://<user>@<host>` or
+ * `PORT=your_port`.
+ */
 function usable(name: string, value: string): string {
   const urls = Object.values(SERVERS).flatMap((kind) => Object.entries(kind.urls ?? {}));
   const [, url] = urls.find(([scheme]) => value.startsWith(`${scheme}://`)) ?? [];
@@ -159,12 +184,15 @@ function usable(name: string, value: string): string {
   return /EXPIRES_IN$/.test(name) ? "1h" : value;
 }
 
-/** Fills each blank by what it or its variable is called. Empty for a secret that `completed` makes up. */
+/**
+ * Fills each `<blank>` in a value, based on the name of the blank or of its variable. Returns "" for a secret, which
+ * `completed` then invents.
+ */
 function withoutBlanks(name: string, value: string): string {
   const isWhole = value.replace(BLANK, "") === "";
   if (isWhole && (OWN_SECRET.test(name) || OWN_KEY.test(name))) return "";
   const about = `${name} ${value}`.toLowerCase();
-  // A database that is not named is taken for Postgres.
+  // Assume Postgres if the variable is about a database but does not say which.
   const kind =
     Object.entries(SERVERS).find(([key]) => !["http", "aws"].includes(key) && about.includes(key.slice(0, 5)))?.[1] ??
     (/(?<![a-z])(?:pg|db|database)/.test(about) ? SERVERS.postgres : undefined);

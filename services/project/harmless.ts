@@ -1,8 +1,14 @@
-/** What is known to hold no secret. A value that matches nothing here is replaced, so a missing rule exposes nothing. */
+/**
+ * An allowlist of values that are known not to be secret. Any other value is replaced, so a missing rule exposes
+ * nothing.
+ */
 import { isIP } from "node:net";
 import { looksRandom, UUID } from "./placeholders.ts";
 
-/** Names are in the form DB_PASSWORD. These match one word, and override the rules that keep a value. */
+/**
+ * Matches one upper-case word of a name, such as PASSWORD in DB_PASSWORD, that suggests a secret. It overrides the
+ * rules that keep a value.
+ */
 const SECRET_WORD =
   /(?:PASS(?:WORD|WD|PHRASE|CODE)|(?<!BY|COM)PASS|PWD|SECRET|TOKEN|KEY)S?$|^(?:PS?W|PIN|T?OTP|CV[VC]|SSN|SALT|CRED(?:ENTIAL)?S?|DSN|WEBHOOK)$/;
 const BEARER_NAME = /(?:^|_)(?:AUTH|AUTHORIZATION|JWT|COOKIE|SESSION|SESSION_ID|CARD_NUMBER)$/;
@@ -14,7 +20,10 @@ const TEST_CARD = /^(?:(?:4242 ?){4}|41{15})$/;
 const NUMBER = /^-?\d[\d_]{0,14}(?:\.\d+)?$/;
 const WORD = /^[-_]{0,2}(?:[a-z][a-z\d]*(?:[-_./+][a-z\d]+)*[-_:]?|[A-Z][A-Z\d_-]*|[A-Za-z][A-Za-z_/-]*)$/;
 
-/** Under any name that is not that of a secret. */
+/**
+ * Forms of values (versions, durations, dates, email addresses and so on) that are harmless unless their name suggests
+ * a secret.
+ */
 const FORMS = [
   /^(?:.{1,3}|-?\d{1,9}\.\d{1,15}|\d{1,3}0{2,9}|(?:19|20)\d\d|v?\d+\.\d+\.\d+|#[\da-f]{3,6}|[a-z]{2}[-_][a-z]{2})$/i,
   /^\d{1,9}(?:\.\d+)? ?(?:ms|[smhdwy]|(?:sec(?:ond)?|min(?:ute)?|hour|hr|day|week|month|year)s?|[kmg]i?b|%)$/i,
@@ -29,7 +38,10 @@ const FORMS = [
 
 const endingIn = (words: string): RegExp =>
   new RegExp(`(?:^|_)(?:PG)?(?:${words.split(/\s+/).join("|")})S?(?:_(?:DEV|TEST|PROD|LOCAL)[A-Z]*)?$`);
-/** Settings whose values libraries and servers check, so that the project's code need not contain them. */
+/**
+ * Pairs of a setting's name and the form of its harmless values. Libraries and servers interpret these values, so they
+ * are kept even if the project's code does not contain them.
+ */
 const SETTINGS: readonly (readonly [name: RegExp, form: RegExp])[] = [
   [
     endingIn("HOST HOSTNAME DOMAIN SERVER BROKER NODE PEER ENDPOINT ADDR ADDRESS ORIGIN URL"),
@@ -75,7 +87,10 @@ export function isKnownName(name: string): boolean {
   return isSecretName(name) || SETTINGS.some(([pattern]) => pattern.test(wordsOfName(name).join("_")));
 }
 
-/** `isPublic`: whether the project's code contains a text. */
+/**
+ * Returns true if the value of this variable or field is known not to be secret. `isPublic` tests whether the project's
+ * code contains a text.
+ */
 export function isHarmless(name: string, value: string, isPublic: (text: string) => boolean): boolean {
   if (SWITCH.test(value) || TEST_CARD.test(value) || FILE.test(value)) return true;
   const words = wordsOfName(name);
@@ -90,7 +105,7 @@ export function isHarmless(name: string, value: string, isPublic: (text: string)
     !/^-----|@|^\d{4}-\d\d-\d\dT/.test(value)
   )
     return false;
-  // PASSWORD_DB is a password, and PASSWORD_MIN_LENGTH is none.
+  // The end of the name decides: PASSWORD_DB may hold a password, but PASSWORD_FILE does not.
   const isPassword = isNearSecret && !/(?:TYPE|ALG[A-Z]*|PREFIX|HEADER(?:_NAME)?|FILE|PATH)$/.test(whole);
   if (isIP(value.replace(/\/\d{1,3}$/, "")) !== 0 || FORMS.some((form) => form.test(value)))
     return !isPassword || /^\d/.test(value) || isPublic(value);
@@ -100,7 +115,7 @@ export function isHarmless(name: string, value: string, isPublic: (text: string)
   );
 }
 
-/** Of a path: words, a number, a version or the name of a file. */
+/** Returns true if a path segment looks harmless: words, a number, a version or a file name. */
 export function isPlainSegment(text: string): boolean {
   return /^(?:[A-Za-z@:$._*-]*|[a-z.-]*\d[a-z.]*|v?[\d.-]{1,10})$/.test(text) && !looksRandom(text);
 }

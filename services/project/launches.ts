@@ -1,4 +1,4 @@
-/** Which program a simple command starts: through node, tsx, nodemon, pm2, `nest start` and the like. */
+/** Determines which program a shell command starts, through node, tsx, nodemon, pm2, `nest start` and similar tools. */
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { binOf, isFile, type Manifest, manifestOf, textOf } from "./manifest.ts";
@@ -7,15 +7,15 @@ import { type Command, type Context, commandsIn, splitFlags, valuesOf } from "./
 import { sourceOf } from "./sources.ts";
 
 export type Launch = Context & {
-  /** Absolute. */
+  /** The absolute path of the program's entry file. */
   readonly entry: string;
   readonly argv: readonly string[];
-  /** Absolute paths, and names of packages. */
+  /** The modules to load before the entry file (`--require`, `--import`), as absolute paths or package names. */
   readonly preload: readonly string[];
   readonly isAwaited: boolean;
-  /** For the command line of a framework: the directory in which it runs. */
+  /** The directory in which the program runs. Set only if the entry file is a framework's command-line tool. */
   readonly root?: string;
-  /** As pm2 is given it. */
+  /** The number of instances as it was given to pm2, such as "2" or "max". */
   readonly instances?: string;
 };
 
@@ -24,11 +24,17 @@ const RUNNER_VALUED =
   /^(?:-[rPC]|--(?:require|import|(?:experimental-)?loader|env-file(?:-if-exists)?|watch-path|project|tsconfig|conditions|ignore(?:-watch)?|include|exclude))$/;
 const NODEMON_VALUED = /^(?:-[wexid]|--(?:watch|ext|exec|ignore|delay|config|signal))$/;
 const NODEMON_SWITCH = /^(?:-[LqV]|--(?:legacy-watch|quiet|verbose|inspect.*))$/;
-/** Guests load TypeScript and get their variables without these. */
+/**
+ * Matches preloaded modules that are skipped, because Seedbed itself compiles TypeScript and sets environment variables
+ * for simulated programs.
+ */
 const NEEDLESS =
   /^(?:ts-node|tsx|tsconfig-paths|dotenv(?:-expand|-flow)?|@dotenvx\/dotenvx|@swc-node\/register|@swc\/register|esbuild-register|source-map-support)(?:\/|$)/;
 
-/** None for other commands, such as a build or the development server of a front end. */
+/**
+ * Returns the Node programs that a command starts. Empty for other commands, such as a build or a front end's
+ * development server.
+ */
 export function launchesOf(command: Command): Launch[] {
   const [first = "", ...args] = command.words;
   const tool = path.basename(first);
@@ -40,7 +46,7 @@ export function launchesOf(command: Command): Launch[] {
   return /^\.\/.*\.[cm]?[jt]s$/.test(first) ? ofRunner(command, [first, ...args]) : [];
 }
 
-/** The program in `entry`, without arguments. */
+/** Returns a launch of the program `entry` in `folder`, without arguments or variables. */
 export function launchOf(entry: string, folder: string): Launch {
   return { entry, folder, argv: [], preload: [], variables: {}, envFiles: [], isAwaited: false };
 }
@@ -49,7 +55,7 @@ function ofRunner({ words: _words, ...command }: Command, args: readonly string[
   const { folder, variables } = command;
   const options = variables["NODE_OPTIONS"]?.split(" ").filter(Boolean) ?? [];
   const isProgram = (word: string): boolean => sourceOf(folder, word) !== null;
-  // The value of an unknown flag, and `watch`, name no program.
+  // Take the first word that names a source file as the program. That skips `watch` and the values of unknown flags.
   const { flags, rest } = splitFlags([...options, ...args], RUNNER_VALUED, isProgram);
   const at = rest.findIndex(isProgram);
   if (at < 0 || valuesOf(flags, /^(?:-[ep]|--eval|--print|--test|--check)$/).length > 0) return [];
@@ -64,7 +70,7 @@ function ofRunner({ words: _words, ...command }: Command, args: readonly string[
 }
 
 function ofNodemon(command: Command, args: readonly string[]): Launch[] {
-  // nodemon takes its own flags from anywhere, and passes on the others.
+  // nodemon accepts its own flags at any position, and passes the other words on to the program.
   const isOwn = (word: string): boolean => NODEMON_VALUED.test(word.split("=")[0]!) || NODEMON_SWITCH.test(word);
   const words = args.filter((word, i) => !isOwn(word) && !NODEMON_VALUED.test(args[i - 1] ?? "") && word !== "--");
   const { flags } = splitFlags(args, NODEMON_VALUED, () => false);
@@ -116,7 +122,10 @@ function ofNest(command: Command, args: readonly string[]): Launch[] {
   return ofRunner(command, [...envFiles, `${sourceRoot}/${entryFile}`, ...rest.slice(project === undefined ? 0 : 1)]);
 }
 
-/** The application is a plugin, which the project's fastify-cli loads. Watching and pretty logs need other processes. */
+/**
+ * Handles `fastify start`, where the application is a plugin that the project's fastify-cli loads. Drops the flags for
+ * watching and pretty logs, which need extra processes.
+ */
 function ofFastify({ words: _words, ...command }: Command, args: readonly string[]): Launch[] {
   const entry = binOf(command.folder, "fastify-cli");
   if (entry === null || !isFile(entry))

@@ -6,7 +6,10 @@ import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 
 export type Manifest = { readonly [field: string]: unknown };
 
-/** Empty if there is no such file. Throws UsageError. */
+/**
+ * Reads a JSON file in `folder`, by default package.json. Returns an empty object if it is missing. Throws UsageError
+ * if it is malformed.
+ */
 export function manifestOf(folder: string, name: string = "package.json"): Manifest {
   const file = path.join(folder, name);
   return Object(parseJson(textOf(file) || "{}", file, "Repair it, or name the entry file."));
@@ -16,13 +19,13 @@ export function scriptsOf(folder: string): Map<string, string> {
   return new Map(Object.entries(manifestOf(folder)["scripts"] ?? {}).map(([name, text]) => [name, String(text)]));
 }
 
-/** The directory of the nearest package.json. */
+/** Returns the nearest directory with a package.json, from `folder` upwards, or null. */
 export function packageOf(folder: string): string | null {
   if (isFile(path.join(folder, "package.json"))) return folder;
   return path.dirname(folder) === folder ? null : packageOf(path.dirname(folder));
 }
 
-/** The packages that `workspaces` or pnpm-workspace.yaml lists. */
+/** Returns the folders of the packages that package.json's `workspaces` or pnpm-workspace.yaml lists. */
 export function workspacesOf(root: string): string[] {
   const { workspaces } = manifestOf(root);
   const listed: unknown = Array.isArray(workspaces) ? workspaces : Object(workspaces).packages;
@@ -40,7 +43,7 @@ export function workspacesOf(root: string): string[] {
   return folders.filter((folder) => folder !== root && isFile(path.join(folder, "package.json")));
 }
 
-/** The file of a command that an installed package provides; null if it is not installed. */
+/** Returns the executable file of an installed package, or null if the package is not installed. */
 export function binOf(folder: string, name: string): string | null {
   const home = path.join(folder, "node_modules", name);
   const { bin } = manifestOf(home);
@@ -49,19 +52,19 @@ export function binOf(folder: string, name: string): string | null {
   return path.dirname(folder) === folder ? null : binOf(path.dirname(folder), name);
 }
 
-/** In `pattern`, "*" stands for any text. */
+/** Returns true if all of `text` matches `pattern`, in which "*" matches any text. */
 export function matches(pattern: string, text: string): boolean {
   return new RegExp(`^${pattern.replace(/[^\w*]/g, "\\$&").replace(/\*+/g, ".*")}$`).test(text);
 }
 
-/** Sorted, and without hidden ones and node_modules. */
+/** Returns the sorted names of a folder's subfolders, except hidden ones and node_modules. */
 export function foldersIn(folder: string): string[] {
   const entries = statOf(folder)?.isDirectory() === true ? fs.readdirSync(folder, { withFileTypes: true }) : [];
   const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   return names.filter((name) => !/^\.|^node_modules$/.test(name)).sort((x, y) => (x < y ? -1 : 1));
 }
 
-/** Empty if there is no such file. */
+/** Returns a file's contents, or "" if the file does not exist. */
 export function textOf(file: string): string {
   return isFile(file) ? readTextFile(file, { bytesMax: MIB }) : "";
 }

@@ -9,23 +9,26 @@ import type { Project } from "./project.ts";
 import { type Command, commandsIn, commandsOf } from "./scripts.ts";
 import { sourceOf } from "./sources.ts";
 
-/** A program, or an .sql file. */
+/** One step of a migration or of seeding: a program to run, or the path of an .sql file. */
 export type Step = Launch | string;
 
 export type Migrations = {
   readonly tables: readonly Step[];
   readonly seeds: readonly Step[];
-  /** The start script runs them before the programs. */
+  /** True if the project's start script runs migrations before it starts the programs. */
   readonly isPartOfStart: boolean;
 };
 
 type Tool = {
-  /** The package with its command line. */
+  /** The npm package that provides the tool's command. */
   readonly name: string;
   readonly command: RegExp;
   readonly migrate: string;
   readonly seed?: { readonly verb: string; readonly folder: string };
-  /** Its arguments in a project without a script for it, given the project's files; null if the project does not use it. */
+  /**
+   * Returns the tool's default arguments, for a project that has no script for it. Returns null if the project's files
+   * show no use of the tool.
+   */
   readonly usual: (files: readonly string[], folder: string) => readonly string[] | null;
 };
 
@@ -63,14 +66,20 @@ const TOOLS: readonly Tool[] = [
 ];
 const MIGRATE_SCRIPT = /^(?:db[:-])?(?:migrat(?:e|ions?)(?::(?:up|latest|run|deploy))?|run:migrations?)$/;
 const SEED_SCRIPT = /^(?:db[:-])?seeds?(?::(?:run|all))?(?::(?:dev|relational|postgres))?$/;
-/** A tool's command that names what it does. The others leave that to the caller: `npm run knex migrate:latest`. */
+/**
+ * Matches a migration tool's subcommand. A script without one leaves it to the caller, as in `npm run knex
+ * migrate:latest`.
+ */
 const VERB = /^(?:[a-z]+:[\w:]+|up|down|create|redo|init|query)$/;
 const SCHEMA = /(?:^|\/)(?:schema|init|database|db|tables|create[_-]tables)\.sql$/i;
 const SQL_MIGRATION = /^(.*(?:migrations|drizzle))\/(?:[^/]+\/migration|V?\d[^/]*)\.sql$/;
 const NO_SOURCES = /^(?:dist|build|out|coverage|public|tests?|__tests__|e2e|fixtures|examples?)$/;
 const DEPTH_MAX = 5;
 
-/** Null if the project has none. Throws UsageError if their tool is not installed. */
+/**
+ * Returns the steps that create and seed the project's tables, or null if it has none. Throws UsageError if the
+ * migration tool is not installed.
+ */
 export function migrationsOf({ root, launches }: Project): Migrations | null {
   const home = launches[0]!.folder;
   const folders = [...new Set([home, root, ...workspacesOf(root)])];
@@ -78,7 +87,7 @@ export function migrationsOf({ root, launches }: Project): Migrations | null {
   const isPartOfStart = atStart.some(({ words }) => words.some((word) => /migrat/i.test(word)));
   for (const folder of folders) {
     const files = filesIn(folder, DEPTH_MAX);
-    // The supervisor runs a tool in the directory of the first program.
+    // Use a migration tool only in the first program's folder, because setup steps run in that directory.
     const ofTool = (verbOf: (tool: Tool) => string | undefined): Step[] =>
       folder === home ? toolSteps(folder, files, verbOf) : [];
     const ofStart = atStart.flatMap(ownPrograms).filter(({ entry }) => /migrat/i.test(path.relative(root, entry)));
@@ -115,7 +124,7 @@ function firstOf(sources: readonly (() => Step[])[]): Step[] {
   return sources.reduce<Step[]>((found, source) => (found.length > 0 ? found : source()), []);
 }
 
-/** The project's own program in the first such script that has one. */
+/** Returns the first of the project's own programs that is run by a script whose name matches `wanted`. */
 function scriptSteps(folder: string, wanted: RegExp): Step[] {
   const scripts = [...scriptsOf(folder).keys()].filter((script) => wanted.test(script));
   const finalOf = (script: string): Command[] => commandsOf(folder, script).filter(({ isAwaited }) => !isAwaited);
@@ -126,7 +135,10 @@ function ownPrograms(command: Command): Launch[] {
   return launchesOf(command).filter(({ entry }) => !entry.includes("node_modules"));
 }
 
-/** The installed tool, with the arguments of a script that has this verb, of one without a verb, or its usual ones. */
+/**
+ * Returns a step that runs the project's migration tool with the subcommand from `verbOf`. The arguments come from a
+ * script with that subcommand, or else from a script without any, or else from the tool's defaults.
+ */
 function toolSteps(folder: string, files: readonly string[], verbOf: (tool: Tool) => string | undefined): Step[] {
   const scripts = [...scriptsOf(folder).keys()].filter((script) => !/test|e2e|reset|fresh|docker/.test(script));
   const isUsual = (script: string): number => Number(MIGRATE_SCRIPT.test(script) || SEED_SCRIPT.test(script));
@@ -155,7 +167,10 @@ function toolSteps(folder: string, files: readonly string[], verbOf: (tool: Tool
   return [];
 }
 
-/** As `knex …`, or as `ts-node node_modules/knex/bin/cli.js …`. */
+/**
+ * Returns the launch if the command invokes the tool, either as `knex …` or as `ts-node node_modules/knex/bin/cli.js
+ * …`.
+ */
 function callOf({ name, command: named }: Tool, command: Command): Launch[] {
   const { words, ...context } = command;
   const at = words.findIndex(
@@ -168,7 +183,10 @@ function callOf({ name, command: named }: Tool, command: Command): Launch[] {
     : [{ ...launchOf("", context.folder), ...launchesOf(command)[0], ...context, argv: words.slice(at + 1) }];
 }
 
-/** Drizzle's files in the order of its journal, or else Prisma's or other numbered ones in the order of their names. */
+/**
+ * Returns the .sql migration files: Drizzle's in the order of its journal, or else Prisma's or other numbered files in
+ * the order of their names.
+ */
 function sqlMigrations(folder: string, files: readonly string[]): Step[] {
   const journal = files.find((file) => file.endsWith("/meta/_journal.json"));
   if (journal !== undefined) {
@@ -204,7 +222,10 @@ function hasMigrations(files: readonly string[]): boolean {
   return files.some((file) => /(?:^|\/)migrations?\//.test(file));
 }
 
-/** Relative paths with "/": sorted, and the files of a directory before its subdirectories. Other packages are left out. */
+/**
+ * Returns the files below a folder as relative paths with "/", sorted, with a directory's files before its
+ * subdirectories. Skips nested packages, tests and build output.
+ */
 function filesIn(folder: string, depth: number): string[] {
   const own = fs.readdirSync(folder).filter((name) => isFile(path.join(folder, name)));
   const isSearched = (name: string): boolean =>

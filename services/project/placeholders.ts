@@ -1,25 +1,39 @@
-/** Values that replace secrets. Programs validate their settings, so each has the form of the secret that it replaces. */
+/**
+ * Generates placeholders for secrets. Programs validate their settings, so a placeholder has the same form as the
+ * secret that it replaces.
+ */
 import { createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
 
 export const UUID: RegExp = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 export const PEM_KEY: RegExp = /-----BEGIN ([A-Z ]*)(PRIVATE|PUBLIC) KEY-----[\s\S]*?(?:-----END[A-Z ]*-----|$)/g;
 
 const WORD = "placeholder";
-/** Client libraries check the prefixes of their services' keys. */
+/**
+ * Matches well-known prefixes of API keys, such as "sk_test_". Placeholders keep them, because client libraries check
+ * them.
+ */
 const PREFIX = /^(?:[sprw]k[_-](?:live_|test_)?|whsec_|gh[pousr]_|xox[a-z]-|re_|SG\.|AC(?=[\da-f]{32}$)|base64:)/;
 const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
 
-/** Equal secrets get equal placeholders, and different ones differ. Only the form of a secret shows in its placeholder. */
+/**
+ * Maps secrets to placeholders. Equal secrets get equal placeholders, and different secrets get different ones. A
+ * placeholder reveals only the form of its secret.
+ */
 export class Placeholders {
   readonly #bySecret: Map<string, string> = new Map();
   readonly #issued: Set<string> = new Set();
-  /** By the original public key, so that the two halves of a pair still match. */
+  /**
+   * The generated private keys, by the public key of the original pair, so that both halves of a pair still match after
+   * replacement.
+   */
   readonly #keys: Map<string, KeyObject> = new Map();
 
-  /** Whether the project's code contains a text. */
+  /** Returns true if the project's code contains a text, which is therefore not secret. */
   readonly isPublic: (text: string) => boolean;
 
-  /** Importers leave all values as they are, because real seeds accept no placeholder. */
+  /**
+   * If true, importers replace no value at all, because the application's real seed data would reject a placeholder.
+   */
   readonly keepsAll: boolean;
 
   constructor(isPublic: (text: string) => boolean = () => false, keepsAll: boolean = false) {
@@ -31,7 +45,7 @@ export class Placeholders {
     return [...this.#bySecret.keys()];
   }
 
-  /** A copy, which gives the secrets so far the same placeholders. */
+  /** Returns a copy that gives the secrets seen so far the same placeholders. */
   fork(): Placeholders {
     const copy = new Placeholders(this.isPublic);
     for (const [secret, text] of this.#bySecret) copy.#bySecret.set(secret, text);
@@ -39,7 +53,7 @@ export class Placeholders {
     return copy;
   }
 
-  /** Declares a value that was made for the test. It is never replaced. */
+  /** Marks a value as made for the test, so that it is never replaced. */
   keep(value: string): void {
     this.#issued.add(value);
   }
@@ -48,12 +62,15 @@ export class Placeholders {
     return this.#issued.has(value);
   }
 
-  /** Undefined unless the secret has been replaced. */
+  /** Returns the placeholder of a secret that has already been replaced, or undefined. */
   find(secret: string): string | undefined {
     return this.#bySecret.get(secret);
   }
 
-  /** For a value that may as well be a title or a code, whose length and pattern a program checks. */
+  /**
+   * Returns a placeholder with the same length and character pattern. Used for a value that may be a title or a code
+   * whose format a program checks.
+   */
   ofText(text: string): string {
     return this.of(text, PREFIX.test(text) ? shaped : patterned);
   }
@@ -70,7 +87,10 @@ export class Placeholders {
     return this.#bySecret.get(secret)!;
   }
 
-  /** Replaces each PEM key in the text by a new one of its type. Line breaks that were written as \n stay so. */
+  /**
+   * Replaces each PEM key in the text with a newly generated key of the same type. Line breaks that were written as \n
+   * stay in that form.
+   */
   withNewKeys(text: string): string {
     return text.replace(PEM_KEY, (pem, _kind, half: string) => {
       const key = this.#keyFor(pem.replaceAll("\\n", "\n"));
@@ -81,7 +101,7 @@ export class Placeholders {
     });
   }
 
-  /** Null for a key that is incomplete or encrypted. */
+  /** Returns the generated private key that replaces a PEM key, or null if that key is incomplete or encrypted. */
   #keyFor(pem: string): KeyObject | null {
     try {
       const original = createPublicKey(pem);
@@ -97,7 +117,10 @@ export class Placeholders {
   }
 }
 
-/** Words and numbers change between digits, capitals and small letters far less often than keys do. */
+/**
+ * Returns true if a text looks like a random key: it has a known key format, or switches between digits, upper case and
+ * lower case far more often than words do.
+ */
 export function looksRandom(text: string): boolean {
   if (UUID.test(text) || /^eyJ.*\./.test(text)) return true;
   return (
@@ -108,7 +131,10 @@ export function looksRandom(text: string): boolean {
   );
 }
 
-/** Letters and digits replace those of the text, so that its length, its cases and its separators stay. */
+/**
+ * Replaces each letter, digit and symbol of a text, preserving its length, letter case and separators. Each `serial`
+ * gives a different result.
+ */
 function patterned(text: string, serial: number): string {
   let rest = serial;
   return text.replace(/[^\s_.,:/@+-]/gu, (char, at: number) => {
@@ -131,7 +157,8 @@ function shaped(secret: string, serial: number): string {
   if (/^\d+$/.test(secret)) return filled("", secret.length, "1234567890");
   if (/^[\da-f]{16,}$/i.test(secret)) return filled("", secret.length, "0123456789abcdef");
   const padding = /^[\w+/-]{16,}(={0,2})$/.exec(secret)?.[1];
-  // Rules for passwords ask for capitals, digits and symbols. This symbol needs no escape in a URL.
+  // Keep a capital, a digit and a symbol if the secret has them, because password rules require them. "!" needs no
+  // escaping in a URL.
   const start = (/[A-Z]/.test(secret) ? "Placeholder" : WORD) + (/\d/.test(secret) ? "0" : "");
   if (padding !== undefined) return filled(start, secret.length - padding.length, "x") + padding;
   return filled(/[^\w-]/.test(secret) ? `${start}!` : start, secret.length, "x");

@@ -1,4 +1,4 @@
-/** Reads the applications of a pm2 ecosystem file. It is not executed, so only its literal values count. */
+/** Reads the applications in a pm2 ecosystem file. The file is not executed, so only its literal values are used. */
 import jsTokens from "js-tokens";
 
 export type Pm2Application = { readonly [field: string]: unknown };
@@ -28,7 +28,7 @@ export function pm2ApplicationsIn(text: string): Pm2Application[] {
     if (token === "[" || token === "(") return members().map(([, each]) => each);
     return /^(?:["'\d]|`.*`$|true$|false$)/.test(token) ? unquoted(token) : undefined;
   };
-  // Of `process.env.PORT || 3000` only the default applies, since nothing is inherited.
+  // For `process.env.PORT || 3000`, use the default, because programs inherit no environment variables.
   const value = (): unknown => {
     let terms: unknown[] = [];
     while (!isAtEnd()) terms = /^(?:\|\||\?\?)$/.test(tokens[at]!) && ++at ? [] : [...terms, term()];

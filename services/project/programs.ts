@@ -1,4 +1,4 @@
-/** The programs that `try` starts, from the project and the flags. */
+/** Determines the programs that `seedbed try` starts, from the project and the command-line flags. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isNodeName } from "../../run/definition/node-names.ts";
@@ -11,7 +11,7 @@ import { type Project, wordsOf } from "./project.ts";
 import { declaredReplicas } from "./replicas.ts";
 
 export type ProgramFlags = {
-  /** Each is "3" for all programs, or "worker=3". */
+  /** The values of `--replicas`: each is a count for all programs, such as "3", or for one, such as "worker=3". */
   readonly replicas: readonly string[];
   readonly files: readonly string[];
 };
@@ -42,7 +42,10 @@ export function programsOf(
   return Object.fromEntries(names.map((name, i) => [name, programOf(launches[i]!, counts[i]!)]));
 }
 
-/** Hosts have disks of their own, so replicas need a server for their data. `names` are those of the launches. */
+/**
+ * Applies the replica counts that the project declares, but only if the programs keep their data in a server, because
+ * each host has its own disk. `names` are the programs' names, in the order of `project.launches`.
+ */
 export function withDeclaredReplicas(
   project: Project,
   names: readonly string[],
@@ -64,7 +67,7 @@ export function hasSharedData(hosts: Application["hosts"]): boolean {
   );
 }
 
-/** The fields that programs and setup steps share. */
+/** Returns a launch's entry file, variables, arguments and preloads: the fields that programs and setup steps share. */
 export function invocationOf(
   launch: Launch,
   environment: Environment,
@@ -76,7 +79,10 @@ export function invocationOf(
   return { entry, env, ...(argv.length === 0 ? {} : { argv }), ...(preload.length === 0 ? {} : { preload }) };
 }
 
-/** "worker" for worker.js and for worker/index.js; "api" for the project's main file. */
+/**
+ * Returns a host name for a program: "worker" for worker.js or worker/index.js, and "api" for a generic name such as
+ * index.js.
+ */
 function nameOf(entry: string, root: string, taken: readonly string[]): string {
   const parts = path
     .relative(root, entry)

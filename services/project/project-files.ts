@@ -1,4 +1,4 @@
-/** The files of a project that describe its requests: OpenAPI documents, seeds, and code. */
+/** Finds the files of a project that reveal valid requests: OpenAPI documents, seed files and source code. */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -7,7 +7,9 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import { MIB } from "../../runtime/files/text-file.ts";
 import { textOf } from "./manifest.ts";
 
-/** Holds the OpenAPI documents of other services, which say nothing about the routes of this one. */
+/**
+ * The project folder with the OpenAPI documents of outside services. They do not describe the application's own routes.
+ */
 export const OUTSIDE_FOLDER = "outside";
 
 const DEPTH_MAX = 6;
@@ -17,7 +19,9 @@ const SEEDS_MAX = 40;
 const CODE_BYTES_MAX = 16 * MIB;
 const CODE = /\.(?:[cm]?[jt]sx?|sql|prisma|graphql|gql)$|(?:^|[\\/])package\.json$|seed.*\.json$/i;
 export const ANY_CODE: RegExp = new RegExp(`${CODE.source}|\\.(?:py|e?rb|php|go|java|kt|cs|rs|exs?)$`, "i");
-/** These may hold copies of the variables. */
+/**
+ * Matches generated and exported files. They may hold copies of secrets, so they do not count as the project's code.
+ */
 const GENERATED = /\.(?:scenario|flows|outside|postman_\w+)\.\w+$|(?:^|[\\/])(?:dist|build|out)[\\/]/;
 const PROGRAM = /\.[cm]?[jt]s$/;
 const NO_PROGRAM = /[._-](?:test|spec)\.\w+$|(?:^|[\\/])(?:tests?|e2e|mocks?|examples?|docs?)[\\/]/;
@@ -27,7 +31,10 @@ const DOCUMENT =
 
 export type ProjectFiles = { readonly documents: readonly unknown[]; readonly seeds: readonly string[] };
 
-/** Throws UsageError, with the place, for a malformed OpenAPI document. */
+/**
+ * Returns the project's OpenAPI documents and seed files. Throws UsageError, with the location, for a malformed
+ * document.
+ */
 export function projectFilesOf(root: string): ProjectFiles {
   const files = filesIn(root).filter((file) => path.dirname(file) !== path.join(root, OUTSIDE_FOLDER));
   const isSeed = (file: string): boolean =>
@@ -40,7 +47,10 @@ export function projectFilesOf(root: string): ProjectFiles {
   };
 }
 
-/** Returns a test of whether the code that the project commits contains a text, as whole words. */
+/**
+ * Returns a function that tests whether the project's code contains a text as whole words. Files that git ignores are
+ * not searched.
+ */
 export function codeSearchOf(root: string, languages: RegExp = CODE): (text: string) => boolean {
   let code: string | undefined;
   const known = new Map<string, boolean>();
@@ -53,7 +63,9 @@ export function codeSearchOf(root: string, languages: RegExp = CODE): (text: str
   return (text) => known.get(text) ?? known.set(text, contains(text)).get(text)!;
 }
 
-/** The texts of the project's programs, without their tests; or of these files. */
+/**
+ * Returns the contents of `files` or, by default, of all the project's JavaScript and TypeScript files except tests.
+ */
 export function sourcesOf(root: string, files?: readonly string[]): string[] {
   return (
     files?.map((file) => textOf(file)) ??
@@ -61,7 +73,10 @@ export function sourcesOf(root: string, files?: readonly string[]): string[] {
   );
 }
 
-/** Each file ends with a zero. */
+/**
+ * Returns the contents of the project's wanted files as one string, each followed by a NUL character. Skips generated
+ * files and files that git ignores.
+ */
 export function codeOf(
   root: string,
   isWanted: (name: string) => boolean = (name) => CODE.test(name) || isDocument(name),
@@ -72,14 +87,15 @@ export function codeOf(
   const { stdout } = spawnSync("git", ["check-ignore", "-z", "--stdin"], { cwd: root, input: names.join("\0") });
   const ignored = new Set(String(stdout).split("\0"));
   let code = "";
-  // A project may lie in an ignored folder of another repository.
+  // If even package.json is ignored, the project lies in an ignored folder of another repository. Then use all its
+  // files.
   for (const name of ignored.has("package.json") ? names : names.filter((each) => !ignored.has(each)))
     try {
       const text = code.length < CODE_BYTES_MAX ? textOf(path.join(root, name)) : "";
-      // A collection may have the name of an OpenAPI document.
+      // Skip Postman collections, which may hold secrets and may be named like an OpenAPI document.
       if (!/"_postman_|schema\.(?:get)?postman\.com/.test(text)) code += `${text}\0`;
     } catch (error) {
-      if (!(error instanceof UsageError)) throw error; // a huge or unreadable file vouches for nothing
+      if (!(error instanceof UsageError)) throw error; // a huge or unreadable file is just skipped
     }
   return code;
 }
@@ -88,7 +104,7 @@ function isDocument(file: string): boolean {
   return DOCUMENT.test(path.basename(file));
 }
 
-/** Those nearest to the root first. Links are not followed. */
+/** Lists the project's files, the shallowest first. Does not follow symbolic links. */
 function filesIn(root: string): string[] {
   const files: string[] = [];
   let folders = [root];
@@ -105,6 +121,6 @@ function entriesOf(folder: string): { entry: fs.Dirent; file: string }[] {
     const entries = fs.readdirSync(folder, { withFileTypes: true }).sort((x, y) => (x.name < y.name ? -1 : 1));
     return entries.map((entry) => ({ entry, file: path.join(folder, entry.name) }));
   } catch {
-    return []; // it belongs to another user, as the volume of a container does
+    return []; // the folder may belong to another user, as a container's volume does
   }
 }

@@ -14,9 +14,9 @@ export type Project = {
   /** The directory of the nearest package.json, or else of the first program. */
   readonly root: string;
   readonly launches: readonly Launch[];
-  /** Why these programs were chosen, for the user. */
+  /** How these programs were chosen, such as `from the script "start"`, for messages to the user. */
   readonly origin: string;
-  /** Where the scenario goes, without its extension. */
+  /** The path of the scenario file to write, without its extension. */
   readonly stem: string;
 };
 
@@ -29,7 +29,10 @@ const WORKER_SCRIPT = /^(?:start:)?(?:worker|consumer|relay)s?\b/;
 const TOOL_SCRIPT = /build|lint|format|migrat|seed|setup|install|prepare|generate|^db\b/;
 const LISTENS = /\.listen\(|\bserve\(/;
 
-/** With no `files`, takes them from the package.json of `folder`. Throws UsageError. */
+/**
+ * Returns the project whose programs are `files` or, if there are none, those that the package.json of `folder` starts.
+ * Throws UsageError if none is found.
+ */
 export function projectOf(files: readonly string[], folder: string): Project {
   if (files.length > 0) {
     const entries = files.map((file) => existingFile(file, "Pass the entry file that you would run with node."));
@@ -48,7 +51,8 @@ export function projectOf(files: readonly string[], folder: string): Project {
       .find(Boolean);
     started = typeof entry === "string" ? [launchOf(entry, root)] : workspacesOf(root).flatMap(startedIn);
     origin = typeof entry === "string" ? "by its name, since there is no start script" : "from the workspace's scripts";
-    // Such a file may only export the application.
+    // An entry file that opens no port may only export the application. Then prefer a script's program that does
+    // listen.
     const isSilent = typeof entry === "string" ? !opensPort(entry) : started.length === 0;
     const [other] = isSilent ? listenersIn(root) : [];
     if (other !== undefined) {
@@ -77,12 +81,18 @@ export function projectOf(files: readonly string[], folder: string): Project {
   };
 }
 
-/** The files that a script runs, other than for tests or documents, and whose own code opens a port. */
+/**
+ * Returns the programs that package.json scripts run and whose entry file opens a port. Skips scripts for tests, docs
+ * and examples.
+ */
 export function listenersIn(folder: string): Scripted[] {
   return scriptedIn(folder).filter(({ entry }) => opensPort(entry));
 }
 
-/** The project's own programs that a script runs and `try` does not, other than its tools. */
+/**
+ * Returns the project's own programs that some script runs but `seedbed try` does not start. Skips tools such as builds
+ * and migrations.
+ */
 export function unstartedIn({ root, launches }: Project): Scripted[] {
   return scriptedIn(root).filter(
     ({ entry, script }) =>
@@ -95,7 +105,7 @@ function scriptedIn(folder: string): Scripted[] {
     try {
       return read();
     } catch (error) {
-      if (error instanceof UsageError) return []; // an unrelated script need not be readable
+      if (error instanceof UsageError) return []; // an unrelated script may be unparsable
       throw error;
     }
   };
@@ -118,7 +128,10 @@ function startedIn(folder: string): Launch[] {
   return script === undefined ? [] : servicesOf(folder, script).map((launch) => withStage(launch, folder));
 }
 
-/** A bare `start` may rely on a variable that only the other scripts set, such as STAGE=dev. */
+/**
+ * If the start script sets no variables, copies a stage variable such as STAGE=dev from a development script, because
+ * the program may rely on it.
+ */
 function withStage(launch: Launch, folder: string): Launch {
   if (Object.keys(launch.variables).length > 0) return launch;
   const others = ["start:dev", "dev"].flatMap((script) => servicesOf(folder, script));
@@ -129,7 +142,10 @@ function withStage(launch: Launch, folder: string): Launch {
   };
 }
 
-/** The programs that a script leaves running. The tools among its packages, such as a front end's server, are none. */
+/**
+ * Returns the programs that a script leaves running. Tools from its dependencies, such as a front end's development
+ * server, do not count.
+ */
 function servicesOf(folder: string, script: string): Launch[] {
   const commands = commandsOf(folder, script);
   const isFinal = commands.every(({ isAwaited, words }) => isAwaited || /^(?:echo|true|exit|wait)$/.test(words[0]!));
@@ -146,12 +162,12 @@ export function existingFile(text: string, advice: string): string {
   throw new UsageError(`There is no file ${quoted(text)}. ${advice}`);
 }
 
-/** Lower-case words joined by "-", as names of scenarios and hosts must be. */
+/** Converts a text to lower-case words joined by "-", the form required for names of scenarios and hosts. */
 export function wordsOf(text: string): string {
   return (text.toLowerCase().match(/[a-z0-9]+/g) ?? ["service"]).join("-");
 }
 
-/** That of its package, or else of its folder. */
+/** Returns the project's name, from its package.json or else from its folder. */
 export function projectNameOf(root: string): string {
   const { name } = manifestOf(root);
   return wordsOf(typeof name === "string" ? name.replace(/^@.*\//, "") : path.basename(root));

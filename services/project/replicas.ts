@@ -1,4 +1,4 @@
-/** How many replicas of a program the project declares, in Docker Compose or for pm2. */
+/** Finds out how many replicas of a program the project declares, in Docker Compose or for pm2. */
 import * as path from "node:path";
 import { composeIn } from "./env-file.ts";
 import { type Launch, launchesOf, launchOf } from "./launches.ts";
@@ -6,7 +6,7 @@ import type { Project } from "./project.ts";
 import { commandsIn } from "./scripts.ts";
 
 const ECOSYSTEMS = ["ecosystem.config.js", "ecosystem.config.cjs", "ecosystem.json", "pm2.config.js", "pm2.json"];
-/** More replicas cost time, and a race needs only two. */
+/** Maximum number of declared replicas that are started. More replicas cost time, and a race needs only two. */
 const DECLARED_MAX = 3;
 
 export function declaredReplicas({ root, launches }: Project, launch: Launch): { count: number; isPm2: boolean } {
@@ -17,7 +17,7 @@ export function declaredReplicas({ root, launches }: Project, launch: Launch): {
   const ofPm2 = [launch, ...ECOSYSTEMS.flatMap((name) => startedBy(`pm2 start ${name}`))].find(
     (each) => each.instances !== undefined,
   )?.instances;
-  // "max", 0 and -1 depend on the number of processors.
+  // pm2's counts "max", 0 and -1 depend on the number of CPUs, so use 2 for them.
   const counts = [ofPm2 === undefined ? 1 : Number(ofPm2) >= 1 ? Number(ofPm2) : 2];
   for (const [name, { build, image, command, deploy, scale }] of composeIn(root)?.services ?? []) {
     const given = /(\d+)\}?$/.exec(String(deploy?.replicas ?? scale))?.[1];

@@ -5,40 +5,52 @@ import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { Variables } from "./env-file.ts";
 import { manifestOf, matches, scriptsOf, workspacesOf } from "./manifest.ts";
 
-/** Where a command runs, and with what. Variables keep their references, such as `${PORT:-3000}`. */
+/**
+ * A command's working directory and environment. References in variables, such as `${PORT:-3000}`, are not yet
+ * expanded.
+ */
 export type Context = {
   readonly folder: string;
   readonly variables: Variables;
-  /** Absolute paths. Later ones override earlier ones. */
+  /** The absolute paths of the `.env` files to load. Later files override earlier ones. */
   readonly envFiles: readonly string[];
 };
 
 export type Command = Context & {
   readonly words: readonly string[];
-  /** Another command waits for its end, so it is a preparation and no service. */
+  /** True if another command waits for this one to exit, which makes it a preparation step rather than a service. */
   readonly isAwaited: boolean;
 };
 
 export type Flag = { readonly name: string; readonly value: string };
 
-/** `callers`: the scripts that have led to the command. */
+/** A command that is being resolved. `callers` lists the scripts that led to it, to detect recursion. */
 type Call = Command & { readonly callers: readonly string[] };
 
 const MANAGER_VALUED = /^(?:-w|--workspace|--filter|-F|--prefix|-C|--dir|--cwd|-p|--package|--loglevel)$/;
 const CONCURRENTLY_VALUED =
   /^(?:-[ncpmslt]|--(?:names|prefix(?:-colors|-length)?|max-processes|success|restart-(?:tries|after)|timestamp-format|name-separator|hide|kill-signal))$/;
 
-/** None if there is no such script. Throws UsageError if it is no shell command. */
+/**
+ * Returns the simple commands that a package.json script runs, or none if the script does not exist. Throws UsageError
+ * if it cannot be parsed.
+ */
 export function commandsOf(folder: string, script: string): Command[] {
   return ofScript(script, { folder, variables: {}, envFiles: [], words: [], isAwaited: false, callers: [] });
 }
 
-/** The simple commands of a shell command that `command` starts, with its words as further arguments. */
+/**
+ * Returns the simple commands of the shell text `text`, run in the context of `command`, with `command.words` appended
+ * as arguments.
+ */
 export function commandsIn(text: string, command: Command): Command[] {
   return ofText(text, { ...command, callers: [] });
 }
 
-/** Separates flags from other words, up to "--" or the first word that `endsFlags`. `valued` flags take a value. */
+/**
+ * Separates flags from other words. Parsing stops at "--" or at the first word for which `endsFlags` is true. Flags
+ * that match `valued` take a value.
+ */
 export function splitFlags(
   words: readonly string[],
   valued: RegExp,
@@ -80,7 +92,10 @@ function ofText(text: string, call: Call): Command[] {
   });
 }
 
-/** Each simple command with the operator that ends it. Redirections and the readers of pipes are left out. */
+/**
+ * Splits shell text into simple commands, each with the operator that ends it. Drops redirections and commands that
+ * read from a pipe.
+ */
 function partsOf(text: string): { words: string[]; end: string }[] {
   const parts = [{ words: [] as string[], end: "" }];
   let isRedirected = false;
@@ -106,7 +121,7 @@ function tokensOf(text: string): ReturnType<typeof parse<never>> {
   }
 }
 
-/** Looks through the commands that only start other commands. */
+/** Resolves wrappers such as cross-env, `sh -c`, concurrently and npm to the commands that they start. */
 function unwrapped(call: Call): Command[] {
   const [first = "", ...args] = call.words;
   const next = (words: readonly string[], more: Partial<Call> = {}): Command[] =>
@@ -120,7 +135,7 @@ function unwrapped(call: Call): Command[] {
     const { flags, rest } = splitFlags(args[0] === "run" ? args.slice(1) : args, /^(?:-[efvc]|--file|--env-file)$/);
     const named = valuesOf(flags, tool === "dotenv" ? /^-[ef]$/ : /^(?:-f|--file|--env-file)$/);
     const stages = valuesOf(flags, /^-c$/).flatMap((stage) => [`.env.${stage}.local`, ".env.local", `.env.${stage}`]);
-    // In these tools the first file wins.
+    // Reverse the order, because these tools give the first file precedence, while in `envFiles` the last file wins.
     const files = [...stages, ...named].reverse().map((file) => path.resolve(call.folder, file));
     const variables = { ...call.variables, ...assigned(valuesOf(flags, /^-v$/)) };
     return next(rest, { envFiles: [...files, ...call.envFiles], variables });
@@ -148,7 +163,7 @@ function ofScripts(patterns: readonly string[], call: Call, isParallel: boolean)
 
 function ofManager(tool: string, args: readonly string[], call: Call): Command[] {
   const isWorkspace = tool === "yarn" && args[0] === "workspace";
-  // Only npm reads its own flags after the name of the script.
+  // npm accepts its own flags even after the script's name. For the other package managers, flags end at that name.
   const endsFlags = (word: string): boolean => tool !== "npm" && !/^(?:run|exec)$/.test(word);
   const valued = tool === "pnpm" ? /^(?:--filter|-F|-C|--dir)$/ : MANAGER_VALUED;
   const { flags, rest } = splitFlags(isWorkspace ? ["-w", ...args.slice(1)] : args, valued, endsFlags);

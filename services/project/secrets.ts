@@ -1,33 +1,39 @@
 /**
- * Replaces everything in a value that is not known to be harmless, before a program or a file can get it. URLs, JSON,
- * XML, lists and connection strings keep their structure, and each of their parts is decided by itself.
+ * Replaces everything in a value that is not known to be harmless, before the value reaches a program or a file. URLs,
+ * JSON, XML, lists and connection strings keep their structure, and each of their parts is checked separately.
  */
 import { isHarmless, isKnownName, isPlainSegment, isSecretName } from "./harmless.ts";
 import { looksRandom, PEM_KEY, type Placeholders } from "./placeholders.ts";
 
 const URL_START = /^(?:jdbc:)?[a-z][a-z\d+.-]*:\/\//i;
-/** Users and passwords may hold "@", and passwords "/", so the user information ends at the last "@" before a host. */
+/**
+ * Matches the scheme, user and password of a URL. Both may contain "@", and a password "/", so the match extends to the
+ * last "@" before a host.
+ */
 const USER_INFORMATION = /([a-z][a-z\d+.-]{0,30}:\/\/)([^\s:/]*)(?::((?:(?![,;]\w+:\/\/).)*))?@(?=[^\s@])/gi;
-/** What follows the colon in http://localhost:3000/users/@me. */
+/**
+ * Matches a port and path that could be mistaken for a password, such as "3000/users/" in
+ * http://localhost:3000/users/@me.
+ */
 const PORT_AND_PATH = /^\d{1,5}(?:\/(?:.*[/=])?|\/?\?.*=[^=]*|\/.*\?.*=[^=]*)$/;
 const PARAMETER = /(?<![\w-])([\w-]+)(["']?\s*(?:=|:(?!\/\/))\s*)('[^']*'|"[^"]*"|[^\s&;,}]+)/g;
-/** What dotenv leaves of a URL whose unquoted password has a "#". */
+/** Matches a URL that dotenv has truncated at a "#" in its unquoted password. */
 const CUT_URL = /^([a-z][a-z\d+.-]*:\/\/[^\s:/@[]*:)(?!\d*(?:[/?,;]|$))([^\s@]+)$/i;
 const LOCATION =
   /^((?:jdbc:)?[a-z][a-z\d+.-]*:\/\/(?:\S*@)?[\w.,:[\]%*-]*(?:$|(?=[/?#; ]))|(?:file|sqlite):|(?=\.{0,2}\/))([^?#;]*)(.*)$/is;
-/** A name with its value, or any other word. */
+/** Matches a name with its value (`a=b`, `a: b` or `--a b`), or any other word. */
 const PAIR = /(?:([\w.-]+)(=|: +|(?<=--[\w-]+) +(?!-)))?('[^']*'|"[^"]*"|(?:Bearer |Basic )?[^\s&;,{}?#]+)/g;
 const XML_VALUE =
   /(?<=([\w:-]+)\s*=\s*)(?:"[^"]*"|'[^']*')|(?<=<!\[CDATA\[|<!--)[\s\S]*?(?=\]\]>|-->)|(?<=<([\w:/-]+)[^<>]*>\s*)[^<\s][^<]*/g;
 
-/** The value without passwords in URLs and connection strings. */
+/** Returns the value with the passwords in URLs and connection strings replaced by placeholders. */
 export function withoutPasswords(value: string, placeholders: Placeholders): string {
   return withoutUserSecrets(value, placeholders).replace(PARAMETER, (all, name: string, _, text: string) =>
     /^(?:password|pwd)$/i.test(name) ? withParameter(all, text, (secret) => placeholders.of(secret)) : all,
   );
 }
 
-/** The value of the variable, flag or field with this name, without any secret. */
+/** Returns the value of the variable, flag or field `name`, with every possible secret replaced by a placeholder. */
 export function withoutSecrets(name: string, value: string, placeholders: Placeholders): string {
   const inner = (key: string, text: string): string => withoutSecrets(key, text, placeholders);
   const isSecret = isSecretName(name);
@@ -59,13 +65,17 @@ export function withoutSecrets(name: string, value: string, placeholders: Placeh
     return inPairs(value, placeholders);
   const items = value.split(/, ?/);
   if (items.length > 1 && items.every((item) => inner(name, item) === item)) return value;
-  // A list of accounts has the same placeholders as the requests that use them.
+  // In a list of `user:secret` pairs, replace each secret separately, so that it gets the same placeholder as in the
+  // requests that use it.
   if (/^[\w.@-]+:[^\s:,]+(?:,[\w.@-]+:[^\s:,]+)*$/.test(value))
     return value.replace(/([^,:]+):([^,]+)/g, (_, user, secret) => `${inner("", user)}:${placeholders.of(secret)}`);
   return placeholders.ofText(value);
 }
 
-/** A command line keeps its plain words, by which `record` recognizes its earlier flows. */
+/**
+ * Returns a command line with its secrets replaced. Plain words are kept, because `seedbed record` recognizes its
+ * earlier flows by their command.
+ */
 export function commandWithoutSecrets(command: string, placeholders: Placeholders): string {
   return withoutPasswords(command, placeholders).replace(
     PAIR,
@@ -80,12 +90,13 @@ export function commandWithoutSecrets(command: string, placeholders: Placeholder
   );
 }
 
-/** A URL or a path. Its host stays, and so does the name of a database. */
+/** Replaces the secrets in a URL or a path. Keeps its host and the name of a database. */
 function inLocation(name: string, location: string, placeholders: Placeholders): string {
   const [, origin, path = "", rest = ""] = LOCATION.exec(withoutUserSecrets(location, placeholders)) ?? [];
   if (origin === undefined) return placeholders.of(location);
   const isRemote = /^(?:http|ws)s?:\/\/(?!127\.).*\./i.test(origin);
-  // The path of a web hook is its password. That of Sentry is a number, which its client checks.
+  // The path of a webhook URL is itself the secret, so all of it is replaced. Numbers stay numbers, as Sentry's client
+  // requires.
   const isHook = isRemote && (isSecretName(name) || /webhook/i.test(name) || origin.includes("//hooks."));
   const key = /^(?!http|ws)./i.test(origin) ? "database" : "";
   const masked = path.replace(/[^/]+/g, (segment) => {
@@ -99,7 +110,7 @@ function inPairs(text: string, placeholders: Placeholders): string {
   return text.replace(PAIR, (all, key: string | undefined, _, value: string) => {
     if (key === undefined && /^(?:--[a-z-]+|[a-z_]+=)$/.test(value)) return all;
     if (key !== undefined && !isPlainSegment(key)) return placeholders.ofText(all);
-    // The options of a Postgres URL, such as -c search_path=app.
+    // Keep the options of a Postgres URL, such as `-c search_path=app`.
     if (key === "options" && /^-[c-][\w%+-]+(?:=|%3D)/i.test(value)) return all;
     return withParameter(all, value, (each) => withoutSecrets(key ?? "", each, placeholders));
   });
@@ -110,7 +121,7 @@ function withoutUserSecrets(value: string, placeholders: Placeholders): string {
     .replace(CUT_URL, (_, start: string, password: string) => start + placeholders.of(password))
     .replace(USER_INFORMATION, (all, scheme: string, user: string, password?: string) => {
       if (PORT_AND_PATH.test(password ?? "")) return all;
-      // Without a password, the user of anything but a database is a token.
+      // In a URL without a password, the user name is probably a token, unless the URL is a database's.
       const isName =
         /^(?:postgres|mysql|maria|mongo)/i.test(scheme) ||
         (password && isHarmless("user", user.replace("%40", "@"), placeholders.isPublic));
@@ -123,14 +134,17 @@ function withoutUserSecrets(value: string, placeholders: Placeholders): string {
     );
 }
 
-/** `parameter` ends with `text`, which may be quoted. */
+/** Applies `change` to the value `text` at the end of `parameter`, preserving any quotes around it. */
 function withParameter(parameter: string, text: string, change: (value: string) => string): string {
   const quote = /^(["']).*\1$/s.exec(text)?.[1] ?? "";
   const inner = text.slice(quote.length, text.length - quote.length);
   return `${parameter.slice(0, -text.length)}${quote}${inner === "" ? "" : change(inner)}${quote}`;
 }
 
-/** Null unless the value is a JSON object or array. The items of an array go by the name of the array. */
+/**
+ * Replaces the secrets in a JSON object or array. Returns null if the value is neither. An array's items are checked
+ * under the array's name.
+ */
 function withoutJsonSecrets(name: string, value: string, placeholders: Placeholders): string | null {
   const visit = (key: string, each: unknown): unknown => {
     if (typeof each === "string") return withoutSecrets(key, each, placeholders);

@@ -1,4 +1,4 @@
-/** Decides whether `try` applies a project's migrations, and probes the application again with them. */
+/** Decides whether `seedbed try` applies a project's migrations, and probes the application again with them. */
 import * as path from "node:path";
 import { SERVERS } from "../../servers/kinds.ts";
 import { type Looked, type LookRequest, type SetupStep, sqliteHostOf, serverFor } from "../probe/looked.ts";
@@ -16,14 +16,17 @@ export type Migration = {
   readonly environment: Environment;
   readonly look: (setup: Setup) => Looked;
   readonly say: (lines: readonly string[]) => void;
-  /** What the steps were started with. */
+  /** Returns lines that tell the user with which settings the setup steps were started. */
   readonly choices: (looked: Looked) => readonly string[];
 };
 
-/** Where migration tools record what they have applied. */
+/** Matches the tables in which migration tools record the migrations that they have applied. */
 const BOOKKEEPING = /migration|^sequelizemeta$|^schemaversion$/;
 
-/** `first`: the probe without any setup. It stands if the programs need no migrations, or have run their own. */
+/**
+ * Probes the application again with its migrations and seeds, if it needs them. `first` is the result without any
+ * setup. It is returned if the programs need no migrations or run their own.
+ */
 export function migrated(
   first: Looked,
   { project, environment, look, say, choices }: Migration,
@@ -63,21 +66,27 @@ export function migrated(
     say(failureLines("the seeds failed", looked));
     looked = attempt("without seeds", found.tables);
   }
-  // Programs that missed no table may well work without.
+  // If the start fails only with the migrations, and no table was missing without them, continue without them.
   if (looked.trouble === null || missing.length > 0 || first.trouble !== null) return looked;
   say(failureLines("continuing without the migrations, because the start failed with them", looked));
   say([...choices(looked), "To run other migrations: --setup FILE"]);
   return unchanged;
 }
 
-/** A tool may bury the cause of its failure in a long stack, and a program may not log it at all. */
+/**
+ * Returns a message about a missing table or the database's last error. A tool may bury that cause in a long stack
+ * trace, and a program may not log it at all.
+ */
 export function postgresLines({ tables: { missing, error }, hosts }: Looked): string[] {
   const title = sqliteHostOf(hosts) ? "SQLite" : SERVERS[serverFor("sql", hosts)?.[1].server ?? "postgres"].title;
   if (missing.length === 0) return error === null ? [] : [`The last error of ${title}: ${error}`];
   return [`${title} has no table ${missing[0]}. Name the migration or schema that creates it with --setup FILE.`];
 }
 
-/** The address of a Postgres that only a request which `try` cannot send would reach; null if there seems to be none. */
+/**
+ * Guesses the address of a Postgres that the application is configured for but did not connect to during the probe.
+ * Returns null if it seems to use none.
+ */
 function unseenPostgres({ trouble, missing, hosts }: Looked, { launches }: Project, env: Variables): string | null {
   const kinds = [
     ...missing.map(({ protocol }) => protocol),
@@ -93,7 +102,10 @@ function unseenPostgres({ trouble, missing, hosts }: Looked, { launches }: Proje
   return `${setting("HOST") || "localhost"}:${setting("PORT") || 5432}`;
 }
 
-/** The same for MySQL; undefined if there seems to be none. */
+/**
+ * Guesses the address of a MySQL that the application is configured for but did not connect to during the probe.
+ * Returns undefined if it seems to use none.
+ */
 function unseenMysql({ trouble }: Looked, { launches }: Project, env: Variables): string | undefined {
   const { folder } = launches[0]!;
   if (trouble !== null || !dependsOn(folder, /^(?:mysql2?|mariadb|@prisma\/adapter-mariadb)$/)) return undefined;
@@ -105,7 +117,10 @@ function unseenMysql({ trouble }: Looked, { launches }: Project, env: Variables)
   return `${hostname || "localhost"}:${port || SERVERS.mysql.port}`;
 }
 
-/** A step gets the variables of the first program anyway. */
+/**
+ * Converts a migration step to a setup step. Omits the variables in `shared`, because a setup step inherits those of
+ * the first program.
+ */
 function setupStepOf(step: Step, environment: Environment, shared: Variables): SetupStep {
   if (typeof step === "string") return step;
   const { env = {}, ...others } = invocationOf(step, environment);
@@ -123,7 +138,10 @@ function summaryOf(steps: readonly Step[]): string {
   return (names.length > 4 ? [names[0], `${names.length - 2} more`, names.at(-1)] : names).join(", ");
 }
 
-/** Another argument may be a URL with a password. */
+/**
+ * Returns true for a subcommand such as "migrate:latest". Only these are printed, because another argument may be a URL
+ * with a password.
+ */
 function isPlain(word: string): boolean {
   return /^[a-z]+(?::[a-z]+)*$/.test(word);
 }

@@ -1,13 +1,16 @@
-/** Finds the file that a command names. For the output of a build, that is its TypeScript source. */
+/** Resolves the file that a command names. For a compiled file, finds its TypeScript source. */
 import * as path from "node:path";
 import { parseTsconfig } from "get-tsconfig";
 import { isFile, manifestOf, packageOf } from "./manifest.ts";
 
 const EXTENSIONS = ["", ".ts", ".js", ".mjs", ".cjs", ".mts", ".cts", ".tsx", "/index.ts", "/index.js"];
-/** Without an extension, as bin/www, or with that of a program. */
+/** Matches a path with a JavaScript or TypeScript extension, or with none, such as bin/www. */
 const PROGRAM = /(?:^|[\\/])[^.\\/]+$|\.[cm]?[jt]sx?$/;
 
-/** Prefers the source of a compiled file: it needs no build, and explanations show the user's own lines. */
+/**
+ * Returns the file that `name` refers to, or null. Prefers the source of a compiled file, because it needs no build and
+ * explanations then show the user's own lines.
+ */
 export function sourceOf(folder: string, name: string): string | null {
   const named = path.resolve(folder, name);
   const { main } = manifestOf(named);
@@ -22,7 +25,10 @@ export function sourceOf(folder: string, name: string): string | null {
   return found === undefined ? null : path.normalize(found);
 }
 
-/** The source and output directories of tsconfig.json, and then the usual ones. */
+/**
+ * Returns pairs of a source directory and its build output: those from tsconfig.json first, then the conventional
+ * pairs.
+ */
 function buildsOf(root: string): { from: string; to: string }[] {
   const configured = ["tsconfig.build.json", "tsconfig.json"].flatMap((name) => {
     const { outDir, rootDir } = optionsOf(path.join(root, name));
@@ -39,6 +45,6 @@ function optionsOf(file: string): { readonly outDir?: string; readonly rootDir?:
   try {
     return parseTsconfig(file).compilerOptions ?? {};
   } catch {
-    return {}; // it is absent, or extends a package that is not installed
+    return {}; // the file is missing, or extends a package that is not installed
   }
 }

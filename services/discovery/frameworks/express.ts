@@ -1,11 +1,14 @@
-/** The routes of Express 4 and 5. A router forgets the path at which it is mounted, so `use` is watched. */
+/**
+ * Lists the routes of Express 4 and 5. A router does not keep the path at which it is mounted, so calls of `use` are
+ * intercepted.
+ */
 import { afterCall, type DeclaredRoute, type Foreign, type Framework, pathsIn, takesNext } from "./framework.ts";
 
 type Mount = { readonly parent: Foreign; readonly paths: readonly string[]; readonly child: Foreign };
 
-/** `app.all` registers every method of HTTP by itself. */
+/** A route with more methods than this counts as "ALL", because `app.all` registers each HTTP method separately. */
 const METHODS_MAX = 10;
-/** A function with this many parameters handles errors. */
+/** Express treats a function with this many parameters as an error handler. */
 const ERROR_PARAMETERS = 4;
 
 export function watchExpress(onRequest: (router: Foreign) => void): Framework {
@@ -17,7 +20,7 @@ export function watchExpress(onRequest: (router: Foreign) => void): Framework {
     const paths = typeof all[0] === "function" ? [""] : pathsIn(args[0]);
     for (const child of all) if (typeof child?.handle === "function") mounts.push({ parent, paths, child });
   };
-  // An application passes each function on to its router.
+  // Plain middleware is recorded only on routers, because `app.use` forwards each function to the application's router.
   const onRouterUse = (parent: Foreign, args: Foreign[]): void => {
     onUse(parent, args);
     const all = args.flat(Number.POSITIVE_INFINITY);
@@ -26,11 +29,12 @@ export function watchExpress(onRequest: (router: Foreign) => void): Framework {
       if (!isRouter(child)) handlers.push({ parent, paths, child });
   };
   const mounted = ({ parent, paths, child }: Mount): DeclaredRoute[] => {
-    // What is mounted together with static files, such as Swagger UI, serves pages.
+    // A handler that is mounted at the same path as static files, such as Swagger UI, only serves pages.
     const isStatic = handlers.some(
       (each) => each.parent === parent && each.child.name === "serveStatic" && `${each.paths}` === `${paths}`,
     );
-    // With no route after it, a function that looks at the path is no middleware.
+    // A function that inspects the request's path and has no route after it dispatches requests itself, so it is not
+    // middleware.
     const later: Foreign[] = parent.stack.slice(parent.stack.findIndex(({ handle }: Foreign) => handle === child));
     const isLast = !later.some(({ route, handle }) => route !== undefined || isRouter(handle));
     const dispatches = isLast && child.name !== "serveStatic" && /\.(?:path|url|originalUrl)\b/.test(String(child));
@@ -59,7 +63,7 @@ export function watchExpress(onRequest: (router: Foreign) => void): Framework {
   return {
     onModule: (file, express) => {
       if (!/\/node_modules\/[^/]+\/lib\/express\.js$/.test(file)) return;
-      // In Express 4 the function itself is the prototype of routers.
+      // In Express 4, the function `express.Router` is itself the prototype of routers.
       const prototype = express.Router?.route === undefined ? express.Router?.prototype : express.Router;
       afterCall(prototype, "route", (router) => routers.add(router));
       afterCall(prototype, "use", onRouterUse);
@@ -75,12 +79,15 @@ export function watchExpress(onRequest: (router: Foreign) => void): Framework {
   };
 }
 
-/** Express wraps a mounted application in `mounted_app`. */
+/** Returns true for a router or a mounted application, which Express wraps in a function named `mounted_app`. */
 function isRouter(handler: Foreign): boolean {
   return typeof handler.route === "function" || handler.name === "mounted_app";
 }
 
-/** An application has a router; in Express 4, reading `router` throws. */
+/**
+ * Returns the router of an application, or the argument if it is already a router. Express 4 keeps it in `_router`, and
+ * reading `router` there throws.
+ */
 function routerOf(mounted: Foreign): Foreign {
   if (typeof mounted.set !== "function") return mounted;
   return "lazyrouter" in mounted ? mounted._router : mounted.router;

@@ -1,4 +1,4 @@
-/** The services of Feathers 4 and 5, which no router of Express or Koa lists. */
+/** Lists the services of Feathers 4 and 5 as routes. They do not appear in the underlying Express or Koa router. */
 import { afterCall, type DeclaredRoute, type Foreign, type Framework } from "./framework.ts";
 
 const ROUTES: { readonly [method: string]: readonly [method: string, suffix: string] } = {
@@ -24,7 +24,8 @@ export function watchFeathers(): Framework {
         methods
           .filter((name) => typeof service[name] === "function")
           .map((name): DeclaredRoute => {
-            // Discovery sends no custom method, so it becomes a gap under its name.
+            // A custom service method uses its name as the HTTP method. Discovery never sends that, so it is reported
+            // as untested.
             const [method, suffix] = ROUTES[name] ?? [name.toUpperCase(), ""];
             const schema = name === "create" ? loginOf(service) : undefined;
             return { method, path: path + suffix, handlers: [service[name]], ...(schema && { schema }) };
@@ -33,7 +34,7 @@ export function watchFeathers(): Framework {
   };
 }
 
-/** The body of a login, if this is the service for authentication. */
+/** Returns the JSON schema of a login body if `service` is the authentication service, and undefined otherwise. */
 function loginOf(service: Foreign): Foreign {
   const [strategy, local] =
     Object.entries<Foreign>(service.strategies ?? {}).find(([, each]) => each.configuration?.usernameField) ?? [];

@@ -1,34 +1,43 @@
-/** What the probe needs of a web framework: the routes that a running application has registered with it. */
+/**
+ * The interface through which the probe lists the routes that a running application has registered with its web
+ * framework.
+ */
 
-/** An object of a guest's package. */
+/** An untyped value that comes from the application under test or from one of its packages. */
 // biome-ignore lint/suspicious/noExplicitAny: its shape depends on the package and its version.
 export type Foreign = any;
 
 export type DeclaredRoute = {
-  /** In capitals; "ALL" for any method. */
+  /** The HTTP method in upper case, or "ALL" for any method. */
   readonly method: string;
-  /** With all prefixes, in the framework's syntax, such as "/api/todos/:id". */
+  /** The full path, including mount prefixes, in the framework's syntax, such as "/api/todos/:id". */
   readonly path: string;
-  /** Its middleware and its handler. */
+  /** The route's middleware functions, followed by its handler. */
   readonly handlers: readonly unknown[];
-  /** It was added with `use`, and gets every request below its path. */
+  /** True if the handler was added with `use`, and so receives every request below its path. */
   readonly isMounted?: boolean;
-  /** Its handler can pass a request on, so it may be middleware. */
+  /** True if the handler takes a `next` parameter, so it may be middleware. */
   readonly takesNext?: boolean;
-  /** The JSON schema of its body. */
+  /** The JSON schema of the request body, if the framework has one. */
   readonly schema?: Foreign;
-  /** Its router, and those that contain that. A port that leads to one of them serves the route. */
+  /** The route's router and the routers that contain it. A port serves the route if its requests reach one of these. */
   readonly routers?: readonly Foreign[];
 };
 
-/** One for each boot. Its maker takes `onRequest`, which is called when a router gets a request. */
+/**
+ * Watches one web framework during one boot of a program. Its factory may take an `onRequest` callback, which is called
+ * when a router receives a request.
+ */
 export type Framework = {
-  /** Called for each module, before the application can use it. */
+  /** Called for each loaded module, before the application can use it. */
   readonly onModule: (file: string, exports: Foreign) => void;
   readonly routes: () => DeclaredRoute[];
 };
 
-/** Reports each call of a method that returns. Does nothing if this version of the package lacks the method. */
+/**
+ * Patches `owner[name]` so that `listener` runs after each call that returns normally. Does nothing if the method does
+ * not exist, as in another version of the package.
+ */
 export function afterCall(owner: Foreign, name: string, listener: (self: Foreign, args: Foreign[]) => void): void {
   const method = owner?.[name];
   if (typeof method !== "function") return;
@@ -39,7 +48,10 @@ export function afterCall(owner: Foreign, name: string, listener: (self: Foreign
   };
 }
 
-/** Of one path or a list of paths. A regular expression becomes a wildcard after its literal segments. */
+/**
+ * Converts a route's path argument (a string, a regular expression or a list of them) to strings. A regular expression
+ * becomes its leading literal segments followed by "/*".
+ */
 export function pathsIn(given: unknown): string[] {
   return [given].flat(Number.POSITIVE_INFINITY).flatMap((path: Foreign) => {
     if (typeof path?.source !== "string") return typeof path === "string" ? [path] : [];
@@ -47,7 +59,10 @@ export function pathsIn(given: unknown): string[] {
   });
 }
 
-/** `position` is that of `next` among the parameters, from 1. A wrapper may take them all as a list. */
+/**
+ * Returns true if a handler may take `next` as its parameter number `position`, counted from 1. That includes a wrapper
+ * with only rest parameters or `arguments`.
+ */
 export function takesNext(handler: Foreign, position: number): boolean {
   return handler?.length >= position || (handler?.length === 0 && /\.\.\.|\barguments\b/.test(String(handler)));
 }

@@ -1,4 +1,7 @@
-/** The routes of Hono. An application passes each to its router, and `route` copies those of another application. */
+/**
+ * Lists the routes of Hono. An application adds each route to its router, and `app.route` copies the routes of another
+ * application.
+ */
 import { afterCall, type DeclaredRoute, type Foreign, type Framework, takesNext } from "./framework.ts";
 
 const MODULE = /\/node_modules\/hono\/dist\/(?:cjs\/)?(?:(hono-base)|router\/[\w-]+\/router)\.js$/;
@@ -9,9 +12,9 @@ export function watchHono(onRequest: (router: Foreign) => void): Framework {
   const seen = new Set<Foreign>();
   const onAdd = (router: Foreign, [method, path, data]: Foreign[]): void => {
     const handler = data?.[0];
-    // Middleware is a route for all methods that also takes `next`.
+    // Hono registers middleware as a route for all methods whose handler also takes `next`.
     const isMounted = method === "ALL" && takesNext(handler, 2);
-    // At its first request, a router passes its routes on to an inner one.
+    // Skip a route that was already seen: on its first request, a Hono router adds its routes again to an inner router.
     if (typeof handler !== "function" || seen.has(data)) return;
     seen.add(data);
     added.push({ routers: [router], method, path, handlers: [handler], isMounted, takesNext: takesNext(handler, 2) });

@@ -1,7 +1,9 @@
-/** The routes of @koa/router and koa-router. A router copies the routes of those nested in it, with its prefix. */
+/**
+ * Lists the routes of @koa/router and koa-router. A router copies the routes of its nested routers, adding its prefix.
+ */
 import { afterCall, type Foreign, type Framework, pathsIn, takesNext } from "./framework.ts";
 
-/** `router.all` registers every method of HTTP by itself. */
+/** A route with more methods than this counts as "ALL", because `router.all` registers each HTTP method separately. */
 const METHODS_MAX = 10;
 
 export function watchKoa(onRequest: (router: Foreign) => void): Framework {

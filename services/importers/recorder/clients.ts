@@ -1,4 +1,4 @@
-/** Records the calls that a process makes to public names, with node:http, node:https and fetch. */
+/** Records the calls that a process makes to public host names, through node:http, node:https and fetch. */
 import { ClientRequest, type IncomingMessage } from "node:http";
 import { isOutsideName } from "../../outside/call.ts";
 import { BodyCopy, type HeaderList, type Log, type Message } from "./log.ts";
@@ -10,7 +10,10 @@ export function recordClients(log: Log): void {
   if (typeof globalThis.fetch === "function") recordFetch(log);
 }
 
-/** Copies the bodies as they pass. Of a request's headers only the type is kept: the others hold credentials. */
+/**
+ * Patches `ClientRequest` to log outside calls, copying the bodies as they pass. Of the request headers only
+ * Content-Type is kept, because the others may hold credentials.
+ */
 function recordRequests(log: Log): void {
   const prototype = ClientRequest.prototype as unknown as { [name: string]: Method };
   const bodies = new WeakMap<ClientRequest, BodyCopy>();
@@ -64,7 +67,7 @@ function recordFetch(log: Log): void {
     const { hostname, pathname, search } = new URL(url);
     const sent = sentBy(input, init).catch(() => null);
     return real(input, init).then((response) => {
-      // fetch has decompressed the body.
+      // Drop Content-Encoding, because fetch has already decompressed the body.
       const headers = [...response.headers].filter(([name]) => name !== "content-encoding");
       const record = async (copy: Response): Promise<void> => {
         const { method, request } = (await sent)!;
@@ -85,7 +88,10 @@ function recordFetch(log: Log): void {
   };
 }
 
-/** A stream can be read only once, so it is left out. */
+/**
+ * Returns the method, content type and body of a fetch call. Of the bodies in `init`, only strings and forms are
+ * copied, because a stream can be read only once.
+ */
 async function sentBy(
   input: unknown,
   init: RequestInit = {},

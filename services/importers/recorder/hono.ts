@@ -1,6 +1,7 @@
 /**
- * Records Hono's `app.request`, which touches no server. It is a field of each instance, and jest has a module loader of
- * its own, so the constructor is made to announce the instance while its source is read. No file changes.
+ * Records calls of Hono's `app.request`, which bypass any HTTP server. That method is a field of each instance, and
+ * Jest has its own module loader. So Hono's source is patched in memory as it is read, to make the constructor publish
+ * each instance. No file is modified.
  */
 import { subscribe } from "node:diagnostics_channel";
 import fs from "node:fs";
@@ -17,14 +18,17 @@ const CHANNEL = "seedbed.hono";
 const BASE = /[\\/]hono[\\/]dist[\\/](cjs[\\/])?hono-base\.js$/;
 const IN_CONSTRUCTOR = "Object.assign(this, ";
 
-/** `hasHono`: the project has it installed. Other projects get no module hook. */
+/**
+ * Starts recording Hono applications. `hasHono` is true if the project has Hono installed. Only then is a module hook
+ * registered.
+ */
 export function recordHono(log: Log, hasHono: boolean): void {
   subscribe(CHANNEL, (app) => watch(app as Hono, log));
   const { readFileSync } = fs;
   const { readFile } = fs.promises;
   fs.readFileSync = ((...args: [string]) => announcing(args[0], readFileSync(...args))) as typeof readFileSync;
   fs.promises.readFile = (async (...args: [string]) => announcing(args[0], await readFile(...args))) as typeof readFile;
-  // Newer versions of Node read ES modules with functions that cannot be replaced.
+  // Newer versions of Node read ES modules without the `fs` functions patched above, so they need a load hook.
   const { registerHooks } = Module as { registerHooks?: (hooks: { load: LoadHook }) => void };
   const load: LoadHook = (url, context, next) => {
     const loaded = next(url, context);
@@ -45,7 +49,10 @@ function announcing(file: unknown, content: unknown): unknown {
   return typeof content === "string" ? text : Buffer.from(text);
 }
 
-/** `request` builds a Request and passes it to `fetch` at once. Other calls of `fetch` come from a server. */
+/**
+ * Wraps `app.request` to log its exchanges. It builds a Request and passes it to `app.fetch` synchronously, so only
+ * that call is intercepted. Other calls of `fetch` come from a server, which is recorded separately.
+ */
 function watch(app: Hono, log: Log): void {
   const { request } = app;
   app.request = (...args) => {
@@ -86,7 +93,7 @@ async function logExchange(request: Request, response: Response, log: Log): Prom
 async function messageOf({ headers, body }: Request | Response): Promise<Message> {
   const copy = new BodyCopy();
   const reader = body?.getReader();
-  // A stream of events ends only when all its copies are cancelled.
+  // Do not read a stream of server-sent events. It ends only when all its copies are cancelled.
   const isEndless = headers.get("content-type")?.startsWith("text/event-stream") === true;
   while (reader !== undefined && !isEndless && !copy.isTooLarge) {
     const { done, value } = await reader.read();

@@ -3,12 +3,12 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { threadId } from "node:worker_threads";
 
-/** Names are in lower case. Only set-cookie appears more than once. */
+/** HTTP headers as pairs, with names in lower case. Only set-cookie appears more than once. */
 export type HeaderList = readonly (readonly [name: string, value: string])[];
 
 export type Message = {
   readonly headers: HeaderList;
-  /** The bytes in base64, still compressed if they were sent so; null above `BODY_BYTES_MAX`. */
+  /** The body in base64, still compressed if it was sent that way. Null if it exceeds `BODY_BYTES_MAX`. */
   readonly body: string | null;
 };
 
@@ -16,7 +16,7 @@ export type LogLine = {
   /** Whether the application received the request, or sent it to an outside service. */
   readonly kind: "incoming" | "outgoing";
   readonly method: string;
-  /** The path and the query. That of an outgoing request begins with its host. */
+  /** The path and the query string. For an outgoing request, the host precedes them. */
   readonly target: string;
   readonly request: Message;
   readonly status: number;
@@ -29,9 +29,12 @@ export const LOG_EXTENSION = ".jsonl";
 export const LOG_BYTES_MAX: number = 64 << 20;
 const BODY_BYTES_MAX = 1 << 20;
 
-/** Writes at once, because test runners kill their workers. A line that fills the log is its last. */
+/**
+ * Returns a function that appends a line to this thread's log file in `folder`. It writes synchronously, because test
+ * runners kill their workers. Logging stops once the file reaches `LOG_BYTES_MAX`.
+ */
 export function openLog(folder: string): Log {
-  // Tests replace the functions of fs.
+  // Keep the original functions, because tests may mock `fs`.
   const { openSync, writeSync } = fs;
   const file = path.join(folder, `${process.pid}-${threadId}${LOG_EXTENSION}`);
   let descriptor: number | undefined;
@@ -42,7 +45,8 @@ export function openLog(folder: string): Log {
       descriptor ??= openSync(file, "a", 0o600);
       bytes += writeSync(descriptor, `${JSON.stringify(line)}\n`);
     } catch (error) {
-      // A server that outlives the command finds the folder gone, and must keep working.
+      // Stop logging instead of throwing. A server that outlives `seedbed record` finds the folder deleted, and must
+      // keep working.
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") process.emitWarning(`seedbed record: ${error}`);
       bytes = LOG_BYTES_MAX;
     }
@@ -54,7 +58,9 @@ export class BodyCopy {
   readonly #chunks: Buffer[] = [];
   #bytes: number = 0;
 
-  /** Takes the arguments of `write`, `end` or `push`. */
+  /**
+   * Copies one chunk. Takes the arguments of a stream's `write`, `end` or `push`, and ignores those that are not data.
+   */
   add(chunk: unknown, encoding?: unknown): void {
     if (this.isTooLarge || (typeof chunk !== "string" && !ArrayBuffer.isView(chunk))) return;
     const isEncoding = typeof encoding === "string" && Buffer.isEncoding(encoding);

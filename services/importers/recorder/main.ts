@@ -10,12 +10,12 @@ import { openLog } from "./log.ts";
 import { recordServers } from "./servers.ts";
 
 export type RecorderSettings = {
-  /** The flag of Node that loads the recorder. */
+  /** The Node option (`--require …`) that loads the recorder. */
   readonly flag: string;
   readonly hasHono: boolean;
 };
 
-/** The bundler fills it in. */
+/** esbuild substitutes this value when `seedbed record` bundles the recorder. */
 declare const SETTINGS: RecorderSettings;
 
 const log = openLog(path.dirname(__filename));
@@ -24,7 +24,10 @@ recordClients(log);
 recordHono(log, SETTINGS.hasHono);
 followChildren(SETTINGS.flag);
 
-/** A test may start its server with an environment of its own. */
+/**
+ * Adds the recorder's flag to NODE_OPTIONS of each child process, because a test may start its server with a custom
+ * environment.
+ */
 function followChildren(flag: string): void {
   const prototype = ChildProcess.prototype as unknown as { spawn(options: { envPairs?: string[] }): unknown };
   const { spawn } = prototype;

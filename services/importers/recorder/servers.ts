@@ -1,4 +1,7 @@
-/** Records what Node's HTTP servers receive, which includes supertest, and what `fastify.inject` passes around them. */
+/**
+ * Records the requests that Node's HTTP servers receive, including those from supertest, and the requests of
+ * `fastify.inject`, which bypass the server.
+ */
 import { subscribe } from "node:diagnostics_channel";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { BodyCopy, type HeaderList, type Log } from "./log.ts";
@@ -22,9 +25,12 @@ export function recordServers(log: Log): void {
   );
 }
 
-/** Copies the bodies as they pass. Listening for data would take it from the application. */
+/**
+ * Logs one exchange when its response ends. Bodies are copied by patching `push` and `write`, because a "data" listener
+ * would take the data away from the application.
+ */
 function record(request: IncomingMessage, response: ServerResponse, log: Log): void {
-  // Routers and middleware rewrite these.
+  // Read the method and URL now, because routers and middleware rewrite them.
   const { method = "GET", url: target = "/" } = request;
   const headers = listOf(request.headers);
   const received = new BodyCopy();
@@ -57,7 +63,10 @@ function record(request: IncomingMessage, response: ServerResponse, log: Log): v
   };
 }
 
-/** `getHeaders` lacks what was passed to `writeHead` alone. HTTP/2 has no `_header`. */
+/**
+ * Returns the headers that a response sent. Parses the raw `_header`, because `getHeaders` omits headers that were
+ * passed only to `writeHead`. HTTP/2 has no `_header`, and falls back on `getHeaders`.
+ */
 function sentHeaders(response: ServerResponse): HeaderList {
   const head: unknown = Reflect.get(response, "_header");
   if (typeof head !== "string") return listOf(response.getHeaders());
