@@ -19,7 +19,7 @@ export class AlarmModel {
   readonly #raised = { NOSPACE: new Set<unknown>(), CORRUPT: new Set<unknown>() };
 
   /** Processes the next log entry. Returns a description of the rule that the entry violates, or null. */
-  judge({ kind, request, refused }: EtcdAppliedRecord): string | null {
+  check({ kind, request, refused }: EtcdAppliedRecord): string | null {
     if (kind === "alarm") return this.#change(request as Fields);
     const alarm = this.#alarmAgainst(kind, request);
     if (alarm !== null) return refused === null ? `was applied while the alarm ${alarm} was active` : null;

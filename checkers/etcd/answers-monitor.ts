@@ -8,9 +8,9 @@ import { CLUSTER_RULES } from "./cluster-rules.ts";
 import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
 import { DRIFT, type EtcdLimits, type GroupView, hostOfMember, type MemberView, slackUsOf } from "./group.ts";
 import type { EtcdAnsweredRecord, EtcdAskedRecord, EtcdRecords } from "./record.ts";
-import { flawsOf, type Refusal, refusalIn, TRANSIENT } from "./refusals.ts";
+import { type Refusal, refusalIn, TRANSIENT, validationErrorsOf } from "./refusals.ts";
 import { type Fields, fieldsIn, isEqual, type KeyValue, numberOf, plain } from "./requests.ts";
-import { followsEntry, holderOf, placeOf, STORE_RULES } from "./store-rules.ts";
+import { followsEntry, holderOf, STORE_RULES, waiterKeyOf } from "./store-rules.ts";
 
 type Call = Omit<EtcdAskedRecord, "request"> & {
   readonly request: Fields;
@@ -51,7 +51,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
   readonly #limits: EtcdLimits;
   readonly #open: Map<string, Call> = new Map();
   /** Every key with which a lock request or an election campaign has queued so far. */
-  readonly #places: Set<string> = new Set();
+  readonly #waiterKeys: Set<string> = new Set();
   /** The time at which each member last received a request to change the membership or transfer leadership. */
   readonly #reconfiguredUs: Map<MemberView, number> = new Map();
   /** Maps each hash that `hashkv` returned to the revision and the compacted revision that it was computed for. */
@@ -60,7 +60,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
    * Responses that did not match the log, to be checked again after the next entry. A slow storage engine can expose
    * part of an entry's effect before the monitor observes that entry.
    */
-  #doubts: { readonly index: number; readonly judge: () => void }[] = [];
+  #rechecks: { readonly index: number; readonly check: () => void }[] = [];
   #sweptUs = 0;
   #judged = 0;
 
@@ -86,7 +86,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const isRead = CONFIRMED.includes(method) || (method === "kv/txn" && !isCommand(method, request));
     const isCurrent = !LOCAL.includes(method) && !(isRead && /"serializable"/.test(JSON.stringify(request)));
     const index = isCurrent ? this.#store.last.index : member.applied;
-    const withinUs = this.#patienceOf(method, request, isRead);
+    const withinUs = this.#timeoutOf(method, request, isRead);
     const dueFromUs = WAITING.includes(method) ? Infinity : timeUs;
     this.#open.set(`${host} ${record.call}`, {
       ...record,
@@ -98,12 +98,12 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
       dueFromUs,
       withinUs,
     });
-    if (WAITING.includes(method)) this.#places.add(placeOf(request));
+    if (WAITING.includes(method)) this.#waiterKeys.add(waiterKeyOf(request));
     if (isOfGroup(method)) this.#reconfiguredUs.set(member, timeUs);
     if (timeUs >= this.#sweptUs + SWEEP_US) this.#sweep(timeUs);
   }
 
-  #patienceOf(method: string, request: Fields, isRead: boolean): number {
+  #timeoutOf(method: string, request: Fields, isRead: boolean): number {
     const { requestTimeoutUs, confirmTimeoutUs } = this.#limits;
     // Allow twice the timeout, because a member notices an overdue read confirmation only at its next Raft timer.
     const confirmUs = 2 * confirmTimeoutUs;
@@ -112,16 +112,16 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     // Once a lock or campaign is first in the queue, allow two read confirmations: one already in progress, and a new
     // one.
     if (WAITING.includes(method))
-      return this.#places.has(placeOf(request)) || !("lease" in request) ? Infinity : 2 * confirmUs;
+      return this.#waiterKeys.has(waiterKeyOf(request)) || !("lease" in request) ? Infinity : 2 * confirmUs;
     return isCommand(method, request) ? confirmUs + requestTimeoutUs : Infinity;
   }
 
   #applied(timeUs: number): void {
-    const doubts = this.#doubts;
-    if (doubts.length > 0) {
+    const rechecks = this.#rechecks;
+    if (rechecks.length > 0) {
       const { index } = this.#store.last;
-      this.#doubts = doubts.filter((doubt) => doubt.index === index);
-      for (const doubt of doubts) if (doubt.index < index && this.#store.isSound) doubt.judge();
+      this.#rechecks = rechecks.filter((recheck) => recheck.index === index);
+      for (const recheck of rechecks) if (recheck.index < index && this.#store.isSound) recheck.check();
     }
     if (timeUs >= this.#sweptUs + SWEEP_US) this.#sweep(timeUs);
   }
@@ -133,13 +133,14 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
       const { member, request, method, withinUs } = call;
       if (WAITING.includes(method) && call.dueFromUs === Infinity) {
         const holder = holderOf(request, this.#store.at(member.applied));
-        const isTurn = holder?.key === placeOf(request) && holder.create_revision > this.#store.at(call.index).revision;
+        const isTurn =
+          holder?.key === waiterKeyOf(request) && holder.create_revision > this.#store.at(call.index).revision;
         if (isTurn) call.dueFromUs = timeUs;
       }
       const waitedUs = timeUs - Math.max(call.dueFromUs, member.runningSinceUs);
       const isLate = waitedUs > withinUs * (1 + DRIFT) + slackUsOf(this.#limits);
       if (isLate || !this.#group.has(member)) this.#open.delete(name);
-      if (isLate && this.#group.has(member)) this.#object(call, `has had no response for ${waitedUs / 1000} ms`);
+      if (isLate && this.#group.has(member)) this.#report(call, `has had no response for ${waitedUs / 1000} ms`);
     }
   }
 
@@ -156,15 +157,15 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const outcome = (): string =>
       refused === null ? `was answered with ${shown(response)}` : `was refused (${refused ?? "unknown"})`;
     const isRight = refused !== undefined && this.#isRightNow(call, response, refused, leader, timeUs);
-    if (!isRight) this.#object(call, `${outcome()}, which the member's state does not justify`);
+    if (!isRight) this.#report(call, `${outcome()}, which the member's state does not justify`);
     if (!isRight || (refused !== null && TRANSIENT.includes(refused))) return;
     const member = { state: call.member.state };
     const fits = (): boolean => this.#fitsLog(call, { response, refused, member });
-    const judge = (): void => {
-      if (!fits()) this.#object(call, `${outcome()}, which the log does not justify`);
+    const check = (): void => {
+      if (!fits()) this.#report(call, `${outcome()}, which the log does not justify`);
     };
-    if (this.#limits.engineUsMax === 0) judge();
-    else if (!fits()) this.#doubts.push({ index: this.#store.last.index, judge });
+    if (this.#limits.engineUsMax === 0) check();
+    else if (!fits()) this.#rechecks.push({ index: this.#store.last.index, check });
     if (refused === null) this.#followSeries(call, response);
   }
 
@@ -175,7 +176,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const { method, request, bytes, member } = call;
     const { hosts, clusterId, operationsMax, requestBytesMax, hasForwarding } = this.#limits;
     const { node, term, role } = member.state;
-    const flaws = flawsOf(method, request, operationsMax);
+    const flaws = validationErrorsOf(method, request, operationsMax);
     if (flaws.length > 0) return refused !== null && flaws.includes(refused);
     const isEntry = isCommand(method, request) && method !== "maintenance/alarm";
     if (refused === "request-too-large") return isEntry && bytes + ENVELOPE_BYTES > requestBytesMax;
@@ -185,7 +186,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
       return isHintRight && (!TRANSIENT.includes(refused) || this.#hasCause(call, refused, leader, timeUs));
     }
     const needsLeader = TIMED.includes(method) || isOfGroup(method) || (isEntry && !hasForwarding);
-    if (needsLeader && role !== "leader" && member.upsetUs < call.askedUs) return false;
+    if (needsLeader && role !== "leader" && member.roleChangedUs < call.askedUs) return false;
     const { cluster_id = "0", member_id, raft_term } = fieldsIn(response["header"]);
     return cluster_id === clusterId && member_id === String(node) && numberOf(raft_term) === term;
   }
@@ -204,11 +205,11 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     if (isRead && refused !== "leader-changed") return false;
     if (member.runningSinceUs >= askedUs) return true;
     if (isEntry && this.#isOvertaken(call, timeUs)) return false;
-    if (member.upsetUs >= askedUs) return true;
+    if (member.roleChangedUs >= askedUs) return true;
     const isLeader = member.state.role === "leader";
     const hasWaited = (us: number): boolean => timeUs - askedUs >= us * (1 - DRIFT);
     const sinceChangeUs = askedUs - (this.#reconfiguredUs.get(member) ?? -Infinity);
-    const isChanging = sinceChangeUs <= askedUs - member.upsetUs;
+    const isChanging = sinceChangeUs <= askedUs - member.roleChangedUs;
     switch (refused) {
       case "not-the-leader":
         return isLeader ? isOfGroup(method) : !(isEntry && hasForwarding && leader !== 0);
@@ -247,7 +248,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const { method, request, index } = call;
     const { response, refused } = outcome;
     if (refused === "request-too-large") return true;
-    if (refused !== null && flawsOf(method, request, this.#limits.operationsMax).length > 0) return true;
+    if (refused !== null && validationErrorsOf(method, request, this.#limits.operationsMax).length > 0) return true;
     const store = this.#store;
     const states = store.since(index);
     const exchange = { method, request, ...outcome, states, log: store.log, group: this.#group, limits: this.#limits };
@@ -274,7 +275,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
       const [first, compacted] = (this.#hashes.get(hash) ?? place).split(" ");
       this.#hashes.set(hash, place);
       if (compacted === String(response["compact_revision"]) && first !== String(meant))
-        this.#object(call, `was answered with the same hash for revisions ${first} and ${meant}`);
+        this.#report(call, `was answered with the same hash for revisions ${first} and ${meant}`);
     }
     if (call.method !== "election/observe" || revision > this.#store.last.revision) return;
     const holderAt = (at: number): KeyValue | undefined => holderOf(call.request, { view: this.#store.log.viewAt(at) });
@@ -284,13 +285,13 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const told = holderAt(before)?.mod_revision;
     for (let at = Math.max(before + 1, this.#store.last.compacted); at < revision; at++)
       if ((holderAt(at)?.mod_revision ?? told) !== told) {
-        this.#object(call, `skipped the leader at revision ${at}`);
+        this.#report(call, `skipped the leader at revision ${at}`);
         return;
       }
-    if (holderAt(revision)?.mod_revision === told) this.#object(call, "reported the same leader twice");
+    if (holderAt(revision)?.mod_revision === told) this.#report(call, "reported the same leader twice");
   }
 
-  #object({ member: { host }, method, request }: Call, what: string): void {
+  #report({ member: { host }, method, request }: Call, what: string): void {
     this.violations.push({ message: `${method} ${shown(request)} at ${host} ${what}.`, host });
   }
 }

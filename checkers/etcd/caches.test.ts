@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { PlainJson } from "../history.ts";
-import { judgeCaches } from "./caches.ts";
+import { checkCaches } from "./caches.ts";
 import { Story } from "./story.fixture.ts";
 
 const POD = { key: "/pods/a", value: "x", create_revision: 2, mod_revision: 3, version: 2 };
@@ -12,7 +12,7 @@ function judge(
   const story = new Story();
   story.add(0, "invoke", "follow", null);
   story.add(0, "ok", "follow", { requests: [], compared: { prefix: "/pods/", revision: 7, cached, listed } });
-  const { judged, violations } = judgeCaches(story.events);
+  const { judged, violations } = checkCaches(story.events);
   return [judged, violations.map(({ message }) => message.replace(/ \(process.*/, ""))];
 }
 

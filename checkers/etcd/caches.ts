@@ -13,7 +13,7 @@ import type { Violation } from "./violation.ts";
  * cache's contents and `listed` is the store's. Skips it if `listed` is null, which means that the store no longer has
  * that revision. The result's `judged` is the number of comparisons.
  */
-export function judgeCaches(events: readonly HistoryEvent[]): {
+export function checkCaches(events: readonly HistoryEvent[]): {
   readonly violations: readonly Violation[];
   readonly judged: number;
 } {

@@ -47,7 +47,7 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
     },
     "etcd.called": (record, { host }) => {
       this.#judged += 1;
-      const objection = this.#judgeAttempts(record) ?? this.#judgeOutcome(record, host);
+      const objection = this.#checkAttempts(record) ?? this.#checkOutcome(record, host);
       if (objection !== null) this.violations.push({ message: `${record.method} at ${host} ${objection}.`, host });
     },
   };
@@ -68,7 +68,7 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
     return this.#judged;
   }
 
-  #judgeAttempts(record: EtcdCalledRecord): string | null {
+  #checkAttempts(record: EtcdCalledRecord): string | null {
     const { method, attempts, isPinned, elapsedUs } = record;
     const { servers, attemptTimeoutUs, requestTimeoutUs, backoffUsMax, hasSessions } = this.#limits;
     if (elapsedUs > (requestTimeoutUs + attemptTimeoutUs + backoffUsMax) * (1 + DRIFT))
@@ -97,7 +97,7 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
     return null;
   }
 
-  #judgeOutcome(record: EtcdCalledRecord, host: string): string | null {
+  #checkOutcome(record: EtcdCalledRecord, host: string): string | null {
     const { method, request, attempts, outcome, elapsedUs } = record;
     const last = attempts.at(-1);
     if (outcome.kind === "answered") {

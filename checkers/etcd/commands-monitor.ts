@@ -5,7 +5,7 @@
  */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
-import { type Holdings, obstacleOf, type Refusal, refusalIn } from "./refusals.ts";
+import { type Refusal, refusalIn, stateErrorOf, type StoreContents } from "./refusals.ts";
 import { type Fields, fieldsIn, isEqual, listOf, numberOf, plain, textOf } from "./requests.ts";
 import type { RevisionLog } from "./revision-log.ts";
 
@@ -20,7 +20,7 @@ export type Entry = {
 };
 
 /** The store after an entry of the log. */
-export type StoreState = Omit<Holdings, "leases"> & {
+export type StoreState = Omit<StoreContents, "leases"> & {
   readonly index: number;
   readonly entry: Entry | null;
   /** The size of the storage engine's data in bytes, as the member reports it. Null if unknown. */
@@ -170,7 +170,7 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
       case "hash_check":
         return { answer: {} };
       default:
-        return obstacleOf(METHOD_OF[kind] ?? "", request, state) ?? {};
+        return stateErrorOf(METHOD_OF[kind] ?? "", request, state) ?? {};
     }
   }
 }

@@ -48,7 +48,7 @@ export type MemberView = {
   /** The time at which the member last applied a command. */
   appliedUs: number;
   /** The time at which the member's role or term last changed. */
-  upsetUs: number;
+  roleChangedUs: number;
   /** The time at which the member last restored a snapshot, or 0. */
   imageUs: number;
   /** The time at which the member booted or last resumed. Infinity while it is paused, and after it has gone down. */
@@ -113,7 +113,7 @@ export class GroupView {
         host,
         state,
         applied,
-        upsetUs: timeUs,
+        roleChangedUs: timeUs,
         appliedUs: 0,
         imageUs: 0,
         runningSinceUs: timeUs,
@@ -121,7 +121,7 @@ export class GroupView {
       });
       return;
     }
-    if (role !== member.state.role || term !== member.state.term) member.upsetUs = timeUs;
+    if (role !== member.state.role || term !== member.state.term) member.roleChangedUs = timeUs;
     member.state = state;
     member.applied = Math.max(member.applied, applied);
   }

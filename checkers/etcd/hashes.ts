@@ -4,7 +4,7 @@ import { type Evidence, nameOf } from "./evidence.ts";
 import { type Fields, listOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
-export function judgeHashes({ hashes }: Evidence): readonly Violation[] {
+export function checkHashes({ hashes }: Evidence): readonly Violation[] {
   const known = new Map<string, PlainJson>();
   const violations: Violation[] = [];
   for (const operation of hashes) {

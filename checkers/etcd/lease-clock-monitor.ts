@@ -22,7 +22,7 @@ type Primary = {
   /** The time at which the leader last proposed a hash check. */
   hashedUs: number;
   /** The time at which each lease was last granted, renewed or checkpointed, by lease id. */
-  readonly toldUs: Map<string, number>;
+  readonly refreshedUs: Map<string, number>;
   /**
    * The number of lease checkpoints that the leader has proposed but not yet applied. `checkpointedUs` is the time by
    * which all its other checkpoints were applied or had timed out.
@@ -96,18 +96,18 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
       const { alarms, leases } = this.#store.at(member.applied);
       if (isCorrupt(alarms)) primary.corruptUs = timeUs;
       if (hashCheckEveryUs > 0 && isLate(Math.max(primary.hashedUs, runningSinceUs) + hashCheckEveryUs * (1 + DRIFT)))
-        this.#object(host, "has stopped comparing hashes");
+        this.#report(host, "has stopped comparing hashes");
       // The leader proposes no checkpoint while an earlier one may still be pending.
       const busyUs = primary.checkpoints > 0 ? this.#checkpointOverUs(host) : 0;
       const freeUs = Math.max(primary.checkpointedUs, busyUs);
       for (const [id, { earliestUs, latestUs }] of primary.deadlines) {
-        const dueUs = (primary.toldUs.get(id) ?? primary.promotedUs) + checkpointEveryUs * (1 + DRIFT);
+        const dueUs = (primary.refreshedUs.get(id) ?? primary.promotedUs) + checkpointEveryUs * (1 + DRIFT);
         if (checkpointEveryUs > 0 && leases.has(id) && timeUs < earliestUs && isLate(dueUs, freeUs, runningSinceUs))
-          this.#object(host, `does not log how long lease ${id} has left`);
+          this.#report(host, `does not log how long lease ${id} has left`);
         const repeatUs = (this.#expiredUs.get(`${host} ${id}`) ?? -Infinity) + requestTimeoutUs * (1 + DRIFT);
         if (!leases.has(id)) primary.deadlines.delete(id);
         else if (isLate(latestUs, repeatUs, runningSinceUs, primary.corruptUs))
-          this.#object(host, `does not revoke lease ${id}, which expired ${(timeUs - latestUs) / 1000} ms ago`);
+          this.#report(host, `does not revoke lease ${id}, which expired ${(timeUs - latestUs) / 1000} ms ago`);
       }
     }
   }
@@ -129,12 +129,12 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
   #promoted(term: number, { host, timeUs }: Moment): void {
     const member = this.#group.at(host);
     if (member === undefined) return;
-    if (this.#primaryAt(member) !== undefined) this.#object(host, `restarts the time of leases again in term ${term}`);
+    if (this.#primaryAt(member) !== undefined) this.#report(host, `restarts the time of leases again in term ${term}`);
     this.#newestTerm = Math.max(this.#newestTerm, term);
     const deadlines = new Map<string, Deadline>();
     for (const [id, { ttl, remaining }] of this.#store.at(member.applied).leases)
       deadlines.set(id, deadlineOf(timeUs, (remaining || ttl) * SECOND_US + this.#limits.leaseExtraUs));
-    const checkpointing = { toldUs: new Map(), checkpoints: 0, checkpointedUs: this.#checkpointOverUs(host) };
+    const checkpointing = { refreshedUs: new Map(), checkpoints: 0, checkpointedUs: this.#checkpointOverUs(host) };
     this.#primaries.set(member, {
       term,
       promotedUs: timeUs,
@@ -165,7 +165,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const engineUs = COMMAND_CALLS_MAX * this.#limits.engineUsMax;
     const grantedUs = (timeUs - engineUs > member.runningSinceUs ? timeUs : member.pausedUs) - engineUs;
     const extraUs = grantedUs <= primary.promotedUs ? this.#limits.leaseExtraUs : 0;
-    primary.toldUs.set(id, timeUs);
+    primary.refreshedUs.set(id, timeUs);
     const { earliestUs } = deadlineOf(grantedUs, lease.ttl * SECOND_US);
     primary.deadlines.set(id, { earliestUs, latestUs: deadlineOf(timeUs, lease.ttl * SECOND_US + extraUs).latestUs });
   }
@@ -175,7 +175,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const primary = this.#primaryAt(member);
     if (member === undefined || !this.#store.isSound) return;
     const { ID, checkpoints } = request as Fields;
-    if (kind === "hash_check" && this.#limits.hashCheckEveryUs === 0) this.#object(host, "compares hashes unasked");
+    if (kind === "hash_check" && this.#limits.hashCheckEveryUs === 0) this.#report(host, "compares hashes unasked");
     if (kind === "hash_check" && primary !== undefined) primary.hashedUs = timeUs;
     if (kind === "lease_checkpoint") this.#checkpointUs.set(host, timeUs);
     if (kind === "lease_checkpoint" && primary !== undefined) primary.checkpoints += 1;
@@ -183,18 +183,18 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
       this.#judged += 1;
       this.#expiredUs.set(`${host} ${ID}`, timeUs);
       const earlyUs = (primary?.deadlines.get(textOf(ID))?.earliestUs ?? 0) - timeUs;
-      if (primary === undefined) this.#object(host, `revokes lease ${ID} by the clock of an earlier term`);
-      else if (earlyUs > 0) this.#object(host, `revokes lease ${ID} at least ${earlyUs / 1000} ms before it expires`);
+      if (primary === undefined) this.#report(host, `revokes lease ${ID} by the clock of an earlier term`);
+      else if (earlyUs > 0) this.#report(host, `revokes lease ${ID} at least ${earlyUs / 1000} ms before it expires`);
     }
     for (const { ID, remaining_TTL } of listOf(checkpoints)) {
       if (remaining_TTL === 0) continue;
-      primary?.toldUs.set(textOf(ID), timeUs);
+      primary?.refreshedUs.set(textOf(ID), timeUs);
       const deadline = primary?.deadlines.get(textOf(ID));
       const ttl = this.#store.at(member.applied).leases.get(textOf(ID))?.ttl ?? Infinity;
       const rounded = (seconds: number): number => Math.max(1, Math.min(ttl, Math.ceil(seconds)));
       const isRight = primary !== undefined && states(numberOf(remaining_TTL), deadline, timeUs, rounded);
       if (!isRight || this.#limits.checkpointEveryUs === 0)
-        this.#object(host, `logs that lease ${ID} has ${remaining_TTL} s left, without cause`);
+        this.#report(host, `logs that lease ${ID} has ${remaining_TTL} s left, without cause`);
     }
   }
 
@@ -207,7 +207,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const { ID, TTL, grantedTTL } = record.response as { ID: string; TTL: number; grantedTTL?: number };
     const term = this.#primaries.get(member)?.term ?? 0;
     if (term < Math.max(1, call.term))
-      this.#object(host, `answers ${call.method} by its clock of term ${term}, though term ${call.term} had a leader`);
+      this.#report(host, `answers ${call.method} by its clock of term ${term}, though term ${call.term} had a leader`);
     const deadlines = this.#primaryAt(member)?.deadlines;
     const deadline = deadlines?.get(ID);
     if (deadlines === undefined || deadline === undefined) return;
@@ -215,18 +215,18 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const mayBeGone = this.#limits.engineUsMax > 0 && member.applied < member.state.commit;
     if (call.method === "lease/timetolive") {
       if (grantedTTL !== 0 && !states(TTL, deadline, timeUs, Math.floor))
-        this.#object(host, `says that lease ${ID} has ${TTL} s left, which is wrong`);
+        this.#report(host, `says that lease ${ID} has ${TTL} s left, which is wrong`);
     } else if (TTL === 0) {
       if (timeUs < deadline.earliestUs && !mayBeGone)
-        this.#object(host, `refuses to renew lease ${ID}, which is alive`);
-    } else if (timeUs > deadline.latestUs) this.#object(host, `renews lease ${ID}, which has expired`);
+        this.#report(host, `refuses to renew lease ${ID}, which is alive`);
+    } else if (timeUs > deadline.latestUs) this.#report(host, `renews lease ${ID}, which has expired`);
     else {
       deadlines.set(ID, deadlineOf(timeUs, TTL * SECOND_US));
-      this.#primaries.get(member)?.toldUs.set(ID, timeUs);
+      this.#primaries.get(member)?.refreshedUs.set(ID, timeUs);
     }
   }
 
-  #object(host: string, what: string): void {
+  #report(host: string, what: string): void {
     this.violations.push({ message: `${host} ${what}.`, host });
   }
 }

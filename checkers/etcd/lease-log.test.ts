@@ -16,7 +16,7 @@ function objections(entries: { readonly [second: number]: { readonly request: ob
   const log = new LeaseLog();
   for (const [second, entry] of Object.entries(entries))
     log.add({ ...entry, refused: null }, Number(second) * SECOND_US);
-  return log.judge(story.evidence, 1_000).length;
+  return log.check(story.evidence, 1_000).length;
 }
 
 test("a lease may be revoked at any time, and expire once its time is over", () => {

@@ -31,7 +31,7 @@ export class LeaseLog {
       this.#allow(textOf(ID), { timeUs, seconds: Number(remaining_TTL) || Number.POSITIVE_INFINITY });
   }
 
-  judge(evidence: Evidence, driftPpmMax: number): readonly Violation[] {
+  check(evidence: Evidence, driftPpmMax: number): readonly Violation[] {
     for (const [lease, allowances] of this.#allowances) {
       const renewals = renewalsOf(evidence, lease);
       // Skip leases whose id a client chose, because several leases may have used that id.

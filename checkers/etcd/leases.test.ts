@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { judgeHashes } from "./hashes.ts";
-import { judgeLeases } from "./leases.ts";
+import { checkHashes } from "./hashes.ts";
+import { checkLeases } from "./leases.ts";
 import { Story } from "./story.fixture.ts";
 
 const SECOND_US = 1_000_000;
@@ -26,7 +26,7 @@ function goneAfter(
   if (options.isGrantedAgain) story.answered(0, "lease/grant", { ID: "7", TTL: 9 }, 3, { ID: "7", TTL: 9 });
   options.next?.(story);
   story.watched(1, 1);
-  return judgeLeases(story.evidence, { driftPpmMax: 0, revoked: NONE, mayBeDeleted: () => false, ...options }).map(
+  return checkLeases(story.evidence, { driftPpmMax: 0, revoked: NONE, mayBeDeleted: () => false, ...options }).map(
     ({ message }) => message,
   );
 }
@@ -68,6 +68,6 @@ test("rejects members that hold different records at the same revision", () => {
     story.add(0, "ok", "hashes", answers);
     return story;
   };
-  expect(judgeHashes(hashes(1, 1, 2).evidence)).toEqual([]);
-  expect(judgeHashes(hashes(1, 2, 2).evidence)).toMatchObject([{ property: "equal members" }]);
+  expect(checkHashes(hashes(1, 1, 2).evidence)).toEqual([]);
+  expect(checkHashes(hashes(1, 2, 2).evidence)).toMatchObject([{ property: "equal members" }]);
 });

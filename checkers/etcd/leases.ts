@@ -21,11 +21,11 @@ export type LeaseOptions = {
   readonly mayBeDeleted: (key: string) => boolean;
 };
 
-export function judgeLeases(evidence: Evidence, options: LeaseOptions): readonly Violation[] {
+export function checkLeases(evidence: Evidence, options: LeaseOptions): readonly Violation[] {
   const isOwn = (answer: Answered): boolean =>
     answer.method === "lock/unlock" || hasResigned(answer, evidence) || hasChanged(answer);
   const owned = new Set(evidence.answers.filter(isOwn).map(({ revision }) => revision));
-  const violations: Violation[] = [...judgeTimesToLive(evidence)];
+  const violations: Violation[] = [...checkTimesToLive(evidence)];
   for (const [revision, changes] of evidence.log.entries) {
     if (owned.has(revision)) continue;
     for (const change of changes) {
@@ -58,7 +58,7 @@ function hasResigned({ method, asked, revision }: Answered, evidence: Evidence):
  * Checks that responses report the time to live with which a lease was granted. Skips ids that a client chose, because
  * several leases may have used such an id.
  */
-function judgeTimesToLive({ answers }: Evidence): readonly Violation[] {
+function checkTimesToLive({ answers }: Evidence): readonly Violation[] {
   const grants = answers.filter(({ method, asked }) => method === "lease/grant" && asked["ID"] === undefined);
   const byId = new Map(grants.map((grant) => [grant.answered["ID"], grant]));
   return answers.flatMap(({ method, answered, operation }) => {

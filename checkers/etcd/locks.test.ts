@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judgeLocks } from "./locks.ts";
+import { checkLocks } from "./locks.ts";
 import { Story } from "./story.fixture.ts";
 
 const SECOND_US = 1_000_000;
@@ -29,7 +29,7 @@ const goneOf = (key: string, revision: number) =>
 
 function judge(story: Story): readonly string[] {
   story.watched(2, 1);
-  return judgeLocks(story.evidence, OPTIONS).map(({ message }) => message.replace(/ \(process.*| l: .*/, ""));
+  return checkLocks(story.evidence, OPTIONS).map(({ message }) => message.replace(/ \(process.*| l: .*/, ""));
 }
 
 test("accepts a lock that goes from one lease to the next once the first has ended, or was given up", () => {

@@ -24,10 +24,10 @@ type Holding = {
  */
 export type LockOptions = { readonly clients: number; readonly driftPpmMax: number };
 
-export function judgeLocks(evidence: Evidence, options: LockOptions): readonly Violation[] {
+export function checkLocks(evidence: Evidence, options: LockOptions): readonly Violation[] {
   const locks = evidence.answers.filter(({ method }) => HOLDS.includes(method));
   const holdings = locks.map((answer) => holdingOf(answer, evidence, options));
-  return [...holdings.flatMap((holding) => judgeGrant(holding, evidence)), ...judgeExclusion(holdings)];
+  return [...holdings.flatMap((holding) => checkGrant(holding, evidence)), ...checkExclusion(holdings)];
 }
 
 function holdingOf(answer: Answered, evidence: Evidence, { clients, driftPpmMax }: LockOptions): Holding {
@@ -49,7 +49,7 @@ function holdingOf(answer: Answered, evidence: Evidence, { clients, driftPpmMax 
  * Checks that the holder's key was the oldest under the lock's name at some revision at which the lock may have been
  * granted.
  */
-function judgeGrant({ answer, name, key }: Holding, { log, answers }: Evidence): readonly Violation[] {
+function checkGrant({ answer, name, key }: Holding, { log, answers }: Evidence): readonly Violation[] {
   const { operation, revision } = answer;
   const later = answers.filter((other) => other.operation.call > operation.return).map((other) => other.revision);
   const last = Math.min(log.last, ...later);
@@ -73,7 +73,7 @@ function isOldest(key: string, standing: ReadonlyMap<string, Change>): boolean {
   return own > 0 && [...standing.values()].every(({ kv }) => kv.create_revision >= own);
 }
 
-function judgeExclusion(holdings: readonly Holding[]): readonly Violation[] {
+function checkExclusion(holdings: readonly Holding[]): readonly Violation[] {
   return holdings.flatMap((holding) => {
     const other = holdings.find(
       ({ name, key, fromUs, answer }) =>

@@ -50,7 +50,7 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
     this.leases.add(record, timeUs);
     const isRepeated = session !== undefined && this.#done.has(session);
     if (session !== undefined && refused === null) this.#done.add(session);
-    const objection = isRepeated ? null : (this.#alarms.judge(record) ?? this.#judgeSession(record));
+    const objection = isRepeated ? null : (this.#alarms.check(record) ?? this.#checkSession(record));
     if (objection !== null)
       this.violations.push({
         message: `Entry ${index} (${kind} at ${host}) ${objection}.`,
@@ -68,7 +68,7 @@ export class EtcdLogMonitor implements Monitor<EtcdRecords> {
    * Returns a violation message if the command was executed after its session's lease was revoked, or else null.
    * Without the session, the store can no longer detect a retry.
    */
-  #judgeSession({ kind, request, refused, session = "" }: EtcdAppliedRecord): string | null {
+  #checkSession({ kind, request, refused, session = "" }: EtcdAppliedRecord): string | null {
     if (refused !== null) return null;
     const [lease = ""] = session.split("/");
     if (this.#ended.has(lease)) return "was applied in a session that had ended";

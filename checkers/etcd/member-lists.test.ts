@@ -12,5 +12,5 @@ test.each([
 ])("a removal asked for: %s; lists %j", (isRemoved, answers, objections) => {
   const lists = new MemberLists();
   if (isRemoved) lists.removing("6");
-  expect(answers.flatMap((members) => lists.judge(members) ?? [])).toEqual(objections);
+  expect(answers.flatMap((members) => lists.check(members) ?? [])).toEqual(objections);
 });

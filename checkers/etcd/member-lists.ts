@@ -18,7 +18,7 @@ export class MemberLists {
   }
 
   /** Compares the list with the earlier ones. Returns a description of the violation, or null. */
-  judge(members: readonly ListedMember[]): string | null {
+  check(members: readonly ListedMember[]): string | null {
     const last = this.#last;
     this.#last = members;
     for (const { ID, name, isLearner } of last) {

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { judgeOrder } from "./order.ts";
+import { checkOrder } from "./order.ts";
 import type { Fields } from "./requests.ts";
 import { shortStory, Story } from "./story.fixture.ts";
 
 const ALL = { key: "k", range_end: "l" };
 
 const messagesOf = (story: Story): readonly string[] =>
-  judgeOrder(story.evidence).violations.map(({ message }) => message.replace(/ \(process.*/, ""));
+  checkOrder(story.evidence).violations.map(({ message }) => message.replace(/ \(process.*/, ""));
 
 const txn = (mod_revision: number, value: string): Fields => ({
   compare: [{ target: "MOD", key: "k0", mod_revision }],
@@ -21,7 +21,7 @@ test("accepts the answers of a store that does everything right, and judges all 
   story.does(2, "kv/range", { ...ALL, limit: 1 });
   story.does(2, "kv/range", ALL);
   story.watched(3, 1);
-  expect(judgeOrder(story.evidence)).toEqual({ violations: [], judged: 8, skipped: 0 });
+  expect(checkOrder(story.evidence)).toEqual({ violations: [], judged: 8, skipped: 0 });
 });
 
 test("rejects a read that does not see what was answered before", () => {
@@ -132,7 +132,7 @@ test("says how many answers it cannot judge where no watch has seen the changes"
   story.does(2, "kv/range", ALL);
   story.watched(3, 5);
   // The store was empty before the first of them.
-  expect(judgeOrder(story.evidence)).toEqual({ violations: [], judged: 1, skipped: 4 });
+  expect(checkOrder(story.evidence)).toEqual({ violations: [], judged: 1, skipped: 4 });
 });
 
 test.each([
@@ -143,7 +143,7 @@ test.each([
   story.answered(0, "kv/range", { key: "k0" }, 5, { header: { revision: 5, member_id: "1" } });
   story.answered(0, "kv/range", { key: "k0", serializable: true }, 4, { header: { revision: 4, member_id } });
   story.watched(2, 1);
-  expect(judgeOrder(story.evidence).violations.map(({ message }) => message)).toEqual(expected);
+  expect(checkOrder(story.evidence).violations.map(({ message }) => message)).toEqual(expected);
 });
 
 test("a key that was written where no watch has looked is not taken for absent", () => {

@@ -26,13 +26,13 @@ export type OrderVerdict = {
   readonly skipped: number;
 };
 
-export function judgeOrder(evidence: Evidence): OrderVerdict {
+export function checkOrder(evidence: Evidence): OrderVerdict {
   const answers = evidence.answers.filter(({ method }) => MODELLED.includes(method));
-  const violations: Violation[] = [...judgeRealTime(evidence), ...judgeMembers(answers), ...judgeWrites(evidence)];
+  const violations: Violation[] = [...checkRealTime(evidence), ...checkMembers(answers), ...checkWrites(evidence)];
   let skipped = 0;
   for (const answered of answers) {
     try {
-      violations.push(...judgeAnswer(answered, evidence));
+      violations.push(...checkAnswer(answered, evidence));
     } catch (error) {
       if (!(error instanceof UnknownState)) throw error;
       skipped += 1;
@@ -49,7 +49,7 @@ export function hasChanged({ method, answered }: Answered): boolean {
   return partsOf("response_put", answered).length > 0 || deletions.some(({ deleted }) => Number(deleted ?? 0) > 0);
 }
 
-function judgeAnswer(answer: Answered, { log }: Evidence): readonly Violation[] {
+function checkAnswer(answer: Answered, { log }: Evidence): readonly Violation[] {
   const { operation, method, asked, answered, revision } = answer;
   const isChange = hasChanged(answer);
   const past = method === "kv/range" ? Number(asked["revision"] ?? 0) : 0;
@@ -74,7 +74,7 @@ function judgeAnswer(answer: Answered, { log }: Evidence): readonly Violation[] 
  * Checks that no operation returns an older revision than one that was returned before its invocation. Serializable
  * reads are exempt, because they may be stale.
  */
-function judgeRealTime({ answers, watches }: Evidence): readonly Violation[] {
+function checkRealTime({ answers, watches }: Evidence): readonly Violation[] {
   type Moment = { readonly at: number; readonly answer: Answered; readonly isCall: boolean };
   const strict = answers.filter(({ method, asked }) => MODELLED.includes(method) && !mayBeOld(asked));
   const seen = watches.map(({ operation, responses }): Answered => {
@@ -100,7 +100,7 @@ function judgeRealTime({ answers, watches }: Evidence): readonly Violation[] {
 }
 
 /** Checks that a serializable read is no older than any earlier response from the same member to the same process. */
-function judgeMembers(answers: readonly Answered[]): readonly Violation[] {
+function checkMembers(answers: readonly Answered[]): readonly Violation[] {
   const newest = new Map<string, Answered>();
   const violations: Violation[] = [];
   for (const answer of answers) {
@@ -131,7 +131,7 @@ function mayBeOld({ serializable, success = [], failure = [] }: Fields): boolean
  * Checks that each value is written to its key at most once, and never by a request that failed. The workload's values
  * are unique, so only a put with `ignore_value` may write one again.
  */
-function judgeWrites({ log, failed, kept }: Evidence): readonly Violation[] {
+function checkWrites({ log, failed, kept }: Evidence): readonly Violation[] {
   const refused = new Set(failed.flatMap(valuesOf));
   const keptAgain = new Map(kept);
   const written = new Map<string, number>();

@@ -57,39 +57,42 @@ export function refusalIn(text: string): Refusal | undefined {
  * Returns every refusal that applies because the request is malformed, whatever the store's state. The member may
  * return any one of them.
  */
-export function flawsOf(method: string, request: Fields, operationsMax: number): readonly Refusal[] {
-  if (method === "kv/put") return flawsOfPut(request);
-  if (method === "kv/range" || method === "kv/deleterange") return flawsOfKey(request);
-  return method === "kv/txn" ? flawsOfTxn(request, operationsMax) : [];
+export function validationErrorsOf(method: string, request: Fields, operationsMax: number): readonly Refusal[] {
+  if (method === "kv/put") return validationErrorsOfPut(request);
+  if (method === "kv/range" || method === "kv/deleterange") return validationErrorsOfKey(request);
+  return method === "kv/txn" ? validationErrorsOfTxn(request, operationsMax) : [];
 }
 
-function flawsOfKey({ key }: Fields): Refusal[] {
+function validationErrorsOfKey({ key }: Fields): Refusal[] {
   return key === undefined ? ["empty-key"] : [];
 }
 
-function flawsOfPut(put: Fields): Refusal[] {
-  const flaws = flawsOfKey(put);
+function validationErrorsOfPut(put: Fields): Refusal[] {
+  const flaws = validationErrorsOfKey(put);
   if (put["ignore_value"] === true && put["value"] !== undefined) flaws.push("value-provided");
   if (put["ignore_lease"] === true && put["lease"] !== undefined) flaws.push("lease-provided");
   return flaws;
 }
 
-function flawsOfTxn(txn: Fields, operationsMax: number): Refusal[] {
+function validationErrorsOfTxn(txn: Fields, operationsMax: number): Refusal[] {
   const compare = listOf(txn["compare"]);
   const success = listOf(txn["success"]);
   const failure = listOf(txn["failure"]);
   const left = operationsMax - Math.max(compare.length, success.length, failure.length);
   if (left < 0) return ["too-many-operations"];
-  const flaws = [...compare.flatMap(flawsOfKey), ...[...success, ...failure].flatMap((one) => flawsOfPart(one, left))];
+  const flaws = [
+    ...compare.flatMap(validationErrorsOfKey),
+    ...[...success, ...failure].flatMap((one) => validationErrorsOfPart(one, left)),
+  ];
   return writesTwice(success) || writesTwice(failure) ? [...flaws, "duplicate-key"] : flaws;
 }
 
-function flawsOfPart(operation: Fields, operationsMax: number): Refusal[] {
+function validationErrorsOfPart(operation: Fields, operationsMax: number): Refusal[] {
   const [first, second] = Object.entries(operation);
   if (first === undefined || second !== undefined) return ["key-not-found"];
   const [name, request] = first as [string, Fields];
-  if (name === "request_txn") return flawsOfTxn(request, operationsMax);
-  return name === "request_put" ? flawsOfPut(request) : flawsOfKey(request);
+  if (name === "request_txn") return validationErrorsOfTxn(request, operationsMax);
+  return name === "request_put" ? validationErrorsOfPut(request) : validationErrorsOfKey(request);
 }
 
 /**
@@ -112,7 +115,7 @@ function writesTwice(operations: readonly Fields[]): boolean {
 }
 
 /** The part of the store's state that determines whether a well-formed request can be executed. */
-export type Holdings = {
+export type StoreContents = {
   readonly revision: number;
   readonly compacted: number;
   readonly leases: ReadonlyMap<string, unknown>;
@@ -120,7 +123,7 @@ export type Holdings = {
 };
 
 /** Returns the refusal that a put, range or transaction must get in this state, or null if it must be executed. */
-export function obstacleOf(method: string, request: Fields, state: Holdings): Refusal | null {
+export function stateErrorOf(method: string, request: Fields, state: StoreContents): Refusal | null {
   if (method === "kv/put") return lacksLease(request, state) ?? lacksKey(request, state);
   if (method === "kv/range") return numberOf(request["revision"]) > 0 ? lacksRevision(request, state) : null;
   if (method !== "kv/txn") return null;
@@ -132,15 +135,15 @@ export function obstacleOf(method: string, request: Fields, state: Holdings): Re
   return obstacles.find((obstacle) => obstacle !== null) ?? null;
 }
 
-function lacksLease({ lease }: Fields, { leases }: Holdings): Refusal | null {
+function lacksLease({ lease }: Fields, { leases }: StoreContents): Refusal | null {
   return lease === undefined || leases.has(textOf(lease)) ? null : "lease-not-found";
 }
 
-function lacksKey({ key, ignore_value, ignore_lease }: Fields, { view }: Holdings): Refusal | null {
+function lacksKey({ key, ignore_value, ignore_lease }: Fields, { view }: StoreContents): Refusal | null {
   return (ignore_value ?? ignore_lease) === true && view.get(textOf(key)) === null ? "key-not-found" : null;
 }
 
-function lacksRevision({ revision }: Fields, state: Holdings): Refusal | null {
+function lacksRevision({ revision }: Fields, state: StoreContents): Refusal | null {
   if (revision === undefined) return null;
   if (Number(revision) > state.revision) return "future-revision";
   return Number(revision) < state.compacted ? "compacted" : null;

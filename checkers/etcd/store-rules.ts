@@ -4,7 +4,7 @@
  */
 import type { Exchange, Rule } from "./call.ts";
 import { METHOD_OF, type StoreState } from "./commands-monitor.ts";
-import { obstacleOf } from "./refusals.ts";
+import { stateErrorOf } from "./refusals.ts";
 import { type Fields, fieldsIn, isEqual, type KeyValue, listOf, numberOf, textOf } from "./requests.ts";
 
 /** The time to live, in seconds, of the lease that is created for a lock or campaign request that names none. */
@@ -28,7 +28,7 @@ export function followsEntry({ method, request, response, refused, states }: Exc
 }
 
 const reads: Rule = ({ method, request, refused, states }) =>
-  states.some((state) => obstacleOf(method, request, state) === refused);
+  states.some((state) => stateErrorOf(method, request, state) === refused);
 
 export const STORE_RULES: { readonly [method: string]: Rule } = {
   "kv/range": reads,
@@ -64,7 +64,7 @@ export const STORE_RULES: { readonly [method: string]: Rule } = {
   "election/campaign": (exchange) => {
     const { request, response, refused, states } = exchange;
     // The candidate's key may be deleted before a repeated campaign has proclaimed its value.
-    if (refused === "not-leader") return wasDeleted(placeOf(request), states);
+    if (refused === "not-leader") return wasDeleted(waiterKeyOf(request), states);
     const leader = fieldsIn(response["leader"]);
     const isPlace = (kv: KeyValue | null): boolean =>
       kv?.value === textOf(request["value"]) && kv.create_revision === leader["rev"] && kv.lease === leader["lease"];
@@ -107,7 +107,7 @@ function isSameSet(some: readonly string[], others: readonly string[]): boolean 
 /**
  * Returns the key with which a lock or campaign request queues, or "" if the request leaves the lease to the member.
  */
-export function placeOf({ name, lease }: Fields): string {
+export function waiterKeyOf({ name, lease }: Fields): string {
   return lease === undefined ? "" : `${textOf(name)}/${BigInt(textOf(lease)).toString(16)}`;
 }
 
@@ -119,11 +119,11 @@ export function holderOf({ name }: Fields, { view }: Pick<StoreState, "view">): 
 
 function acquires(exchange: Exchange, { key }: Fields): boolean {
   const { request, refused, states } = exchange;
-  if (refused === "session-expired") return wasDeleted(placeOf(request), states);
+  if (refused === "session-expired") return wasDeleted(waiterKeyOf(request), states);
   if (refused !== null) return wasRefused(exchange);
   return states.some((state) => {
     const holder = holderOf(request, state);
-    if (holder === undefined || holder.key !== key || key !== placeOf({ ...request, lease: holder.lease }))
+    if (holder === undefined || holder.key !== key || key !== waiterKeyOf({ ...request, lease: holder.lease }))
       return false;
     const { lease } = request;
     return lease === undefined ? state.leases.get(holder.lease)?.ttl === SESSION_TTL : holder.lease === lease;

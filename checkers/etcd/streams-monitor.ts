@@ -21,7 +21,7 @@ type Stream = {
   readonly cancellations: Set<number>;
   /** Every watch id that the client has tried to cancel, whether or not that watch existed at the time. */
   readonly cancelled: Set<number>;
-  owesProgress: boolean;
+  isProgressDue: boolean;
   /**
    * The number of progress requests without a response. With a slow engine, a member may respond separately to two
    * requests that both arrived before the first response.
@@ -66,23 +66,23 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     this.#sweptUs = timeUs;
     for (const [name, stream] of this.#streams) {
       if (!this.#group.has(stream.member) || !this.#store.isSound) this.#streams.delete(name);
-      else this.#object(name, stream, this.#judgeDelay(stream, timeUs));
+      else this.#report(name, stream, this.#checkDelay(stream, timeUs));
     }
   }
 
-  #judgeDelay(stream: Stream, timeUs: number): string | null {
+  #checkDelay(stream: Stream, timeUs: number): string | null {
     const { member, creations, cancellations } = stream;
     const { tickUs, eventsPerTurn, progressEveryUs } = this.#limits;
     const watchers = [...stream.watchers.values()];
     const { revision } = this.#store.at(member.applied);
     const started = watchers.filter((watcher) => !watcher.isAheadOf(revision));
-    const isOwing =
+    const isResponseDue =
       creations.length > 0 ||
-      (stream.owesProgress && started.length === watchers.length) ||
+      (stream.isProgressDue && started.length === watchers.length) ||
       cancellations.size > 0 ||
-      watchers.some((watcher) => watcher.owedUpTo(revision) !== null);
+      watchers.some((watcher) => watcher.firstUnsentUpTo(revision) !== null);
     const isNotified = started.some(({ request }) => request["progress_notify"] === true);
-    const dueUs = isOwing ? timeUs : isNotified ? timeUs + progressEveryUs * (1 + DRIFT) : Infinity;
+    const dueUs = isResponseDue ? timeUs : isNotified ? timeUs + progressEveryUs * (1 + DRIFT) : Infinity;
     stream.dueUs = stream.isFull ? Infinity : Math.min(stream.dueUs, dueUs);
     const waitedUs = timeUs - Math.max(stream.dueUs, member.runningSinceUs);
     let allowedUs = slackUsOf(this.#limits);
@@ -111,7 +111,7 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
     const name = `${host} ${incarnation} ${connection} ${record.stream}`;
     const known = this.#streams.get(name);
     if ("request" in record) {
-      const nothing = { owesProgress: false, progressRequests: 0, isFull: false, dueUs: Infinity };
+      const nothing = { isProgressDue: false, progressRequests: 0, isFull: false, dueUs: Infinity };
       const stream = known ?? {
         member,
         connection,
@@ -125,20 +125,20 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
       note(stream, fieldsIn(plain(record.request)));
     } else if (known !== undefined) {
       this.#judged += 1;
-      this.#object(name, known, this.#judge(known, fieldsIn(plain(record.response))));
+      this.#report(name, known, this.#check(known, fieldsIn(plain(record.response))));
       known.dueUs = Infinity;
       known.isFull ||= !record.takesMore;
     }
   }
 
-  #judge(stream: Stream, response: Fields): string | null {
+  #check(stream: Stream, response: Fields): string | null {
     const id = numberOf(response["watch_id"]);
     const revision = numberOf(fieldsIn(response["header"])["revision"]);
     if (revision < this.#store.at(stream.member.applied).revision || revision > this.#store.last.revision)
       return `was sent a response with revision ${revision}, which its member is not at`;
     if (response["created"] === true) return this.#create(stream, response, revision);
     if (id === -1) {
-      stream.owesProgress = false;
+      stream.isProgressDue = false;
       if (stream.progressRequests-- === 0) return "was told of progress without asking";
       return [...stream.watchers.values()].map((watcher) => watcher.progress(revision)).find(Boolean) ?? null;
     }
@@ -181,7 +181,7 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
       : `lost watch ${id} at revision ${watcher.next} to a compaction at ${compacted} that has not overtaken it`;
   }
 
-  #object(name: string, { member: { host } }: Stream, objection: string | null): void {
+  #report(name: string, { member: { host } }: Stream, objection: string | null): void {
     if (objection === null) return;
     this.#streams.delete(name);
     this.violations.push({ message: `A stream of watches at ${host} ${objection}.`, host });
@@ -195,7 +195,7 @@ function note(stream: Stream, { create_request: create, cancel_request: cancel, 
     stream.cancelled.add(id);
     if (stream.watchers.has(id)) stream.cancellations.add(id);
   } else if (progress_request !== undefined) {
-    stream.owesProgress = true;
+    stream.isProgressDue = true;
     stream.progressRequests += 1;
   }
 }

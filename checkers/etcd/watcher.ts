@@ -34,7 +34,7 @@ export class Watcher {
   /**
    * Returns the first revision up to `revision` with a matching change that was not sent yet, or null if there is none.
    */
-  owedUpTo(revision: number): number | null {
+  firstUnsentUpTo(revision: number): number | null {
     for (this.#scanned = Math.max(this.#scanned, this.next); this.#scanned <= revision; this.#scanned++)
       if (this.#wantedAt(this.#scanned).length > 0) return this.#scanned;
     return null;
@@ -51,7 +51,7 @@ export class Watcher {
   /** Processes a progress notification. Returns a description of the violation, or null. */
   progress(revision: number): string | null {
     if (this.isAheadOf(revision)) return `was told of progress up to revision ${revision}, which is before its start`;
-    const owed = this.owedUpTo(revision);
+    const owed = this.firstUnsentUpTo(revision);
     this.next = Math.max(this.next, revision + 1);
     return owed === null ? null : `was told of progress up to revision ${revision} before it was sent revision ${owed}`;
   }
@@ -69,13 +69,13 @@ export class Watcher {
     if (isFragment) return null;
     const totalBytes = all.reduce((sum, event) => sum + bytesOf(event) + EVENT_BYTES_MAX, 0);
     if (isContinued && totalBytes <= bytesMax) return "was sent fragments of a response that is short enough";
-    return this.#judgeRevisions(all) ?? this.#judgePrevious(all);
+    return this.#checkRevisions(all) ?? this.#checkPrevious(all);
   }
 
-  #judgeRevisions(events: readonly WatchedEvent[]): string | null {
+  #checkRevisions(events: readonly WatchedEvent[]): string | null {
     for (const [revision, changes] of revisionsOf(events)) {
       if (revision < this.next) return `was sent revision ${revision}, but needs revision ${this.next} next`;
-      const owed = this.owedUpTo(revision - 1);
+      const owed = this.firstUnsentUpTo(revision - 1);
       if (owed !== null) return `was sent revision ${revision}, but not revision ${owed}`;
       this.next = revision + 1;
       const wanted = this.#wantedAt(revision);
@@ -87,7 +87,7 @@ export class Watcher {
     return null;
   }
 
-  #judgePrevious(events: readonly WatchedEvent[]): string | null {
+  #checkPrevious(events: readonly WatchedEvent[]): string | null {
     for (const { type, kv, previous } of events) {
       const before = kv.mod_revision - 1;
       const isAsked = this.request["prev_kv"] === true && !(type === "PUT" && kv.version === 1);

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { PlainJson } from "../history.ts";
-import { judgeOrder } from "./order.ts";
+import { checkOrder } from "./order.ts";
 import { shortStory } from "./story.fixture.ts";
-import { judgeWatches } from "./watches.ts";
+import { checkWatches } from "./watches.ts";
 
 type Responses = readonly (readonly PlainJson[])[];
 
@@ -16,7 +16,7 @@ function brokenBy(change: (responses: Responses) => Responses, progress = 0): re
   });
   story.watched(2, 1);
   story.watched(3, 1, change(story.eventsFrom(1)), progress);
-  return judgeWatches(story.evidence).map(({ property }) => property);
+  return checkWatches(story.evidence).map(({ property }) => property);
 }
 
 test("accepts watches that were sent everything, up to different revisions, and together", () => {
@@ -36,8 +36,8 @@ test("unique: rejects an event that comes twice", () => {
 test("a watch that is sent all changes again breaks what is said of watches, and nothing else", () => {
   const story = shortStory();
   story.watched(2, 1, [...story.eventsFrom(1), ...story.eventsFrom(1)]);
-  expect(judgeWatches(story.evidence).map(({ property }) => property)).toContain("ordered");
-  expect(judgeOrder(story.evidence).violations).toEqual([]);
+  expect(checkWatches(story.evidence).map(({ property }) => property)).toContain("ordered");
+  expect(checkOrder(story.evidence).violations).toEqual([]);
 });
 
 test("reliable: rejects a revision that is left out", () => {
@@ -65,7 +65,7 @@ test("a watch of a part is sent what it asked for, and all of that", () => {
     };
     story.add(3, "invoke", "watch", {});
     story.add(3, "ok", "watch", value);
-    return judgeWatches(story.evidence).map(({ property }) => property);
+    return checkWatches(story.evidence).map(({ property }) => property);
   };
   expect(watchedPart(2, 3)).toEqual([]);
   expect(watchedPart(2)).toEqual(["bookmarkable"]);

@@ -8,15 +8,15 @@ import { UnknownState } from "./model.ts";
 import type { KeyValue } from "./requests.ts";
 import type { Violation } from "./violation.ts";
 
-export function judgeWatches(evidence: Evidence): readonly Violation[] {
+export function checkWatches(evidence: Evidence): readonly Violation[] {
   return evidence.watches.flatMap((watched) => [
-    ...judgeOrder(watched),
-    ...judgeCompleteness(watched, evidence),
-    ...judgePrevious(watched, evidence),
+    ...checkOrder(watched),
+    ...checkCompleteness(watched, evidence),
+    ...checkPrevious(watched, evidence),
   ]);
 }
 
-function judgeOrder({ operation, from, responses }: Watched): readonly Violation[] {
+function checkOrder({ operation, from, responses }: Watched): readonly Violation[] {
   const violations: Violation[] = [];
   const add = (property: string, message: string): unknown =>
     violations.push({ property, message: `${message} (${nameOf(operation)})`, proof: [operation] });
@@ -43,7 +43,7 @@ function judgeOrder({ operation, from, responses }: Watched): readonly Violation
 }
 
 /** Checks that a watch received every matching change that other watches saw in the revisions that it covered. */
-function judgeCompleteness(watched: Watched, { log }: Evidence): readonly Violation[] {
+function checkCompleteness(watched: Watched, { log }: Evidence): readonly Violation[] {
   const { operation, from, responses, progress, isWanted } = watched;
   const seen = revisionsOf(responses.flat());
   const covered = Math.max(progress, ...seen.keys());
@@ -61,7 +61,7 @@ function judgeCompleteness(watched: Watched, { log }: Evidence): readonly Violat
   return [];
 }
 
-function judgePrevious({ operation, responses }: Watched, { log }: Evidence): readonly Violation[] {
+function checkPrevious({ operation, responses }: Watched, { log }: Evidence): readonly Violation[] {
   for (const event of responses.flat()) {
     const before = stateBefore(event, log);
     // Accept an event without a previous value: the store has none to send if that revision was compacted.

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { judgeOrder } from "./order.ts";
+import { checkOrder } from "./order.ts";
 import { RevisionLog } from "./revision-log.ts";
 import { shortStory, type Story } from "./story.fixture.ts";
-import { judgeWitness } from "./witness.ts";
+import { checkWitness } from "./witness.ts";
 
 function objections({ evidence, changes }: Story): readonly string[] {
-  const byClients = judgeOrder(evidence);
+  const byClients = checkOrder(evidence);
   expect(byClients.violations).toEqual([]);
-  return judgeWitness(evidence, byClients, new RevisionLog(changes)).map(({ message }) => message);
+  return checkWitness(evidence, byClients, new RevisionLog(changes)).map(({ message }) => message);
 }
 
 test("the log confirms right answers, watched or not", () => {

@@ -5,11 +5,11 @@
 import type { PlainJson } from "../history.ts";
 import { isSameValue } from "../values.ts";
 import {
-  compete,
+  conflict,
   type Entry,
   type Fields,
   keyOf,
-  objections,
+  refusalStatuses,
   ofKind,
   type Records,
   referencesOf,
@@ -28,7 +28,7 @@ export function checkReferences(_: Traffic, demand: Demand): Hooks {
     changed: ({ stored: records, revision }) => {
       for (const [key, record] of records) {
         const missing = referencesOf(record).find((needed) => !records.has(needed));
-        const rival = [...records.values()].find((other) => compete(record, other));
+        const rival = [...records.values()].find((other) => conflict(record, other));
         const at = `At revision ${revision}, ${key}`;
         demand(
           "no-dangling-reference",
@@ -116,7 +116,7 @@ export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
       });
     if (status !== 200) {
       const objects = ({ stored: records }: Version): boolean =>
-        objections(records, request.method, placed(entry, records)).includes(status);
+        refusalStatuses(records, request.method, placed(entry, records)).includes(status);
       return !hasEffect && since.some(objects);
     }
     const { revision } = given;
@@ -140,7 +140,7 @@ export function checkConfiguration(traffic: Traffic, demand: Demand): Hooks {
         if (!demand("configuration", causes.length > 0, () => `${at}, which no open request asks for.`)) continue;
         for (const [exchange] of causes) effects.set(exchange, [...(effects.get(exchange) ?? []), after.revision]);
         const [exchange, entry] = causes[0]!;
-        const [status] = objections(before.stored, exchange.request.method, placed(entry, after.stored));
+        const [status] = refusalStatuses(before.stored, exchange.request.method, placed(entry, after.stored));
         demand(
           "configuration",
           status === undefined,

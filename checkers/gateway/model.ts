@@ -75,7 +75,7 @@ export function paramsOf(pattern: string, path: string): string | null {
 /**
  * True if two records conflict: both are synchronous subscriptions, or both CORS rules, and one request can match both.
  */
-export function compete(a: Entry, b: Entry): boolean {
+export function conflict(a: Entry, b: Entry): boolean {
   const isExclusive = ({ kind, fields, isMalformed }: Entry): boolean =>
     isMalformed !== true && (kind === "cors" || fields.type === "sync");
   if (!isExclusive(a) || !isExclusive(b) || a.space !== b.space || keyOf(a) === keyOf(b)) return false;
@@ -114,7 +114,7 @@ function holds(user: Entry, held: Entry): boolean {
 }
 
 /** Returns the HTTP statuses with which a POST, PUT or DELETE may be refused. If there are none, it must succeed. */
-export function objections(records: Records, method: string, entry: Entry): number[] {
+export function refusalStatuses(records: Records, method: string, entry: Entry): number[] {
   const key = keyOf(entry);
   const others = [...records.values()];
   const found = records.has(key) === (method === "POST") ? [method === "POST" ? 409 : 404] : [];
@@ -122,5 +122,5 @@ export function objections(records: Records, method: string, entry: Entry): numb
   for (const needed of referencesOf(entry))
     if (!records.has(needed)) found.push(needed.startsWith("spaces/") ? 404 : 400);
     else if (records.get(needed)!.isMalformed === true) found.push(409);
-  return others.some((other) => compete(entry, other)) ? [...found, 409] : found;
+  return others.some((other) => conflict(entry, other)) ? [...found, 409] : found;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { unsettled } from "./accounting.ts";
-import { compete, paramsOf } from "./model.ts";
+import { conflict, paramsOf } from "./model.ts";
 import { PROPERTIES } from "./properties.ts";
 import { FUNCTION, ORDERS, Script } from "./script.fixture.ts";
 
@@ -119,7 +119,7 @@ test("an instance is behind until it shows the last revision, and unsettled unti
   expect(unsettled(s.call("e1", "s1", 200).status(OK).traffic, "g1")).toBeNull();
 });
 
-test("two patterns compete exactly if some path matches both", () => {
+test("two patterns conflict exactly if some path matches both", () => {
   const below = (parts: readonly string[], prefixes: readonly string[]): string[] =>
     prefixes.flatMap((prefix) => parts.map((part) => `${prefix}/${part}`));
   const [one, onePath] = [below(["a", "b", ":x"], [""]), below(["a", "b", "c"], [""])];
@@ -129,6 +129,6 @@ test("two patterns compete exactly if some path matches both", () => {
   for (const a of patterns)
     for (const b of patterns) {
       const isShared = paths.some((path) => paramsOf(a, path) !== null && paramsOf(b, path) !== null);
-      expect(compete(entry("x", a), entry("y", b)), `${a} and ${b}`).toBe(isShared);
+      expect(conflict(entry("x", a), entry("y", b)), `${a} and ${b}`).toBe(isShared);
     }
 });

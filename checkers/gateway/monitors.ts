@@ -29,7 +29,7 @@ export function gatewayMonitors(traffic: Traffic): GatewayMonitors {
     ...[...checks, ...(isCalm ? [checkExactlyOnce] : [])].map((check) => check(traffic, demand)),
   );
   // Only the first monitor listens to observations. It runs the checks of all properties.
-  const shared = { listens: traffic.listens, finish: () => traffic.tell((hooks) => hooks.finished?.()) };
+  const shared = { listens: traffic.listens, finish: () => traffic.notify((hooks) => hooks.finished?.()) };
   const monitors = [...found].map(([name, tally], i) => ({
     name,
     violations: tally.violations,

@@ -137,14 +137,14 @@ export class Traffic {
     "etcd.applied": (record, { timeUs }) => {
       this.nowUs = timeUs;
       const before = this.store.latest;
-      if (this.store.apply(record, timeUs)) this.tell((hooks) => hooks.changed?.(this.store.latest, before));
+      if (this.store.apply(record, timeUs)) this.notify((hooks) => hooks.changed?.(this.store.latest, before));
     },
     "gateway.request": ({ connection, api, request }, moment) => {
       const boot = this.#bootAt(moment);
       const { revision } = this.store.latest;
       const exchange = { boot, request, timeUs: this.nowUs, revision, oldest: this.#oldestFor(boot), response: null };
       boot.exchanges.set(connection, api === "events" ? this.#eventOf(exchange) : exchange);
-      if (api === "config") this.tell((hooks) => hooks.asked?.(exchange));
+      if (api === "config") this.notify((hooks) => hooks.asked?.(exchange));
     },
     "gateway.response": ({ connection, response }, moment) => {
       const boot = this.#bootAt(moment);
@@ -154,9 +154,9 @@ export class Traffic {
       if (exchange === undefined) return;
       boot.exchanges.delete(connection);
       exchange.response = response;
-      if ("calls" in exchange) this.tell((hooks) => hooks.responded?.(exchange, response));
+      if ("calls" in exchange) this.notify((hooks) => hooks.responded?.(exchange, response));
       else if (exchange.request.path === "/v1/status") this.#report(boot, JSON.parse(response.body) as Status);
-      else this.tell((hooks) => hooks.answered?.(exchange, response));
+      else this.notify((hooks) => hooks.answered?.(exchange, response));
     },
     "gateway.connecting": ({ connection }, moment) => {
       const boot = this.#bootAt(moment);
@@ -170,7 +170,7 @@ export class Traffic {
       boot.running.set(connection, call);
       boot.calls.push(call);
       this.events.get(call.id)?.calls.push(call);
-      this.tell((hooks) => hooks.called?.(call));
+      this.notify((hooks) => hooks.called?.(call));
     },
     "gateway.answer": ({ connection, response }, moment) => {
       const boot = this.#bootAt(moment);
@@ -186,7 +186,7 @@ export class Traffic {
       const wasLost = boot.idle.delete(connection) && !isByGateway;
       if (boot.connecting.delete(connection) || wasLost) boot.unconnected++;
       const call = this.#end(boot, connection);
-      if (call !== undefined && isByGateway) this.tell((hooks) => hooks.abandoned?.(call));
+      if (call !== undefined && isByGateway) this.notify((hooks) => hooks.abandoned?.(call));
     },
     "gateway.signalled": (_, moment) => {
       this.#bootAt(moment).signalledUs ??= this.nowUs;
@@ -198,7 +198,7 @@ export class Traffic {
       boot.status = null;
       if (status !== null) this.#report(boot, status);
     },
-    "gateway.arrived": (request) => this.tell((hooks) => hooks.arrived?.(request)),
+    "gateway.arrived": (request) => this.notify((hooks) => hooks.arrived?.(request)),
     "host.paused": (_, moment) => {
       this.#bootAt(moment).resumedUs = Number.POSITIVE_INFINITY;
     },
@@ -208,11 +208,11 @@ export class Traffic {
     "host.down": (host, moment) => {
       const boot = this.#bootAt(moment);
       this.#current.delete(host);
-      this.tell((hooks) => hooks.ended?.(boot));
+      this.notify((hooks) => hooks.ended?.(boot));
     },
   };
 
-  tell(call: (hooks: Hooks) => void): void {
+  notify(call: (hooks: Hooks) => void): void {
     this.hooks.forEach(call);
   }
 
@@ -262,7 +262,7 @@ export class Traffic {
   }
 
   #report(boot: Boot, status: Status): void {
-    this.tell((hooks) => hooks.reported?.(boot, status));
+    this.notify((hooks) => hooks.reported?.(boot, status));
     boot.status = status;
     boot.statusUs = this.nowUs;
     boot.hasServed ||= status.state === "serving";

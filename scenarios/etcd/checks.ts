@@ -1,17 +1,17 @@
 /** The checks of the history of etcd's clients, one for each guarantee. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { ENDS, type Evidence, HOLDS, readEvidence } from "../../checkers/etcd/evidence.ts";
-import { judgeCaches } from "../../checkers/etcd/caches.ts";
-import { judgeHashes } from "../../checkers/etcd/hashes.ts";
-import { judgeLeases, type LeaseOptions } from "../../checkers/etcd/leases.ts";
-import { judgeLocks } from "../../checkers/etcd/locks.ts";
+import { checkCaches } from "../../checkers/etcd/caches.ts";
+import { checkHashes } from "../../checkers/etcd/hashes.ts";
+import { checkLeases, type LeaseOptions } from "../../checkers/etcd/leases.ts";
+import { checkLocks } from "../../checkers/etcd/locks.ts";
 import type { EtcdLogMonitor } from "../../checkers/etcd/log-monitor.ts";
-import { judgeOrder, type OrderVerdict } from "../../checkers/etcd/order.ts";
+import { checkOrder, type OrderVerdict } from "../../checkers/etcd/order.ts";
 import { type Fields, partsOf, rangeOf } from "../../checkers/etcd/requests.ts";
 import { RevisionLog } from "../../checkers/etcd/revision-log.ts";
 import type { Violation } from "../../checkers/etcd/violation.ts";
-import { judgeWatches } from "../../checkers/etcd/watches.ts";
-import { judgeWitness } from "../../checkers/etcd/witness.ts";
+import { checkWatches } from "../../checkers/etcd/watches.ts";
+import { checkWitness } from "../../checkers/etcd/witness.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check, RunData } from "../../run/scenario.ts";
@@ -37,7 +37,7 @@ export function etcdLinearizable(): Check {
       if (violations.length > 0 || skipped <= judged) return verdictOf("linearizable", judged, violations);
       const reason = `${skipped} responses could not be checked, because no watch observed their revisions`;
       if (!(witness instanceof RevisionLog)) return unknownVerdict("linearizable", judged, reason);
-      const byLog = judgeOrder({ ...evidence, log: witness });
+      const byLog = checkOrder({ ...evidence, log: witness });
       const [refuted] = byLog.violations;
       if (refuted === undefined) return validVerdict("linearizable", byLog.judged);
       return unknownVerdict(
@@ -59,14 +59,14 @@ export function witnessVerdict(history: RunData["history"], applied: EtcdLogMoni
   const evidence = evidenceOf(history);
   const byClients = orderOf(history);
   const violations = [
-    ...(byClients.violations.length > 0 ? [] : judgeWitness(evidence, byClients, applied.log)),
-    ...applied.leases.judge(evidence, DRIFT_PPM_MAX),
+    ...(byClients.violations.length > 0 ? [] : checkWitness(evidence, byClients, applied.log)),
+    ...applied.leases.check(evidence, DRIFT_PPM_MAX),
   ];
   return verdictOf("witness", byClients.judged + byClients.skipped, violations);
 }
 
 export function etcdWatches(): Check {
-  return checkOf("watches", ({ watches }) => watches.length, judgeWatches);
+  return checkOf("watches", ({ watches }) => watches.length, checkWatches);
 }
 
 /** Checks that no other client acquires a lock while the holder's lease is alive. */
@@ -77,7 +77,7 @@ export function etcdLocks(): Check {
       const evidence = evidenceOf(history);
       const judged = evidence.answers.filter(({ method }) => HOLDS.includes(method)).length;
       const options = { clients: clients.length, driftPpmMax: DRIFT_PPM_MAX };
-      return verdictOf("locks", judged, judgeLocks(evidence, options));
+      return verdictOf("locks", judged, checkLocks(evidence, options));
     },
   };
 }
@@ -87,14 +87,14 @@ export function etcdCaches(): Check {
   return {
     name: "caches",
     check: ({ history }) => {
-      const { violations, judged } = judgeCaches(history);
+      const { violations, judged } = checkCaches(history);
       return verdictOf("caches", judged, violations);
     },
   };
 }
 
 export function etcdMembersAgree(): Check {
-  return checkOf("members-agree", ({ hashes }) => hashes.length, judgeHashes);
+  return checkOf("members-agree", ({ hashes }) => hashes.length, checkHashes);
 }
 
 /**
@@ -108,7 +108,7 @@ export function etcdLeases(dropsWaiters: boolean = false): Check {
       const evidence = evidenceOf(run.history);
       const options = { driftPpmMax: DRIFT_PPM_MAX, ...pendingEnds(run, dropsWaiters) };
       const renewals = evidence.answers.filter(({ method }) => method.startsWith("lease/")).length;
-      return verdictOf("leases", renewals, judgeLeases(evidence, options));
+      return verdictOf("leases", renewals, checkLeases(evidence, options));
     },
   };
 }
@@ -179,7 +179,7 @@ function evidenceOf(history: RunData["history"]): Evidence {
 
 function orderOf(history: RunData["history"]): OrderVerdict {
   const reading = readingOf(history);
-  reading.order ??= judgeOrder(reading.evidence);
+  reading.order ??= checkOrder(reading.evidence);
   return reading.order;
 }
 

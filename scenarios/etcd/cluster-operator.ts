@@ -43,7 +43,7 @@ export class ClusterOperator {
   readonly #client: EtcdClient;
   readonly #probe: EtcdClient;
   /** The time at which each member last responded, or was first listed. */
-  readonly #heardUs: Map<Id, number> = new Map();
+  readonly #respondedUs: Map<Id, number> = new Map();
   /**
    * The member whose removal has an unknown outcome, or null. The removal may still take effect, so no other member is
    * removed until this one is gone.
@@ -92,25 +92,25 @@ export class ClusterOperator {
 
   async #takeTurn(members: readonly Member[]): Promise<void> {
     const { random, clock } = this.#host;
-    this.#judge(members);
+    this.#check(members);
     const lost = await this.#findLost(members);
     const learner = members.find(({ isLearner }) => isLearner);
-    const isRestless = clock.monotonicUs() < this.#chaosUs && this.#additions < REPLACEMENTS_MAX;
+    const isChurning = clock.monotonicUs() < this.#chaosUs && this.#additions < REPLACEMENTS_MAX;
     if (!members.some(({ ID }) => ID === this.#leaving)) this.#leaving = null;
     for (const id of this.#leftToGroup) if (id !== learner?.ID) this.#leftToGroup.delete(id);
     if (this.#isQuiet()) return;
     if (this.#movesMembers && clock.monotonicUs() < this.#chaosUs && random.chance(MOVES_PER_MILLION))
       await this.#move(random.pick(members), members);
-    else if (isRestless && members.length > VOTERS && random.chance(LINGERS_PER_MILLION))
+    else if (isChurning && members.length > VOTERS && random.chance(LINGERS_PER_MILLION))
       await this.#host.timers.sleep(random.between(PAUSE_US_MAX, LINGER_US_MAX));
     else if (learner !== undefined) {
       // Sometimes attempt an addition that the cluster must refuse, because the host has a member or a learner already
       // exists.
-      if (isRestless && random.chance(MISTAKES_PER_MILLION)) await this.#add(random.pick(this.#hosts));
+      if (isChurning && random.chance(MISTAKES_PER_MILLION)) await this.#add(random.pick(this.#hosts));
       else if (lost.includes(learner)) await this.#remove(learner.ID);
       else if (!this.#leftToGroup.has(learner.ID)) await this.#change("cluster/member/promote", { ID: learner.ID });
     } else if (members.length > VOTERS) await this.#remove((lost[0] ?? random.pick(members)).ID);
-    else if (lost.length > 0 || isRestless) {
+    else if (lost.length > 0 || isChurning) {
       const free = this.#hosts.filter((host) => !members.some((member) => this.#hostOf(member) === host));
       await this.#add(free[this.#additions++ % free.length]!); // there are more hosts than VOTERS
     }
@@ -118,14 +118,14 @@ export class ClusterOperator {
 
   async #findLost(members: readonly Member[]): Promise<readonly Member[]> {
     const lost: Member[] = [];
-    for (const id of this.#heardUs.keys()) if (!members.some(({ ID }) => ID === id)) this.#heardUs.delete(id);
+    for (const id of this.#respondedUs.keys()) if (!members.some(({ ID }) => ID === id)) this.#respondedUs.delete(id);
     for (const member of members) {
       const status = await this.#probe.call("maintenance/status", {}, this.#hostOf(member).id - 1);
       const nowUs = this.#host.clock.monotonicUs();
-      const heardUs = this.#heardUs.get(member.ID);
+      const respondedUs = this.#respondedUs.get(member.ID);
       const isUp = status.kind === "answered" && status.response.header?.member_id === member.ID;
-      if (isUp || heardUs === undefined) this.#heardUs.set(member.ID, nowUs);
-      else if (nowUs - heardUs > SILENCE_US_MAX) lost.push(member);
+      if (isUp || respondedUs === undefined) this.#respondedUs.set(member.ID, nowUs);
+      else if (nowUs - respondedUs > SILENCE_US_MAX) lost.push(member);
     }
     return lost;
   }
@@ -154,7 +154,7 @@ export class ClusterOperator {
     this.#urls.set(ID, possible.add(peerURLs.join()));
     if (outcome.kind !== "answered") return;
     this.#host.mark("etcd.operator.cluster/member/update");
-    this.#judge(outcome.response.members);
+    this.#check(outcome.response.members);
   }
 
   /** True if the member's URLs are uncertain, because an update without a response may still take effect. */
@@ -175,16 +175,16 @@ export class ClusterOperator {
     const outcome = await this.#client.call(method, request);
     if (outcome.kind === "answered") {
       this.#host.mark(`etcd.operator.${method}`);
-      this.#judge((outcome.response as Message<"MemberListResponse">).members);
+      this.#check((outcome.response as Message<"MemberListResponse">).members);
     }
     return outcome;
   }
 
-  #judge(members: readonly Member[]): void {
+  #check(members: readonly Member[]): void {
     const urls = members.flatMap(({ peerURLs }) => peerURLs);
     const stray = members.find(({ ID, peerURLs }) => this.#urls.get(ID)?.has(peerURLs.join()) === false);
     const objection =
-      this.#lists.judge(members) ??
+      this.#lists.check(members) ??
       (stray === undefined ? null : `member ${stray.ID} has the URLs ${stray.peerURLs}, which are not its latest`) ??
       (new Set(urls).size < urls.length ? "two members have the same URL" : null);
     this.#host.always(objection === null, "etcd.members", () => ({ objection }));

@@ -39,14 +39,14 @@ const PATIENT_US = 3_000_000;
  * Interval between queries for the newest revision. A member that has not sent that revision by the next query counts
  * as lagging.
  */
-const LOOK_US = 100_000;
+const POLL_US = 100_000;
 const BREAKS_PER_MILLION = 300_000;
 
 /** Runs a watch as planned and returns what it received, or null if it could not connect. */
-export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen | null> {
+export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<WatchResults | null> {
   const { from: start_revision, target, forUs, watch_id = 0, newest } = plan;
   const create_request = createRequestOf(plan);
-  const seen = new Seen({ create_request });
+  const seen = new WatchResults({ create_request });
   const until = (isDone: () => boolean, limitUs: number): Promise<void> =>
     new Promise((resolve) => {
       if (isDone() || limitUs <= 0) return resolve();
@@ -69,7 +69,7 @@ export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): P
   const isBehind = (): boolean => Math.max(seen.last, start_revision - 1) < expected;
   while (!isDone() && !isBehind() && host.clock.monotonicUs() < deadlineUs) {
     if (newest !== undefined) expected = await newest();
-    await until(isDone, Math.min(newest === undefined ? forUs : LOOK_US, deadlineUs - host.clock.monotonicUs()));
+    await until(isDone, Math.min(newest === undefined ? forUs : POLL_US, deadlineUs - host.clock.monotonicUs()));
   }
   const before = seen.progress;
   watch.requestProgress();
@@ -89,14 +89,14 @@ export async function watchFor(host: Host, client: EtcdStub, plan: WatchPlan): P
  * Runs a watch with the client library's `follow`, which switches between members. All events that it delivers are
  * recorded as one watch.
  */
-export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<Seen> {
+export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): Promise<WatchResults> {
   const create = createRequestOf(plan);
-  const seen = new Seen({ create_request: create, follow: {} });
+  const seen = new WatchResults({ create_request: create, follow: {} });
   const deadlineUs = host.clock.monotonicUs() + plan.forUs;
-  const cancelation = await follow(host, brittle(host, client), {
+  const cancelation = await follow(host, stallingBetweenFragments(host, client), {
     create,
     onEvents: (events) => seen.take(make("WatchResponse", { events })),
-    lookEveryUs: LOOK_US + (plan.transferUs ?? 0),
+    lookEveryUs: POLL_US + (plan.transferUs ?? 0),
     isWanted: () => host.clock.monotonicUs() < deadlineUs && (plan.target === 0 || seen.last < plan.target),
   });
   if (cancelation !== null) seen.take(cancelation);
@@ -107,7 +107,7 @@ export async function followFor(host: Host, client: EtcdStub, plan: WatchPlan): 
  * Wraps a client so that its watches often stop receiving between two fragments. Injected faults rarely hit that
  * moment.
  */
-function brittle({ random }: Host, client: EtcdStub): EtcdStub {
+function stallingBetweenFragments({ random }: Host, client: EtcdStub): EtcdStub {
   return {
     call: (method, fields) => client.call(method, fields),
     watch: (create, onResponse, onClose) => {
@@ -129,7 +129,7 @@ function createRequestOf(plan: WatchPlan): Message<"WatchCreateRequest"> {
 }
 
 /** Collects the responses that a watch receives. */
-export class Seen {
+export class WatchResults {
   /** The events of each response. A fragmented response is reassembled, and appears only once it is complete. */
   readonly responses: Response["events"][] = [];
   /** The revision of the last event received, or 0. */

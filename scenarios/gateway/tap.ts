@@ -44,15 +44,15 @@ function through(open: Open, { read, written, closed }: Taps): Open {
 
 export function tapped(host: Host): Host {
   let count = 0;
-  const tell = <Kind extends keyof GatewayRecords>(kind: Kind, record: GatewayRecords[Kind]): void =>
+  const observe = <Kind extends keyof GatewayRecords>(kind: Kind, record: GatewayRecords[Kind]): void =>
     host.observe(kind, () => record);
 
   const listen: Net["listen"] = (port, accept, options) => {
     const api = port === PORTS.events ? "events" : "config";
     const open: Open = (socket) => {
       const connection = count++;
-      const read = readRequests((request) => tell("gateway.request", { connection, api, request }));
-      const written = readResponses((response) => tell("gateway.response", { connection, response }));
+      const read = readRequests((request) => observe("gateway.request", { connection, api, request }));
+      const written = readResponses((response) => observe("gateway.response", { connection, response }));
       return through(accept, { read, written, closed: () => {} })(socket);
     };
     return host.net.listen(port, open, options);
@@ -61,15 +61,15 @@ export function tapped(host: Host): Host {
   const connect: Net["connect"] = (to, open, options) => {
     if (to.port !== PORTS.functions) return host.net.connect(to, open, options);
     const connection = count++;
-    const read = readResponses((response) => tell("gateway.answer", { connection, response }));
-    const written = readRequests((request) => tell("gateway.call", { connection, request }));
-    const closed = (isByGateway: boolean): void => tell("gateway.closed", { connection, isByGateway });
+    const read = readResponses((response) => observe("gateway.answer", { connection, response }));
+    const written = readRequests((request) => observe("gateway.call", { connection, request }));
+    const closed = (isByGateway: boolean): void => observe("gateway.closed", { connection, isByGateway });
     const onStart = (cancel: () => void): void =>
       options?.onStart?.(() => {
         closed(true);
         cancel();
       });
-    tell("gateway.connecting", { connection });
+    observe("gateway.connecting", { connection });
     const connected = host.net.connect(to, through(open, { read, written, closed }), { ...options, onStart });
     connected.catch(() => closed(false));
     return connected;
@@ -80,11 +80,11 @@ export function tapped(host: Host): Host {
     net: { ...host.net, listen, connect },
     onStop: (handler) =>
       host.onStop(() => {
-        tell("gateway.signalled", null);
+        observe("gateway.signalled", null);
         return handler();
       }),
     exit: (reason) => {
-      tell("gateway.exiting", null);
+      observe("gateway.exiting", null);
       host.exit(reason);
     },
   };

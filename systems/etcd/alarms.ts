@@ -4,7 +4,7 @@
  * NOSPACE refuses commands that would add records, but allows deletions and compactions, which free space. CORRUPT
  * refuses every change to keys and leases. Reads are served under both.
  */
-import { ask, type Work } from "./engine.ts";
+import { callEngine, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import type { Command, Message } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";
@@ -27,7 +27,9 @@ export class Alarms {
     const others = this.#raised.filter((each) => each.memberID !== memberID || each.alarm !== alarm);
     if (alarm === "NONE" || (action === "DEACTIVATE" && others.length === this.#raised.length)) return [];
     this.#raised = action === "ACTIVATE" ? [...others, { memberID, alarm }] : others;
-    yield* ask("write", [{ key: ALARMS, value: encode("AlarmResponse", { header: null, alarms: this.#raised }) }]);
+    yield* callEngine("write", [
+      { key: ALARMS, value: encode("AlarmResponse", { header: null, alarms: this.#raised }) },
+    ]);
     return [{ memberID, alarm }];
   }
 
@@ -45,7 +47,7 @@ export class Alarms {
   }
 
   *restore(): Work<void> {
-    const bytes = yield* ask("get", ALARMS);
+    const bytes = yield* callEngine("get", ALARMS);
     this.#raised = bytes === null ? [] : decode("AlarmResponse", bytes).alarms;
   }
 }

@@ -10,18 +10,18 @@ import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { Chunks } from "../raft/chunks.ts";
 import type { EngineEntry } from "../storage/engine.ts";
 import { chunksOfPages } from "./checkpoint.ts";
-import { ask, askEager, type Work } from "./engine.ts";
+import { callEngine, eagerEngineOf, type Work } from "./engine.ts";
 import type { Store } from "./store.ts";
 
 export function* takeImage(): Work<readonly Uint8Array[]> {
-  return (yield* ask("checkpoint")).map(streamFrame);
+  return (yield* callEngine("checkpoint")).map(streamFrame);
 }
 
 /** Replaces the entire contents of the store and its engine with the image. */
 export function* restoreImage(store: Store, image: readonly Uint8Array[]): Work<void> {
   // Frames need no size limit here: a chunk must fit a record of any length, and a checksum protects the image.
   const frames = new StreamFrames(Number.POSITIVE_INFINITY);
-  yield* ask(
+  yield* callEngine(
     "restore",
     image.flatMap((part) => frames.push(part)),
   );
@@ -51,7 +51,7 @@ export type OpenBackup = {
 };
 
 export function* openBackup(store: Store): Work<OpenBackup> {
-  const view = (yield* askEager())?.view();
+  const view = (yield* eagerEngineOf())?.view();
   if (view === undefined) {
     const { revision, backup } = yield* takeBackup(store);
     return { revision, read: () => backup.parts, close: () => undefined };

@@ -83,7 +83,7 @@ export class Cluster {
   }
 
   add({ peerURLs, isLearner }: Message<"MemberAddRequest">): Promise<Message<"MemberAddResponse">> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       this.#roster.check(peerURLs);
       await this.#group.confirmLead();
       this.#requireRoom(peerURLs);
@@ -98,7 +98,7 @@ export class Cluster {
   }
 
   update({ ID, peerURLs }: Message<"MemberUpdateRequest">): Promise<Members> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       const id = Number(ID);
       this.#roster.check(peerURLs);
       await this.#group.confirmLead();
@@ -113,7 +113,7 @@ export class Cluster {
    * Runs a membership change, or refuses it if another is in progress. Two concurrent changes could take the same id or
    * URL, and the refused one would overwrite the other's record.
    */
-  async #alone<T>(change: () => Promise<T>): Promise<T> {
+  async #exclusively<T>(change: () => Promise<T>): Promise<T> {
     if (this.#isBusy) throw new EtcdError("too-many-requests");
     this.#isBusy = true;
     try {

@@ -24,23 +24,23 @@ export type EagerEngine = {
   ) => ReturnType<InstantEngine[O]> | Promise<ReturnType<InstantEngine[O]>>;
 } & { view(): EngineView; pause(): Promise<void>; defragment(): Promise<void> };
 
-type Question = (engine: InstantEngine | Engine | EagerEngine) => unknown;
+type EngineCall = (engine: InstantEngine | Engine | EagerEngine) => unknown;
 
 /** A store operation: a generator that yields calls to the engine, receives their results, and returns a T. */
-export type Work<T> = Generator<Question, T, unknown>;
+export type Work<T> = Generator<EngineCall, T, unknown>;
 
 /** Calls one method of the engine from within a `Work`, and returns its result. */
-export function* ask<O extends keyof InstantEngine>(
+export function* callEngine<O extends keyof InstantEngine>(
   operation: O,
   ...given: Parameters<InstantEngine[O]>
 ): Work<ReturnType<InstantEngine[O]>> {
-  const question: Question = (engine) =>
+  const call: EngineCall = (engine) =>
     ((engine as InstantEngine)[operation] as (...given: unknown[]) => unknown)(...given);
-  return (yield question) as ReturnType<InstantEngine[O]>;
+  return (yield call) as ReturnType<InstantEngine[O]>;
 }
 
 /** Returns the engine if it is an `EagerEngine`, and otherwise null. */
-export function* askEager(): Work<EagerEngine | null> {
+export function* eagerEngineOf(): Work<EagerEngine | null> {
   return (yield (engine) => ("view" in engine ? engine : null)) as EagerEngine | null;
 }
 
@@ -58,8 +58,8 @@ export function readView<T>(view: EngineView, read: (view: EngineView) => Promis
  * Wraps a function as a `Work` without engine calls. It still waits in the queue, so it never sees the store in the
  * middle of another operation.
  */
-// biome-ignore lint/correctness/useYield: a work without a question
-export function* look<T>(see: () => T): Work<T> {
+// biome-ignore lint/correctness/useYield: this operation makes no engine call
+export function* asWork<T>(see: () => T): Work<T> {
   return see();
 }
 

@@ -11,7 +11,7 @@ import { needsSpace } from "./alarms.ts";
 import { checkKey, checkPut, checkTxn } from "./check-request.ts";
 import { Cluster, type EtcdMember, listedHosts, type Roster } from "./cluster.ts";
 import { campaign, leaderOf, lock, proclaim, resign, unlock } from "./concurrency.ts";
-import { ask, look, type Work } from "./engine.ts";
+import { asWork, callEngine, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { type Checkpoint, NO_NONCE } from "./lessor.ts";
 import { defragment, hashOfEngine, hashOfKeys, statusOf } from "./maintenance.ts";
@@ -132,7 +132,7 @@ export type HandlerOptions = {
 };
 
 /** The part of the handler that a client port needs to serve requests. */
-export type Answerer = Pick<Handler, "handle" | "stream" | "headerOf">;
+export type RequestHandler = Pick<Handler, "handle" | "stream" | "headerOf">;
 
 /**
  * Size of the header with the request's id, which etcd adds to each command in the log. It counts towards the size
@@ -241,7 +241,7 @@ export class Handler {
     },
     "lease/leases": async () => {
       await this.#group.confirm();
-      const leases = await this.#group.read(look(() => this.#store.lessor.list()));
+      const leases = await this.#group.read(asWork(() => this.#store.lessor.list()));
       return make("LeaseLeasesResponse", { leases: leases.map((ID) => ({ ID })) });
     },
     "maintenance/hashkv": ({ revision }) => this.#group.read(hashOfKeys(this.#store, revision)),
@@ -328,7 +328,7 @@ export class Handler {
 
   async #requireSpace(bytes: number): Promise<void> {
     const fits = async (): Promise<boolean> =>
-      (await this.#group.read(ask("size"))) + bytes <= this.#options.quotaBytes;
+      (await this.#group.read(callEngine("size"))) + bytes <= this.#options.quotaBytes;
     if (await fits()) return;
     // Catch up and check again, because this member may not have applied a compaction that freed space.
     await this.#group.confirm();

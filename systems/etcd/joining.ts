@@ -37,7 +37,7 @@ type Running = {
  * Waits until this member has been removed and the operator has added a new one for its host. Then it deletes the
  * member's data and exits, so that the next boot starts as the new member.
  */
-export async function makeWayForSuccessor(host: Host, { node, self, hosts, directory }: Running): Promise<void> {
+export async function exitWhenReplaced(host: Host, { node, self, hosts, directory }: Running): Promise<void> {
   const client = clientOf(host, hosts);
   for (;;) {
     await host.timers.sleep(ASK_EVERY_US);

@@ -37,13 +37,13 @@ type KnownLease = Omit<Lease, "keys" | "remaining"> & {
   expiresUs: number;
   remaining: number;
   /** The time at which the lease was last granted, renewed or checkpointed. Used only on the leader. */
-  toldUs: number;
+  refreshedUs: number;
   /**
-   * On the leader, the number of this lease's checkpoints that are in the log or may still reach it. `mended` counts
-   * those that a later entry has reset to the full time to live. Both only grow.
+   * On the leader, the number of this lease's checkpoints that are in the log or may still reach it.
+   * `undoneCheckpoints` counts those that a later entry has reset to the full time to live. Both only grow.
    */
   checkpoints: number;
-  mended: number;
+  undoneCheckpoints: number;
   /** The number of renewals that are waiting for the log to reset the lease's checkpoint. */
   renewals: number;
 };
@@ -88,8 +88,8 @@ export class Lessor {
     if (this.#leases.has(id)) throw new EtcdError("lease-exists");
     const granted = Math.max(ttl, this.#options.ttlMin);
     const expiresUs = nowUs + granted * SECOND_US;
-    const told = { remaining: 0, toldUs: nowUs, checkpoints: 0, mended: 0, renewals: 0 };
-    this.#leases.set(id, { id, nonce, ttl: granted, keys: new Set(), expiresUs, ...told });
+    const timers = { remaining: 0, refreshedUs: nowUs, checkpoints: 0, undoneCheckpoints: 0, renewals: 0 };
+    this.#leases.set(id, { id, nonce, ttl: granted, keys: new Set(), expiresUs, ...timers });
     return granted;
   }
 
@@ -148,7 +148,7 @@ export class Lessor {
     this.#isPrimary = true;
     for (const lease of this.#leases.values()) {
       lease.expiresUs = nowUs + (lease.remaining || lease.ttl) * SECOND_US + extraUs;
-      lease.toldUs = nowUs;
+      lease.refreshedUs = nowUs;
       if (lease.remaining > 0) lease.checkpoints += 1;
     }
   }
@@ -166,10 +166,10 @@ export class Lessor {
   dueCheckpoints(nowUs: number, everyUs: number): readonly Checkpoint[] {
     if (!this.#isPrimary) return [];
     const due = [...this.#leases.values()].filter(
-      ({ toldUs, expiresUs, renewals }) => renewals === 0 && nowUs - toldUs >= everyUs && expiresUs > nowUs,
+      ({ refreshedUs, expiresUs, renewals }) => renewals === 0 && nowUs - refreshedUs >= everyUs && expiresUs > nowUs,
     );
     return due.map((lease) => {
-      lease.toldUs = nowUs;
+      lease.refreshedUs = nowUs;
       lease.checkpoints += 1;
       const remaining_TTL = Math.min(lease.ttl, Math.ceil((lease.expiresUs - nowUs) / SECOND_US));
       return { ID: lease.id, remaining_TTL, nonce: lease.nonce };
@@ -181,18 +181,18 @@ export class Lessor {
    * reach it. This must finish before a renewal is acknowledged. No new checkpoint is issued meanwhile, because with a
    * slow log the renewal would never finish.
    */
-  async undoCheckpoints(id: Id, tellLog: (whole: Checkpoint) => Promise<unknown>): Promise<void> {
+  async undoCheckpoints(id: Id, proposeCheckpoint: (whole: Checkpoint) => Promise<unknown>): Promise<void> {
     for (;;) {
       const lease = this.#leases.get(id);
-      if (lease === undefined || lease.mended === lease.checkpoints) return;
+      if (lease === undefined || lease.undoneCheckpoints === lease.checkpoints) return;
       const { checkpoints, nonce } = lease;
       lease.renewals += 1;
       try {
-        await tellLog({ ID: id, remaining_TTL: 0, nonce });
+        await proposeCheckpoint({ ID: id, remaining_TTL: 0, nonce });
       } finally {
         lease.renewals -= 1;
       }
-      lease.mended = Math.max(lease.mended, checkpoints);
+      lease.undoneCheckpoints = Math.max(lease.undoneCheckpoints, checkpoints);
     }
   }
 
@@ -204,7 +204,7 @@ export class Lessor {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.expiresUs <= nowUs) return 0;
     lease.expiresUs = nowUs + lease.ttl * SECOND_US;
-    lease.toldUs = nowUs;
+    lease.refreshedUs = nowUs;
     return lease.ttl;
   }
 

@@ -6,7 +6,7 @@
 import { crc32 } from "../kit/checksum.ts";
 import { Chunks } from "../raft/chunks.ts";
 import { chunksOfPages } from "./checkpoint.ts";
-import { ask, askEager, readView, type Work } from "./engine.ts";
+import { callEngine, eagerEngineOf, readView, type Work } from "./engine.ts";
 import type { Group } from "./handler.ts";
 import { headerAt, type Message } from "./messages.ts";
 import type { Store } from "./store.ts";
@@ -21,7 +21,7 @@ type Slow<T> = Work<T | Promise<T>>;
 const VERSION = "3.5.24";
 
 export function* statusOf(store: Store, group: Group): Work<Message<"StatusResponse">> {
-  const size = yield* ask("size");
+  const size = yield* callEngine("size");
   const { memberId, leaderId, term, index, applied } = group.status();
   const alarms = store.alarms.raised.map(({ memberID, alarm }) => `memberID:${memberID} alarm:${alarm} `);
   return {
@@ -43,7 +43,7 @@ export function* statusOf(store: Store, group: Group): Work<Message<"StatusRespo
  * revision.
  */
 export function* hashOfKeys(store: Store, revision: number): Slow<Message<"HashKVResponse">> {
-  const engine = yield* askEager();
+  const engine = yield* eagerEngineOf();
   if (engine !== null) {
     const rest = { header: headerOf(store), compact_revision: store.mvcc.compacted };
     return store.mvcc.hashOfView(revision, engine).then((hash) => ({ ...rest, hash }));
@@ -54,8 +54,8 @@ export function* hashOfKeys(store: Store, revision: number): Slow<Message<"HashK
 /** Hashes everything in the engine, including leases and alarms. */
 export function* hashOfEngine(store: Store): Slow<Message<"HashResponse">> {
   const header = headerOf(store);
-  const engine = yield* askEager();
-  if (engine === null) return { header, hash: new Chunks(yield* ask("checkpoint")).checksum() };
+  const engine = yield* eagerEngineOf();
+  if (engine === null) return { header, hash: new Chunks(yield* callEngine("checkpoint")).checksum() };
   return readView(engine.view(), async (view) => {
     let hash = 0;
     for await (const chunk of chunksOfPages(view.pages())) hash = crc32(chunk, hash);
@@ -65,9 +65,9 @@ export function* hashOfEngine(store: Store): Slow<Message<"HashResponse">> {
 
 /** Rebuilds the engine's storage from its live records, to free unused space. */
 export function* defragment(store: Store): Slow<Message<"DefragmentResponse">> {
-  const engine = yield* askEager();
+  const engine = yield* eagerEngineOf();
   if (engine !== null) return engine.defragment().then(() => ({ header: headerOf(store) }));
-  yield* ask("restore", yield* ask("checkpoint"));
+  yield* callEngine("restore", yield* callEngine("checkpoint"));
   return { header: headerOf(store) };
 }
 

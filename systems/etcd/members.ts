@@ -2,7 +2,7 @@
  * The store's records of added members. Raft decides who belongs to the cluster. These records ensure that an id is
  * only ever given to one disk, because a second disk would lack the votes and acknowledged entries of the first.
  */
-import { ask, type Work } from "./engine.ts";
+import { callEngine, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import type { Id, Message } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";
@@ -12,7 +12,7 @@ type MemberRecord = Message<"MemberRecord">;
 export const MEMBERS = "m";
 
 export function* findMember(id: Id): Work<MemberRecord | null> {
-  const bytes = yield* ask("get", MEMBERS + id);
+  const bytes = yield* callEngine("get", MEMBERS + id);
   return bytes === null ? null : decode("MemberRecord", bytes);
 }
 
@@ -26,7 +26,7 @@ export function* writeMember(record: MemberRecord): Work<void> {
   const { peerURLs } = record.peerURLs.length === 0 ? (known ?? record) : record;
   const { name, clientURLs } = record.name === "" ? (known ?? record) : record;
   const value = encode("MemberRecord", { ...record, peerURLs, name, clientURLs });
-  yield* ask("write", [{ key: MEMBERS + record.ID, value }]);
+  yield* callEngine("write", [{ key: MEMBERS + record.ID, value }]);
 }
 
 export function requireUnclaimed(known: MemberRecord | null, boot: number): void {

@@ -9,7 +9,7 @@ import { crc32 } from "../kit/checksum.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { arrayOfBytes, type Bytes } from "./bytes.ts";
 import type { EngineWrite } from "../storage/engine.ts";
-import { ask, type EagerEngine, pause, readView, type Work } from "./engine.ts";
+import { callEngine, type EagerEngine, pause, readView, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { EVENT_KEYS, EVENTS, eventKey, hashEntry, revisionOf } from "./event-keys.ts";
 import { KeyIndex, type KeyRange, type KeyState } from "./key-index.ts";
@@ -91,7 +91,7 @@ export class Mvcc {
    */
   *commit(writer: MvccWriter, also: readonly EngineWrite[] = []): Work<void> {
     const batch = [...writer.batch, ...also];
-    if (batch.length > 0) yield* ask("write", batch);
+    if (batch.length > 0) yield* callEngine("write", batch);
     this.#revision = writer.revision;
   }
 
@@ -103,7 +103,7 @@ export class Mvcc {
     if (revision <= this.#compacted) throw new EtcdError("compacted");
     if (revision > this.#revision) throw new EtcdError("future-revision");
     const removed = yield* this.#compactIndex(revision);
-    yield* ask("write", [...removed, compactionMark(revision)]);
+    yield* callEngine("write", [...removed, compactionMark(revision)]);
     this.#compacted = revision;
   }
 
@@ -118,7 +118,7 @@ export class Mvcc {
         .compact(revision, keys)
         .map((at) => ({ key: eventKey(at), value: null, bytes: at.bytes }));
       if (keys.length < this.#sliceKeys) return removed;
-      yield* ask("write", removed);
+      yield* callEngine("write", removed);
       yield* pause();
       from = `${keys.at(-1)!}\0`;
     }
@@ -130,7 +130,7 @@ export class Mvcc {
    */
   *events(from: number, to: number, eventsMax: number): Work<readonly Event[]> {
     const range = { from: eventKey({ main: from, sub: 0 }), to: eventKey({ main: to + 1, sub: 0 }) };
-    const entries = yield* ask("range", { ...range, limit: eventsMax, bytesMax: PAGE_BYTES });
+    const entries = yield* callEngine("range", { ...range, limit: eventsMax, bytesMax: PAGE_BYTES });
     const events = entries.map(({ value }) => decode("Event", value));
     const last = events.at(-1)?.kv?.mod_revision ?? 0;
     if (events.length < eventsMax) return events;
@@ -141,7 +141,7 @@ export class Mvcc {
 
   *#eventsOf(main: number): Work<readonly Event[]> {
     const range = { from: eventKey({ main, sub: 0 }), to: eventKey({ main: main + 1, sub: 0 }) };
-    const entries = yield* ask("range", { ...range, limit: Number.MAX_SAFE_INTEGER });
+    const entries = yield* callEngine("range", { ...range, limit: Number.MAX_SAFE_INTEGER });
     return entries.map(({ value }) => decode("Event", value));
   }
 
@@ -151,7 +151,7 @@ export class Mvcc {
     let hash = crc32(arrayOfBytes(EVENTS));
     let from = EVENTS;
     for (;;) {
-      const entries = yield* ask("range", { from, to, limit: PAGE_EVENTS });
+      const entries = yield* callEngine("range", { from, to, limit: PAGE_EVENTS });
       hash = entries.reduce(hashEntry, hash);
       if (entries.length < PAGE_EVENTS) return hash;
       from = `${entries.at(-1)!.key}\0`;
@@ -180,7 +180,7 @@ export class Mvcc {
    * with a record that may lack the value.
    */
   *restore(onPresent: (kv: KeyValue) => void): Work<void> {
-    const mark = yield* ask("get", COMPACTED);
+    const mark = yield* callEngine("get", COMPACTED);
     this.#index.clear();
     this.#compacted = mark === null ? -1 : new ByteReader(mark).int("the compacted revision");
     // The newest revision may have been a deletion that a compaction has removed (etcd-io/etcd#17780).
@@ -188,7 +188,7 @@ export class Mvcc {
     const present = new Map<Bytes, KeyValue>();
     let from = EVENTS;
     for (;;) {
-      const entries = yield* ask("range", { from, to: EVENT_KEYS.to, limit: this.#pageEvents, isOutline: true });
+      const entries = yield* callEngine("range", { from, to: EVENT_KEYS.to, limit: this.#pageEvents, isOutline: true });
       for (const { key, value, bytes = value.length } of entries) {
         const { type, kv } = decode("Event", value);
         if (kv === null) continue;
@@ -279,7 +279,7 @@ function* rangeOf(
 }
 
 function* recordOf(key: Bytes, state: KeyState): Work<KeyValue> {
-  const bytes = yield* ask("get", eventKey(state));
+  const bytes = yield* callEngine("get", eventKey(state));
   const kv = bytes === null ? null : decode("Event", bytes).kv;
   if (kv === null)
     throw new Error(`The index has revision ${state.main} of ${JSON.stringify(key)}, the engine has not.`);

@@ -10,7 +10,7 @@ import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { EtcdError } from "./errors.ts";
-import { type Answerer, isMethod, METHODS } from "./handler.ts";
+import { isMethod, METHODS, type RequestHandler } from "./handler.ts";
 import type { Message, MessageName } from "./messages.ts";
 import { decode, decodeBytes, encode, encodeBytes } from "./protobuf.ts";
 import { isStreamMethod, STREAMS } from "./streams.ts";
@@ -18,7 +18,7 @@ import type { OpenWatches, WatchStreams } from "./watch-streams.ts";
 
 export type PortInit = {
   readonly host: Host;
-  readonly handler: Answerer;
+  readonly handler: RequestHandler;
   readonly streams: WatchStreams;
   /** Returns the position (from 1) of the leader's host in the list of hosts, or 0 if it is unknown. */
   readonly leader: () => number;
@@ -66,18 +66,18 @@ export class ClientPort {
         } catch (error) {
           if (!(error instanceof DecodeError)) throw error;
           this.#init.host.mark("etcd.damaged-request");
-          this.#tell(caller, "malformed");
+          this.#observeConnection(caller, "malformed");
           connection.reset();
         }
       },
       onDrain: () => {
-        this.#tell(caller, "drained");
+        this.#observeConnection(caller, "drained");
         for (const stream of caller.watches.values()) stream.resume();
         for (const resume of caller.stalled.splice(0)) resume();
       },
       onEnd: () => connection.end(),
       onClose: () => {
-        this.#tell(caller, "closed");
+        this.#observeConnection(caller, "closed");
         caller.isOpen = false;
         for (const stream of caller.watches.values()) stream.close();
         for (const resume of caller.stalled.splice(0)) resume();
@@ -147,7 +147,7 @@ export class ClientPort {
     return stream;
   }
 
-  #tell({ name }: Caller, change: EtcdRecords["etcd.connection"]["change"]): void {
+  #observeConnection({ name }: Caller, change: EtcdRecords["etcd.connection"]["change"]): void {
     this.#init.host.observe("etcd.connection", () => ({ ...name, change }));
   }
 }

@@ -48,7 +48,7 @@ type Forwarded = Waiting & { readonly data: Uint8Array };
 /** Size of each boot's range of ids for forwarded commands. Separate ranges keep the ids unique across restarts. */
 const CONTEXTS_MAX = 0x1_0000_0000;
 /** Polling interval while waiting for a membership change or a leadership transfer to take effect. */
-const LOOK_US = 5_000;
+const POLL_US = 5_000;
 
 export type AppliedListener = (entry: Entry, command: Command, outcome: Answer | EtcdError) => void;
 
@@ -227,9 +227,9 @@ export class Replica implements Group, StateMachine {
   }
 
   async #until(isDone: () => boolean): Promise<void> {
-    for (let waitedUs = 0; !isDone(); waitedUs += LOOK_US) {
+    for (let waitedUs = 0; !isDone(); waitedUs += POLL_US) {
       if (waitedUs >= this.#options.requestTimeoutUs) throw new EtcdError("timeout");
-      await this.#host.timers.sleep(LOOK_US);
+      await this.#host.timers.sleep(POLL_US);
     }
   }
 

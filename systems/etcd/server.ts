@@ -19,11 +19,11 @@ import type { StateMachine } from "../raft/state-machine.ts";
 import { imageOfBackup } from "./backup.ts";
 import type { EtcdMember, Roster } from "./cluster.ts";
 import { eagerQueue } from "./eager-queue.ts";
-import { ask } from "./engine.ts";
+import { callEngine } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
-import { type Answerer, Handler } from "./handler.ts";
+import { Handler, type RequestHandler } from "./handler.ts";
 import { observingImages } from "./images.ts";
-import { awaitAdmission, makeWayForSuccessor } from "./joining.ts";
+import { awaitAdmission, exitWhenReplaced } from "./joining.ts";
 import { NO_NONCE } from "./lessor.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 import type { Command } from "./messages.ts";
@@ -111,7 +111,7 @@ export function etcdServer(options: EtcdServerOptions): Program {
     if (node === null) return;
     server.join(node);
     server.serve(self.clientPort);
-    host.spawn("successor", () => makeWayForSuccessor(host, { node, self, hosts, directory: DIRECTORY }));
+    host.spawn("successor", () => exitWhenReplaced(host, { node, self, hosts, directory: DIRECTORY }));
   };
 }
 
@@ -168,7 +168,7 @@ export class EtcdServer {
     this.replica.join(node);
   }
 
-  portOf(handler: Answerer): ClientPort {
+  portOf(handler: RequestHandler): ClientPort {
     const leader = (): number => hostOf(this.#hosts, Number(this.replica.status().leaderId))?.id ?? 0;
     return new ClientPort({ host: this.#host, handler, streams: this.streams, leader });
   }
@@ -176,10 +176,10 @@ export class EtcdServer {
   serve(port: number): void {
     const clients = this.portOf(this.handler);
     this.#host.net.listen(port, (connection) => clients.accept(connection));
-    this.startChores();
+    this.startPeriodicTasks();
   }
 
-  startChores(): void {
+  startPeriodicTasks(): void {
     const { tickUs, progressEveryUs, hashCheckEveryUs } = this.#settings;
     this.#every("progress", progressEveryUs, () => this.streams.notifyProgress());
     this.#every("tick", tickUs, () => this.#tick());
@@ -238,7 +238,7 @@ export class EtcdServer {
       const session = command.session === null ? undefined : `${command.session.lease}/${command.session.sequence}`;
       const expiredIn = kind === "lease_revoke" && command.nonce !== NO_NONCE ? term : undefined;
       const size = this.#queue.isInstant
-        ? (this.#queue.run(ask("size")) as number)
+        ? (this.#queue.run(callEngine("size")) as number)
         : (this.disk?.engine.size() ?? null);
       const done = { command, nonce: command.nonce, answer: refused === null ? outcome : undefined, refused, size };
       return { host: this.#host.name, index, kind, request, session, expiredIn, ...done, revision, compacted, hash };

@@ -6,7 +6,7 @@
  * again for a retry. Refusals are not kept, so a refusal of a retry says nothing about the earlier attempts.
  */
 import type { Bytes } from "./bytes.ts";
-import { ask, type Work } from "./engine.ts";
+import { callEngine, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import type { Lessor } from "./lessor.ts";
 import type { Id, Message } from "./messages.ts";
@@ -27,7 +27,7 @@ export function sessionKey(lease: Id): Bytes {
  */
 export function* recall({ lease, sequence }: Session, kind: string, lessor: Lessor): Work<Bytes | null> {
   if (lessor.find(lease) === null) throw new EtcdError("no-session");
-  const bytes = yield* ask("get", sessionKey(lease));
+  const bytes = yield* callEngine("get", sessionKey(lease));
   if (bytes === null) return null;
   const last = decode("SessionRecord", bytes);
   if (sequence > last.sequence) return null;
@@ -41,5 +41,5 @@ export function* remember({ lease, sequence }: Session, kind: string, lessor: Le
   // Replace an oversized response with a record whose empty `kind` matches no command, so that a retry is refused.
   const kept = answer.length > ANSWER_BYTES_MAX ? { answer: "", kind: "" } : { answer, kind };
   const value = encode("SessionRecord", { sequence, ...kept });
-  yield* ask("write", [{ key: sessionKey(lease), value }]);
+  yield* callEngine("write", [{ key: sessionKey(lease), value }]);
 }

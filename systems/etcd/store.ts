@@ -6,7 +6,7 @@
  */
 import { Alarms } from "./alarms.ts";
 import type { EngineWrite } from "../storage/engine.ts";
-import { ask, type Work } from "./engine.ts";
+import { callEngine, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { Lessor, type LessorOptions, NO_LEASE } from "./lessor.ts";
 import { writeMember } from "./members.ts";
@@ -131,7 +131,7 @@ export class Store {
   *#grant({ ID: id, TTL: ttl }: Message<"LeaseGrantRequest">, nonce: Id): Work<Message<"LeaseGrantResponse">> {
     const granted = this.lessor.grant(id, ttl, this.#options.nowUs(), nonce);
     const value = encode("Lease", { ID: id, TTL: granted, RemainingTTL: 0, nonce });
-    yield* ask("write", [{ key: LEASES + id, value }]);
+    yield* callEngine("write", [{ key: LEASES + id, value }]);
     return make("LeaseGrantResponse", { header: this.#header(), ID: id, TTL: granted });
   }
 
@@ -147,7 +147,7 @@ export class Store {
         value: encode("Lease", { ID: id, TTL: lease.ttl, RemainingTTL, nonce: lease.nonce }),
       });
     }
-    if (batch.length > 0) yield* ask("write", batch);
+    if (batch.length > 0) yield* callEngine("write", batch);
     return { header: this.#header() };
   }
 
@@ -179,7 +179,7 @@ export class Store {
     yield* this.alarms.restore();
     this.lessor.clear();
     const range = { from: LEASES, to: `${LEASES}\xff`, limit: Number.MAX_SAFE_INTEGER };
-    for (const { value } of yield* ask("range", range)) {
+    for (const { value } of yield* callEngine("range", range)) {
       const { ID: id, TTL: ttl, RemainingTTL: remaining, nonce } = decode("Lease", value);
       this.lessor.grant(id, ttl, this.#options.nowUs(), nonce);
       this.lessor.checkpoint(id, remaining);

@@ -6,7 +6,7 @@ import { blocksOf } from "../raft/chunks.ts";
 import { openBackup } from "./backup.ts";
 import { bytesOfArray } from "./bytes.ts";
 import { leaderAfter } from "./concurrency.ts";
-import { look } from "./engine.ts";
+import { asWork } from "./engine.ts";
 import type { Group } from "./handler.ts";
 import { make, type Message } from "./messages.ts";
 import type { Store } from "./store.ts";
@@ -69,7 +69,7 @@ export const STREAMERS: {
   // Sends every new leader and every proclamation in order, except those that were compacted before they could be read.
   "election/observe": async ({ store, group }, { name }, sink) => {
     await group.confirm();
-    let revision = await group.read(look(() => store.mvcc.revision - 1));
+    let revision = await group.read(asWork(() => store.mvcc.revision - 1));
     let sent = 0;
     while (sink.isOpen()) {
       const changed = group.changed();

@@ -41,7 +41,7 @@ export class WatchStream {
   #nextId = 0;
   /** True while the connection's send buffer is full. Events are not buffered meanwhile: they stay in the store. */
   #isFull = false;
-  #owesProgress = false;
+  #isProgressDue = false;
 
   /** If `send` returns false, the stream sends no more events until `resume` is called. */
   constructor(mvcc: Mvcc, options: WatchOptions, send: (response: WatchResponse) => boolean) {
@@ -55,7 +55,7 @@ export class WatchStream {
     else if (cancel !== null) {
       if (this.#watchers.delete(cancel.watch_id)) this.#answer({ watch_id: cancel.watch_id, canceled: true });
     } else if (progress_request !== null) {
-      this.#owesProgress = true;
+      this.#isProgressDue = true;
       yield* this.settle();
     }
   }
@@ -87,9 +87,9 @@ export class WatchStream {
     for (const watcher of watchers) if (!this.#isFull && this.#isBehind(watcher)) yield* this.#advance(watcher);
     // Report progress only after all events are sent, because a client may resume after the reported revision.
     const isBehind = watchers.some((watcher) => this.#isBehind(watcher));
-    if (this.#isFull || isBehind || !this.#owesProgress) return;
+    if (this.#isFull || isBehind || !this.#isProgressDue) return;
     if (watchers.some((watcher) => this.#isAhead(watcher))) return;
-    this.#owesProgress = false;
+    this.#isProgressDue = false;
     this.#answer({ watch_id: -1 });
   }
 

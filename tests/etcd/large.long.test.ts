@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { readEvidence } from "../../checkers/etcd/evidence.ts";
-import { judgeOrder } from "../../checkers/etcd/order.ts";
+import { checkOrder } from "../../checkers/etcd/order.ts";
 import { execute } from "../../run/execute.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 
@@ -48,7 +48,7 @@ test("10,000 operations are decided from clients alone, and one wrong answer amo
   expect(result.verdict).toBe("held");
   const before = process.cpuUsage();
   const evidence = readEvidence(history);
-  const { judged, ...rest } = judgeOrder(evidence);
+  const { judged, ...rest } = checkOrder(evidence);
   expect(process.cpuUsage(before).user).toBeLessThan(BUDGET_US);
   expect(rest).toEqual({ violations: [], skipped: 0 });
   expect(judged).toBeGreaterThan(10_000);
@@ -56,5 +56,5 @@ test("10,000 operations are decided from clients alone, and one wrong answer amo
   const answers = evidence.answers.map((answer) =>
     answer === read ? { ...answer, answered: { ...answer.answered, count: 4 } } : answer,
   );
-  expect(judgeOrder({ ...evidence, answers }).violations).toHaveLength(1);
+  expect(checkOrder({ ...evidence, answers }).violations).toHaveLength(1);
 }, 300_000);

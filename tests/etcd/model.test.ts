@@ -4,9 +4,9 @@
  */
 import { expect, test } from "vitest";
 import { readEvidence } from "../../checkers/etcd/evidence.ts";
-import { judgeOrder } from "../../checkers/etcd/order.ts";
+import { checkOrder } from "../../checkers/etcd/order.ts";
 import { plain } from "../../checkers/etcd/requests.ts";
-import { judgeWatches } from "../../checkers/etcd/watches.ts";
+import { checkWatches } from "../../checkers/etcd/watches.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { Random } from "../../sim/random.ts";
 import { EtcdError } from "../../systems/etcd/errors.ts";
@@ -52,12 +52,12 @@ test("the model gives the same answers and changes as the store, for requests of
   let judgedInAll = 0;
   for (let seed = 0; seed < SEEDS; seed++) {
     const evidence = readEvidence(await historyOf(`model/${seed}`));
-    const { violations, judged, skipped } = judgeOrder(evidence);
+    const { violations, judged, skipped } = checkOrder(evidence);
     // The grammar has few values, and writes them often.
     expect(violations.map(({ message }) => message).filter((message) => !message.includes("written twice"))).toEqual(
       [],
     );
-    expect(judgeWatches(evidence)).toEqual([]);
+    expect(checkWatches(evidence)).toEqual([]);
     expect(skipped).toBe(0);
     judgedInAll += judged;
   }

@@ -1,6 +1,6 @@
 /** The witnesses of bugs that were planted in what keeps a group of the etcd store running, by id. */
 import type { Host } from "../../../sim/host.ts";
-import { ask, look, runNow } from "../../../systems/etcd/engine.ts";
+import { asWork, callEngine, runNow } from "../../../systems/etcd/engine.ts";
 import { hashOfKeys } from "../../../systems/etcd/maintenance.ts";
 import { MemoryEngine, pausing } from "../../../systems/etcd/memory-engine.ts";
 import type { Message } from "../../../systems/etcd/messages.ts";
@@ -65,8 +65,8 @@ async function witnessTurns(root: string): Promise<Verdict> {
     host,
     pausing(engine, () => Promise.resolve()),
   );
-  void queue.run(ask("write", [{ key: "a", value: new Uint8Array(0) }]));
-  const size = await queue.run(look(() => engine.size()));
+  void queue.run(callEngine("write", [{ key: "a", value: new Uint8Array(0) }]));
+  const size = await queue.run(asWork(() => engine.size()));
   return judged("atomic", size === 1, `the second work finds ${size} bytes`);
 }
 

@@ -33,7 +33,7 @@ const PREFIX_BYTES = 6;
  * Fixes the `:authority` header of the first request, and calls `proceed` when the socket is ready for an HTTP/2
  * server. Never calls it if the client does not acknowledge the SETTINGS frame.
  */
-export function mendAuthority(socket: Socket, proceed: () => void): void {
+export function fixAuthority(socket: Socket, proceed: () => void): void {
   let start = Buffer.alloc(0);
   let at = PREFACE_BYTES;
   let isAcknowledged = false;
@@ -79,8 +79,8 @@ function replaceSlashes(block: Buffer): void {
     const bits = block.readUIntBE(at, PREFIX_BYTES).toString(2);
     const scheme = SCHEMES.find((each) => bits.length === 8 * PREFIX_BYTES && bits.startsWith(each + SLASHES));
     if (scheme === undefined) continue;
-    const mended = scheme + DOTS + bits.slice(scheme.length + DOTS.length);
-    block.writeUIntBE(Number.parseInt(mended, 2), at, PREFIX_BYTES);
+    const fixed = scheme + DOTS + bits.slice(scheme.length + DOTS.length);
+    block.writeUIntBE(Number.parseInt(fixed, 2), at, PREFIX_BYTES);
     return;
   }
 }

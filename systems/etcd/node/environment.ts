@@ -70,7 +70,9 @@ export function readEnvironment<Given extends Arguments>(
   env: NodeJS.ProcessEnv,
 ): { args: Given; read: string[]; ignored: string[] } {
   const values: { [name: string]: unknown } = {};
-  const [read, ignored, refused]: [string[], string[], string[]] = [[], [], []];
+  const read: string[] = [];
+  const ignored: string[] = [];
+  const refused: string[] = [];
   for (const [variable, text = ""] of Object.entries(env)) {
     if (!/^ETCD_[A-Z\d_]+$/.test(variable) || text === "" || NO_FLAG.test(variable)) continue;
     const flag = variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-");

@@ -7,7 +7,7 @@ import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { portError } from "../../../runtime/real/bind.ts";
 import { LOOPBACK } from "../../../runtime/real/names.ts";
 import type { MemberUrl } from "../open/urls.ts";
-import { mendAuthority } from "./authority.ts";
+import { fixAuthority } from "./authority.ts";
 import type { EtcdConfig } from "./config.ts";
 
 export type Protocols = { readonly grpc: (socket: Socket) => void; readonly http: (socket: Socket) => void };
@@ -106,7 +106,7 @@ export class Listeners {
       const { grpc, http } = await this.#protocols;
       if (socket.destroyed) return;
       if (!isGrpc) return http(socket);
-      mendAuthority(socket, () => {
+      fixAuthority(socket, () => {
         clearTimeout(timer);
         grpc(socket);
       });

@@ -109,12 +109,12 @@ async function run(
   host: Host,
   options: StartOptions,
   front: Front,
-  upkept: (() => Promise<RunningProgram>) | null,
+  runningProgram: (() => Promise<RunningProgram>) | null,
 ): Promise<void> {
   try {
     const member = await startMember(host, options);
-    if (upkept !== null)
-      startHousekeeping(await upkept(), front.config.directory, problemsOf(host, member, front.config));
+    if (runningProgram !== null)
+      startHousekeeping(await runningProgram(), front.config.directory, problemsOf(host, member, front.config));
     const health = new HealthService();
     serveClients(host, member, front, health);
     const { retention } = front.config;

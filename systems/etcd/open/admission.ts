@@ -4,7 +4,7 @@ import { refusalOf } from "../errors.ts";
 import type { Message } from "../messages.ts";
 import { decodeBytes, encodeBytes } from "../protobuf.ts";
 import { type Identity, MemberError } from "./identity.ts";
-import { linkAsStranger } from "./peer-port.ts";
+import { linkAnonymously } from "./peer-port.ts";
 
 const ASK_EVERY_US = 500_000;
 const ANSWER_US_MAX = 5_000_000;
@@ -24,7 +24,7 @@ export async function claimMember(
   host.log("Asks the cluster for the id of this member.", () => ({ urls }));
   for (;;) {
     for (const url of urls) {
-      const link = await linkAsStranger(host, url);
+      const link = await linkAnonymously(host, url);
       const response = await link?.ask({ id: 1, method: "cluster/member/start", body, session: null }, ANSWER_US_MAX);
       link?.close();
       if (response?.error === "") {

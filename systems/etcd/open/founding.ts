@@ -10,7 +10,7 @@ import type { EngineEntry } from "../../storage/engine.ts";
 import { imageOf, restoreImage, takeImage } from "../backup.ts";
 import { arrayOfBytes, bytesOfText, compareBytes } from "../bytes.ts";
 import { chunksOf, entriesOf } from "../checkpoint.ts";
-import { ask, runNow, type Work } from "../engine.ts";
+import { callEngine, runNow, type Work } from "../engine.ts";
 import { EVENTS, isEventKey, revisionOf } from "../event-keys.ts";
 import { MEMBERS, writeMember } from "../members.ts";
 import { MemoryEngine } from "../memory-engine.ts";
@@ -101,10 +101,10 @@ function* firstStateOf(
 ): Work<readonly Uint8Array[]> {
   const store = new Store({ ttlMin: 1, nowUs: () => 0 });
   yield* restoreImage(store, image);
-  if (by > 0) yield* ask("write", [compactionMark(Math.max(store.mvcc.revision, newest) + by)]);
+  if (by > 0) yield* callEngine("write", [compactionMark(Math.max(store.mvcc.revision, newest) + by)]);
   for (const alarm of store.alarms.raised) yield* store.alarms.apply({ ...alarm, action: "DEACTIVATE" });
-  const former = yield* ask("range", { from: `${MEMBERS}0`, to: `${MEMBERS}:`, limit: Number.MAX_SAFE_INTEGER });
-  for (const { key } of former) yield* ask("write", [{ key, value: null }]);
+  const former = yield* callEngine("range", { from: `${MEMBERS}0`, to: `${MEMBERS}:`, limit: Number.MAX_SAFE_INTEGER });
+  for (const { key } of former) yield* callEngine("write", [{ key, value: null }]);
   for (const { id, ...named } of founders) yield* writeMember(make("MemberRecord", { ID: String(id), ...named }));
   return yield* takeImage();
 }

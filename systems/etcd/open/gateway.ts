@@ -5,11 +5,11 @@
 import type { Host } from "../../../sim/host.ts";
 import type { NodeId } from "../../raft/message.ts";
 import { type ErrorName, EtcdError, refusalOf } from "../errors.ts";
-import { type Answerer, METHODS, type Method, type RequestOf, type ResponseOf } from "../handler.ts";
+import { type Method, METHODS, type RequestHandler, type RequestOf, type ResponseOf } from "../handler.ts";
 import type { Link, WireResponse } from "../link.ts";
 import { decodeBytes, encodeBytes } from "../protobuf.ts";
 import type { EtcdServer, EtcdServerSettings } from "../server.ts";
-import { OF_ELECTIONS, repeat } from "./patient-replica.ts";
+import { ELECTION_ERRORS, repeat } from "./retrying-replica.ts";
 
 /** The forwarded methods that are safe to retry. */
 const REPEATABLE: readonly Method[] = ["lease/keepalive", "lease/timetolive"];
@@ -23,7 +23,7 @@ const CHANGES: readonly Method[] = [
  * The transient refusals after which a forwarded request is retried. "too-many-requests" means that another membership
  * change is in progress.
  */
-const PASSING: readonly ErrorName[] = [...OF_ELECTIONS, "too-many-requests"];
+const TRANSIENT_ERRORS: readonly ErrorName[] = [...ELECTION_ERRORS, "too-many-requests"];
 
 type Line = { readonly link: Link; readonly waiting: Map<number, (response: WireResponse | null) => void> };
 
@@ -32,7 +32,7 @@ export function gatewayOf(
   { handler, replica }: EtcdServer,
   { requestTimeoutUs, raft }: EtcdServerSettings,
   linkTo: (id: NodeId) => Promise<Link | null>,
-): Answerer {
+): RequestHandler {
   const lines = new Map<NodeId, Promise<Line | null>>();
   let calls = 0;
 
@@ -84,7 +84,7 @@ export function gatewayOf(
   return {
     handle: (method, request, session, isWanted) =>
       REPEATABLE.includes(method) || CHANGES.includes(method)
-        ? repeat(host, requestTimeoutUs, PASSING, () => atLeader(method, request))
+        ? repeat(host, requestTimeoutUs, TRANSIENT_ERRORS, () => atLeader(method, request))
         : handler.handle(method, request, session, isWanted),
     stream: (method, request, sink) => handler.stream(method, request, sink),
     headerOf: (header) => handler.headerOf(header),

@@ -10,7 +10,7 @@ import { discardStorage } from "../../raft/storage.ts";
 import { imageOfBackup } from "../backup.ts";
 import { runNow } from "../engine.ts";
 import { EtcdError } from "../errors.ts";
-import type { Answerer } from "../handler.ts";
+import type { RequestHandler } from "../handler.ts";
 import { findMember } from "../members.ts";
 import { MemoryEngine } from "../memory-engine.ts";
 import { make } from "../messages.ts";
@@ -20,7 +20,7 @@ import { claimMember } from "./admission.ts";
 import { BUMP_MAX, type Founding, foundingOf, foundingOfLarge, type NamedPeer } from "./founding.ts";
 import { gatewayOf } from "./gateway.ts";
 import { damaged, type Identity, MemberError, RAFT_DIRECTORY, readIdentity, writeIdentity } from "./identity.ts";
-import { PatientReplica } from "./patient-replica.ts";
+import { RetryingReplica } from "./retrying-replica.ts";
 import { type Dismissal, PeerPort } from "./peer-port.ts";
 import { type RecordOf, recordedMembers } from "./roster.ts";
 import { productionSettings } from "./settings.ts";
@@ -67,7 +67,7 @@ export type RunningMember = {
   readonly server: EtcdServer;
   readonly node: RaftNode;
   /** Serves client requests, and forwards to the leader those that need it. */
-  readonly gateway: Answerer;
+  readonly gateway: RequestHandler;
   /** Resolves once the cluster lists this member's name and client URLs. */
   readonly published: Promise<void>;
   /** Resolves if this member was removed, or if another disk has claimed its id. By then, its Raft node has stopped. */
@@ -83,8 +83,8 @@ const DISMISSED: { readonly [reason in Dismissal]: string } = {
   replaced: "This member has run with another data directory, whose data it needs. Remove it and add a new member.",
 };
 /** How long a removed member keeps running, because it may still be relaying the response to its own removal. */
-const FAREWELL_US = 1_000_000;
-const LOOK_US = 10_000;
+const REMOVAL_GRACE_US = 1_000_000;
+const POLL_US = 10_000;
 const PUBLISH_EVERY_US = 500_000;
 
 /**
@@ -118,13 +118,13 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
   const server: EtcdServer = new EtcdServer(
     host,
     { members: [], settings, engine: () => instantQueue(engine) },
-    { Replica: PatientReplica, rosterOf: (replica) => recordedMembers(replica, recordOf) },
+    { Replica: RetryingReplica, rosterOf: (replica) => recordedMembers(replica, recordOf) },
   );
   let dismiss: (reason: Dismissal) => void = () => undefined;
   const dismissal = new Promise<Dismissal>((resolve) => {
     dismiss = resolve;
   });
-  const objectionTo = ({ id, boot }: Identity): Dismissal | null => {
+  const dismissalOf = ({ id, boot }: Identity): Dismissal | null => {
     // Do not decide while a snapshot is being installed, because the store's member records are then ahead of Raft's
     // configuration.
     if (server.disk !== null && node?.isInstalling === true) return null;
@@ -135,7 +135,7 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     return membersOf(server.replica.configuration()).includes(id) ? null : "removed";
   };
   const urlsOf = (id: number): readonly string[] => recordOf(id)?.peerURLs ?? [];
-  const peers = new PeerPort(host, { identity, urlsOf, objectionTo, onDismissed: dismiss });
+  const peers = new PeerPort(host, { identity, urlsOf, dismissalOf, onDismissed: dismiss });
   const node: RaftNode | null = await startRaftNode(host, {
     id: identity.id,
     members: (founding?.founders ?? []).map(({ id }) => ({ id, address: { host: "", port: id } })),
@@ -158,27 +158,27 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
   if (!identity.hasLog) await orExit(host, () => writeIdentity(host, { ...identity, hasLog: true }));
   const calls = server.portOf(server.handler);
   peers.listen(options.peerPort, (connection) => calls.accept(connection));
-  server.startChores();
+  server.startPeriodicTasks();
   host.spawn("review", async () => {
     for (;;) {
       await host.timers.sleep(settings.tickUs);
       peers.review();
-      const objection = objectionTo(identity);
+      const objection = dismissalOf(identity);
       if (objection !== null) dismiss(objection);
     }
   });
   const dismissed = dismissal.then(async (reason) => {
-    if (reason === "removed") await host.timers.sleep(FAREWELL_US);
+    if (reason === "removed") await host.timers.sleep(REMOVAL_GRACE_US);
     node.stop();
     return new MemberError(DISMISSED[reason]);
   });
   const gateway = gatewayOf(host, server, settings, (id) => peers.link(id));
   const published = publish(host, server, { ...options, identity, recordOf });
   const handOver = async (): Promise<void> => {
-    const heir = node.configuration.voters.find((id) => peers.isConnected(id));
-    if (heir === undefined || !node.transferLeadership(heir)) return;
+    const transferee = node.configuration.voters.find((id) => peers.isConnected(id));
+    if (transferee === undefined || !node.transferLeadership(transferee)) return;
     const deadlineUs = host.clock.monotonicUs() + settings.raft.electionTimeoutUsMax;
-    while (node.leader !== heir && host.clock.monotonicUs() < deadlineUs) await host.timers.sleep(LOOK_US);
+    while (node.leader !== transferee && host.clock.monotonicUs() < deadlineUs) await host.timers.sleep(POLL_US);
   };
   return { server, node, gateway, dismissed, published, handOver };
 }

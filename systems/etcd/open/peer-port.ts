@@ -32,7 +32,7 @@ export type PeerPortInit = {
   /** Returns a member's peer URLs from the store, or an empty list if the store has no record of it. */
   readonly urlsOf: (id: NodeId) => readonly string[];
   /** Returns the reason why this member rejects the sender, or null if it accepts it. */
-  readonly objectionTo: (sender: Identity) => Dismissal | null;
+  readonly dismissalOf: (sender: Identity) => Dismissal | null;
   readonly onDismissed: (reason: Dismissal) => void;
 };
 
@@ -41,14 +41,14 @@ const GREETING_BYTES_MAX = 4_096;
 const GREETING_US_MAX = 10_000_000;
 const CONNECT_US_MAX = 2_000_000;
 /** Delay before a connection with a rejected greeting is reset. Without it, the peer would reconnect at once. */
-const STRANGER_US = 1_000_000;
+const REJECTION_DELAY_US = 1_000_000;
 const KEEP_ALIVE = { idleUs: 2_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 export class PeerPort {
   readonly #host: Host;
   readonly #init: PeerPortInit;
   /** The peer URLs that each member announced in its latest greeting. */
-  readonly #heard: Map<NodeId, readonly string[]> = new Map();
+  readonly #announcedUrls: Map<NodeId, readonly string[]> = new Map();
   readonly #attempts: Map<NodeId, number> = new Map();
   readonly #senders: Map<Connection, Identity> = new Map();
   #acceptRaft: Accept | null = null;
@@ -95,7 +95,7 @@ export class PeerPort {
 
   listen(port: number, acceptCalls: Accept): void {
     this.#host.net.listen(port, (connection) =>
-      awaitGreeting(this.#host, connection, (greeting) => this.#welcome(connection, greeting, acceptCalls)),
+      awaitGreeting(this.#host, connection, (greeting) => this.#acceptGreeting(connection, greeting, acceptCalls)),
     );
   }
 
@@ -106,7 +106,7 @@ export class PeerPort {
   /** Notifies and disconnects connected members that have been removed or replaced. Call it periodically. */
   review(): void {
     for (const [connection, sender] of this.#senders) {
-      const objection = this.#init.objectionTo(sender);
+      const objection = this.#init.dismissalOf(sender);
       if (objection === null) continue;
       this.#senders.delete(connection);
       connection.write(Uint8Array.of(DISMISSALS.indexOf(objection)));
@@ -114,7 +114,7 @@ export class PeerPort {
     }
   }
 
-  #welcome(connection: Connection, greeting: Greeting, acceptCalls: Accept): ConnectionHandlers | null {
+  #acceptGreeting(connection: Connection, greeting: Greeting, acceptCalls: Accept): ConnectionHandlers | null {
     const { from, to, isRaft, peerURLs } = greeting;
     const { cluster, id } = this.#init.identity;
     // A host that wants to join has no identity yet, and knows neither the cluster's id nor this member's. It may only
@@ -125,7 +125,7 @@ export class PeerPort {
     if (this.#acceptRaft === null) return null;
     this.#senders.set(connection, from);
     this.review();
-    if (this.#senders.has(connection)) this.#heard.set(from.id, peerURLs);
+    if (this.#senders.has(connection)) this.#announcedUrls.set(from.id, peerURLs);
     const handlers = this.#acceptRaft(connection);
     return {
       ...handlers,
@@ -143,7 +143,7 @@ export class PeerPort {
    */
   #connect(to: NodeId, isRaft: boolean, handlers: Accept): Promise<Connection> {
     const { identity: from, urlsOf } = this.#init;
-    const urls = [...new Set([...urlsOf(to), ...(this.#heard.get(to) ?? [])])];
+    const urls = [...new Set([...urlsOf(to), ...(this.#announcedUrls.get(to) ?? [])])];
     const attempt = this.#attempts.get(to) ?? 0;
     this.#attempts.set(to, attempt + 1);
     return greet(
@@ -159,7 +159,7 @@ export class PeerPort {
  * Opens a connection for calls to whichever member is at the URL, without an identity. Resolves with null if it cannot
  * connect.
  */
-export function linkAsStranger(host: Host, url: string): Promise<Link | null> {
+export function linkAnonymously(host: Host, url: string): Promise<Link | null> {
   return linkOver(host, (handlers) => greet(host, url, { from: null, to: 0, isRaft: false, peerURLs: [] }, handlers));
 }
 
@@ -215,7 +215,7 @@ function awaitGreeting(
     inner = handlers ?? { onData: () => undefined };
     if (handlers !== null) return handlers.onData(head.slice(end));
     host.mark("etcd.stranger");
-    host.timers.after(STRANGER_US, () => connection.reset());
+    host.timers.after(REJECTION_DELAY_US, () => connection.reset());
   };
   return {
     onData: (bytes) => (inner === null ? orReset(connection, () => take(bytes)) : inner.onData(bytes)),

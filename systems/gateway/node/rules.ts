@@ -55,7 +55,7 @@ function checkEntry(records: readonly Stored[], place: Place, entry: Entry): voi
     if (stored.entry === null) throw new HttpError(409, `body.${field}: ${stored.key} is malformed.`);
   }
   const rival = records.find(
-    (other) => other.key !== keyOf(place) && other.entry !== null && compete(entry, other.entry),
+    (other) => other.key !== keyOf(place) && other.entry !== null && conflict(entry, other.entry),
   );
   if (rival !== undefined) throw new HttpError(409, `body.path: overlaps the path of ${rival.key}.`);
 }
@@ -84,7 +84,7 @@ function mayNeed({ place, entry }: Stored, { kind, id }: Place): boolean {
  * True if one request could match both records, which is not allowed for two synchronous subscriptions or two CORS
  * rules.
  */
-function compete(a: Entry, b: Entry): boolean {
+function conflict(a: Entry, b: Entry): boolean {
   if (a.kind === "cors" && b.kind === "cors") return shareRequests(a.value, b.value);
   if (a.kind !== "subscriptions" || b.kind !== "subscriptions") return false;
   const areSync = a.value.type === "sync" && b.value.type === "sync";

@@ -11,7 +11,7 @@ import { type AppliedListener, Replica, type ReplicaOptions } from "../replica.t
 import type { Answers, CommandKind, Store } from "../store.ts";
 
 const PAUSE_US = 50_000;
-export const OF_ELECTIONS: readonly ErrorName[] = ["not-the-leader", "leader-changed"];
+export const ELECTION_ERRORS: readonly ErrorName[] = ["not-the-leader", "leader-changed"];
 
 /** Retries `attempt` while it is refused for one of `reasons`. Rejects with a "timeout" EtcdError after `timeoutUs`. */
 export async function repeat<T>(
@@ -32,7 +32,7 @@ export async function repeat<T>(
   throw new EtcdError("timeout");
 }
 
-export class PatientReplica extends Replica {
+export class RetryingReplica extends Replica {
   readonly #host: Host;
   readonly #timeoutUs: number;
   #node: RaftNode | null = null;
@@ -54,7 +54,7 @@ export class PatientReplica extends Replica {
   }
 
   override submit<K extends CommandKind>(kind: K, command: Command): Promise<Message<Answers[K]>> {
-    return repeat(this.#host, this.#timeoutUs, OF_ELECTIONS, () =>
+    return repeat(this.#host, this.#timeoutUs, ELECTION_ERRORS, () =>
       this.#node?.isTransferring === true
         ? Promise.reject(new EtcdError("leader-changed"))
         : super.submit(kind, command),
@@ -64,7 +64,7 @@ export class PatientReplica extends Replica {
   override confirm(): Promise<void> {
     this.#nextConfirmation ??= this.#host.timers.sleep(0).then(() => {
       this.#nextConfirmation = null;
-      return repeat(this.#host, this.#timeoutUs, OF_ELECTIONS, () => super.confirm());
+      return repeat(this.#host, this.#timeoutUs, ELECTION_ERRORS, () => super.confirm());
     });
     return this.#nextConfirmation;
   }
