@@ -1,4 +1,4 @@
-/** The wire protocols, by the name of their folder. `npm run layers` adds new ones. */
+/** The decoders of the wire protocols, by the name of their folder. `npm run layers` adds new decoders to this list. */
 import type { Decoder, Shown } from "./kit/reader.ts";
 import { shownSql } from "./kit/shown-sql.ts";
 import { sqliteStatement } from "./sqlite/statement.ts";
@@ -18,7 +18,10 @@ export const DECODERS: { readonly [protocol: string]: Decoder } = {
   rabbitmq,
 };
 
-/** SQLite has no decoder, and logs its statements itself. */
+/**
+ * Returns the rules by which reports interpret a protocol's requests in a trace. SQLite is the fallback: it has no
+ * decoder, and logs its statements itself.
+ */
 export function shownOf(protocol: string): Shown {
   return DECODERS[protocol]?.shown ?? shownSql(sqliteStatement);
 }

@@ -1,4 +1,4 @@
-/** What episodes need of the database that runs inside a program, which has no connection to decode. */
+/** Connects episodes to SQLite, which runs inside a program and therefore has no network connection to decode. */
 import { sqliteOn, type Watcher } from "../runtime/guests/sqlite/databases.ts";
 import { RESULT_CODES, SqliteFailure } from "../runtime/guests/sqlite/failure.ts";
 import type { FileSystem } from "../sim/disk/file-system.ts";
@@ -10,13 +10,16 @@ export { SqliteStore as EmbeddedStore } from "./sqlite/store.ts";
 export { SQLITE_ADVICE as EMBEDDED_ADVICE, sqliteStatement as embeddedStatement } from "./sqlite/statement.ts";
 export type { Watcher };
 
-/** Call the result when the boot has ended. */
+/**
+ * Attaches `watcher` to the SQLite databases on this file system. Call the returned function when the host's boot has
+ * ended.
+ */
 export function watchEmbedded(files: FileSystem, watcher: Watcher): () => void {
   const disk = Object.assign(sqliteOn(files), { watcher });
   return () => void Object.assign(disk, { databases: null });
 }
 
-/** What a statement throws if another connection has the lock. */
+/** Returns the error that a SQLite statement throws if another connection holds the lock. */
 export function lockedError(): Error & { readonly outcome: string } {
   return new SqliteFailure(RESULT_CODES["BUSY"]!, "database is locked");
 }

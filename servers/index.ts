@@ -1,4 +1,7 @@
-/** Guests: unmodified Node programs inside the simulation (docs/services/guests.md). */
+/**
+ * The entry point `seedbed/guests`. A guest is an unmodified program that runs inside the simulation
+ * (docs/services/guests.md).
+ */
 export type { GuestOptions } from "../runtime/guests/boot.ts";
 export { GuestError } from "../runtime/guests/errors.ts";
 export { guest, guestClient } from "../runtime/guests/guest.ts";

@@ -1,4 +1,4 @@
-/** The installed MongoDB and MySQL as servers of any scenario or workload. */
+/** Provides the locally installed MongoDB and MySQL as servers for any scenario or workload. */
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { keepingData } from "../runtime/guests/emulators.ts";
 import type { Program } from "../sim/host.ts";
@@ -8,21 +8,21 @@ import { mysqlServer } from "./mysql/real/program.ts";
 
 /** Options of `mongodb` and `mysql`. */
 export type InstalledServerOptions = {
-  /** The server's flags, which its page in docs/servers/ lists. */
+  /** Command-line flags for the server. Its page in docs/servers/ lists the supported flags. */
   readonly argv?: readonly string[];
 };
 
 /**
- * The machine's own MongoDB, on port 27017 (docs/servers/mongodb.md). Throws UsageError, with the command that installs
- * it, if there is none.
+ * Returns a program that serves the locally installed MongoDB on port 27017 (docs/servers/mongodb.md). Throws
+ * UsageError, with the install command, if MongoDB is not installed.
  */
 export function mongodb(options: InstalledServerOptions = {}): Program {
   return programOf("mongodb()", mongodbServer, options);
 }
 
 /**
- * The machine's own MySQL or MariaDB, on port 3306 (docs/servers/mysql-server.md). Throws UsageError, with the command
- * that installs it, if there is none.
+ * Returns a program that serves the locally installed MySQL or MariaDB on port 3306 (docs/servers/mysql-server.md).
+ * Throws UsageError, with the install command, if neither is installed.
  */
 export function mysql(options: InstalledServerOptions = {}): Program {
   return programOf("mysql()", mysqlServer, options);

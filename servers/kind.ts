@@ -1,4 +1,7 @@
-/** All that the rest of Seedbed knows about one kind of server. CONTRIBUTING.md explains how to add one. */
+/**
+ * Defines `ServerKind`, the interface through which the rest of Seedbed uses a kind of server, such as Postgres or
+ * Redis. CONTRIBUTING.md explains how to add a kind.
+ */
 import type { Address, Host, Program } from "../sim/host.ts";
 import type { QueueAttributes } from "./aws/sqs.ts";
 import type { RealServer } from "./kit/real-server.ts";
@@ -10,11 +13,14 @@ import type { Mail } from "./smtp/message.ts";
 
 export type Variables = { readonly [name: string]: string };
 
-/** What a scenario can set for a server. */
+/** The options that a scenario can set for a server. */
 export type ServerOptions = {
-  /** For Postgres: "installed" is the machine's own, and "seedbed" Seedbed's SQL engine. Default: "pglite". */
+  /**
+   * The Postgres implementation: "installed" is the locally installed server, and "seedbed" is Seedbed's SQL engine.
+   * Default: "pglite".
+   */
   readonly engine?: PostgresEngine;
-  /** More flags for the server (docs/servers/guests-redis.md). */
+  /** Additional command-line flags for the server (docs/servers/guests-redis.md). */
   readonly argv?: readonly string[];
   /** For AWS: the attributes of queues, by name (docs/servers/aws.md). */
   readonly queues?: QueueAttributes;
@@ -26,73 +32,87 @@ export type ServerNode = {
   readonly definition: ServerOptions;
   /** The environment of each of the application's programs. */
   readonly environments: readonly Variables[];
-  /** It is the `standalone` one of its kind. */
+  /** True if this is an installed server that runs in real time, as described by its kind's `standalone`. */
   readonly isStandalone?: true;
 };
 
 export type Start = {
   /** The diagnostics channels to observe, if the server publishes them. */
   readonly channels: readonly string[];
-  /** For a real server: the directory with the data that a run starts with. */
+  /** For an installed server: the directory with the data that each run starts from. */
   readonly image: string | undefined;
   readonly onMail?: (mail: Mail) => void;
 };
 
-/** An `.sql` file of the setup. */
+/** An `.sql` file that the application's setup runs. */
 export type Script = {
   readonly sql: string;
   readonly file: string;
-  /** The directory of the program's package. */
+  /** The root directory of the package of the program that the script belongs to. */
   readonly folder: string;
-  /** Reads a file that it includes. Throws UsageError. */
+  /** Reads a file that the script includes. Throws UsageError on failure. */
   readonly read: (file: string) => string;
-  /** The environment of the program that it belongs to. */
+  /** The environment variables of the program that the script belongs to. */
   readonly env: Variables;
-  /** The texts of all `.sql` files of the setup. */
+  /** Returns the contents of all `.sql` files of the application's setup. */
   readonly scripts: () => readonly string[];
 };
 
 export type ServerKind = {
-  /** Its name in messages. */
+  /** The name of this kind of server in messages to the user. */
   readonly title: string;
-  /** The port on which its program listens. */
+  /** The port on which the server listens. */
   readonly port: number;
-  /** For a server with several ports: the one that serves a client which asks for `port`. */
+  /** For a server with several ports: returns the port that serves a client which connects to `port`. */
   readonly portFor?: (port: number, options: ServerOptions) => number;
-  /** The name that `try` gives its host. */
+  /** The host name that `seedbed try` gives this server. */
   readonly host: string;
-  /** How `try` finds that a program needs it. */
+  /** How `seedbed try` detects that a program needs this kind of server. */
   readonly detection?: {
-    /** Whether these are the first bytes of its clients. */
+    /** True if `sent`, the first bytes on a connection, comes from a client of this kind of server. */
     readonly recognizes?: (sent: Buffer) => boolean;
-    /** These decide if no kind recognizes the bytes. */
+    /** The ports that identify this kind of server when no kind recognizes the client's first bytes. */
     readonly ports: readonly number[];
-    /** Several addresses are the members of one cluster, and lead to one host. */
+    /**
+     * If set, all addresses detected for this kind are treated as members of one cluster, and are routed to a single
+     * host.
+     */
     readonly isCluster?: true;
-    /** The flags that such a client needs. */
+    /** Returns the server flags needed to serve a client that connected to `port` and sent these first bytes. */
     readonly flagsFor?: (client: { readonly port: number; readonly sent: Buffer }) => readonly string[];
   };
-  /** For a protocol with its own close and heartbeats: the text with which the server ends a connection by itself. */
+  /**
+   * For a protocol with its own close handshake and heartbeats: a text in the bytes that the server sends when it
+   * closes a connection on its own initiative.
+   */
   readonly farewell?: string;
-  /** By scheme, the URL that replaces a placeholder in an example `.env` file. */
+  /** For each URL scheme, the URL that replaces a placeholder in an example `.env` file. */
   readonly urls?: { readonly [scheme: string]: string };
-  /** The installed program that serves such a host; undefined for an emulator. */
+  /** Returns the installed server that a host with these options uses, or undefined if it uses an emulator. */
   readonly real?: (options: ServerOptions) => RealServer | undefined;
-  /** Without it, real processes cannot use this kind. */
+  /**
+   * How to run the installed server in real time. If absent, applications that run as real processes cannot use this
+   * kind.
+   */
   readonly standalone?: Standalone;
-  /** Null for outside HTTP services, which services/outside/ answers from the state of a run. */
+  /**
+   * Creates the program that the server's host runs. Null for outside HTTP services, whose responses services/outside/
+   * computes from the run's state.
+   */
   readonly program: ((server: ServerNode, start: Start) => Program) | null;
-  /** Reads and restores its data. Without it, episodes report that data as a gap. */
+  /** Creates the store that reads and restores the server's data. If absent, episodes report that data as untested. */
   readonly store?: (context: StoreContext, server: ServerNode) => Store;
-  /** Answers the invariants that have `field`. */
+  /** Runs the query of each invariant that has the property named by `field`. */
   readonly query?: {
     readonly field: QueryField;
     readonly run: (host: Host, server: ServerNode, query: Query) => Promise<Answer>;
   };
-  /** An invariant, as source text, that generated scenarios show in a comment. */
+  /** The source text of an example invariant, which generated scenarios show in a comment. */
   readonly example?: string;
-  /** Required if `query.field` is "sql". Runs one statement of a flow, with bound parameters. */
+  /** Runs one SQL statement of a flow, with bound parameters. Required if `query.field` is "sql". */
   readonly execute?: (host: Host, server: ServerNode, sql: string, params: readonly Parameter[]) => Promise<Executed>;
-  /** Required if `query.field` is "sql". The result has `error` if the script failed. */
+  /**
+   * Runs a setup script. The result has an `error` property if the script failed. Required if `query.field` is "sql".
+   */
   readonly runScript?: (host: Host, server: ServerNode, script: Script) => Promise<object>;
 };

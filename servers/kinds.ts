@@ -10,7 +10,7 @@ import { RABBITMQ } from "./rabbitmq/kind.ts";
 import { REDIS } from "./redis/kind.ts";
 import { SMTP } from "./smtp/kind.ts";
 
-/** If several kinds can answer a query, the earlier one does. */
+/** The order matters: if several kinds of server can run a query, the first in this list does. */
 export const SERVERS = {
   postgres: POSTGRES as ServerKind,
   mysql: MYSQL as ServerKind,

@@ -1,4 +1,7 @@
-/** What the emulators use of other packages, so that the sources compile whether these are installed or not. */
+/**
+ * Type declarations for the optional packages that the emulators use, so that the sources compile whether or not those
+ * packages are installed.
+ */
 declare module "wasmoon-lua5.1" {
   const lua: { readonly LuaApi: { initialize(): Promise<{ readonly module: unknown }> } };
   export = lua;

@@ -1,9 +1,12 @@
-/** What an invariant asks a server, and the answer. */
+/** The types of the queries that invariants run on servers, and of their results. */
 import type { PlainJson } from "../checkers/history.ts";
 
 export type Row = { readonly [column: string]: PlainJson };
 
-/** The documents of `collection` that match `filter`, passed through `pipeline`. Both take `{ $oid }` and `{ $date }`. */
+/**
+ * A query for the documents of `collection` that match `filter`, passed through the aggregation `pipeline`. Both accept
+ * `{ $oid }` and `{ $date }` as in Extended JSON.
+ */
 export type MongodbQuery = {
   readonly collection: string;
   readonly filter?: Row;
@@ -11,24 +14,33 @@ export type MongodbQuery = {
 };
 
 export type Query = {
-  /** One query. Without `holds`, it must return no rows. */
+  /** A single SQL query. If the invariant has no `holds` function, the query must return no rows. */
   readonly sql?: string;
-  /** In place of `sql`. Without `holds`, it must return no documents. */
+  /**
+   * A MongoDB query, used instead of `sql`. If the invariant has no `holds` function, the query must return no
+   * documents.
+   */
   readonly mongodb?: MongodbQuery;
-  /** One command, such as `["LRANGE", "invoices", "0", "-1"]`. */
+  /** A single Redis command, such as `["LRANGE", "invoices", "0", "-1"]`. */
   readonly redis?: readonly string[];
-  /** The Redis database. Default: the one in the programs' first Redis URL, or 0. */
+  /** The number of the Redis database. Default: the number in the programs' first Redis URL, or 0. */
   readonly database?: number;
-  /** The database on a real server. Default: the first one that the programs have used. */
+  /**
+   * The name of the database to query on an installed Postgres, MySQL or MongoDB. Default: the first database that the
+   * programs have used.
+   */
   readonly inDatabase?: string;
 };
 
-/** The fields of which each goes to one server. */
+/** The fields of a query that determine which kind of server runs it. */
 export const QUERY_FIELDS = ["sql", "mongodb", "redis"] as const;
 
 export type QueryField = (typeof QUERY_FIELDS)[number];
 
-/** A query for violations returns nothing from an empty table either. `seen` counts the rows that it has read. */
+/**
+ * The result of an invariant's query. `seen` is the number of rows examined, which distinguishes "no violations" from
+ * an empty table.
+ */
 export type Selected = { readonly rows: readonly Row[]; readonly seen: number } | { readonly error: string };
 
 export type Answer = Selected | { readonly reply: PlainJson; readonly seen: number };

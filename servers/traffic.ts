@@ -1,4 +1,7 @@
-/** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
+/**
+ * Decodes what programs write to their connections, for the trace. The protocol is detected from the client's first
+ * bytes.
+ */
 import { messageText, plainText } from "../runtime/text/message-text.ts";
 import type { Address } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
@@ -21,17 +24,20 @@ import type { Behaviours } from "../sim/behaviours.ts";
 
 type Decoding = {
   readonly protocol: string;
-  /** Numbers the connections of a run, so that responses can be matched with requests. */
+  /** The connection's number within the run, by which responses are matched with requests. */
   readonly connection: number;
   readonly client: string;
   readonly requests: Reader<Message>;
   readonly responses: Reader<Message>;
 };
 
-/** The first request may follow a greeting. */
+/**
+ * The number of initial writes on a connection that are examined to detect its protocol, since the first request may
+ * follow a greeting.
+ */
 const WRITES_SNIFFED = 4;
 
-/** One for each run. */
+/** Returns a function that describes each network write for the trace. It is stateful, so create one per run. */
 export function trafficDecoder(): DescribeWrite {
   const decodings = new Map<string, Decoding>();
   const sniffed = new Map<string, number>();
@@ -70,7 +76,10 @@ export function trafficDecoder(): DescribeWrite {
   };
 }
 
-/** A write of an unfinished HTTP response: its status if it begins here, and a part of its body without chunk sizes. */
+/**
+ * Describes a write that belongs to an unfinished HTTP response: the status, if the response begins here, and this part
+ * of the body without chunk sizes.
+ */
 function partOf(bytes: Buffer, hasContents: boolean, of: object): ReturnType<DescribeWrite> {
   const [head = "", status] = /^HTTP\/1\.[01] (\d+).*?\r\n\r\n/s.exec(bytes.toString("latin1")) ?? [];
   const part = hasContents && oneLine(readable(bytes.subarray(head.length)).replace(/^[\da-f]+\r\n/gim, ""));
@@ -83,7 +92,10 @@ function parsersOf(bytes: Buffer): { name: string; request: Parser<Message>; res
   return found?.name === "http" ? { name: "http", ...upgradable(found) } : found;
 }
 
-/** A write of an unknown protocol. Binary ones would be most of a stored trace. */
+/**
+ * Describes a write in an unknown protocol by its lines of text. Binary data is included only with `hasContents`,
+ * because it would be most of a stored trace.
+ */
 function linesOf(bytes: Uint8Array, hasContents: boolean): { readonly messages: readonly string[] } | null {
   const lines = plainText(bytes)?.split("\n").map(oneLine) ?? (hasContents ? [messageText(bytes)] : []);
   const messages = lines.filter((line) => line !== "");
@@ -91,12 +103,15 @@ function linesOf(bytes: Uint8Array, hasContents: boolean): { readonly messages: 
 }
 
 /**
- * Takes each write of one client, and returns two names for each request that it completes, such as "postgres" and
- * "postgres SELECT". Returns null while the connection is not decoded, or no longer, as after a very large request.
+ * Consumes each write of one client, and returns two labels for each request that it completes, such as "postgres" and
+ * "postgres SELECT". Returns null if the connection is not being decoded, for example after a very large request.
  */
 export type RequestReader = (bytes: Uint8Array) => readonly string[] | null;
 
-/** For a run's costs. It decodes the protocols that have only requests and responses. */
+/**
+ * Returns a reader that labels a connection's requests, for counting a run's costs. It decodes only request-response
+ * protocols.
+ */
 export function requestReaderOf({ countsAllTraffic }: Behaviours): RequestReader {
   let writesLeft = countsAllTraffic ? WRITES_SNIFFED : 1;
   let decoding: { readonly name: string; readonly reader: Reader<Message> } | undefined;
@@ -116,10 +131,13 @@ export function requestReaderOf({ countsAllTraffic }: Behaviours): RequestReader
   };
 }
 
-/** Takes each write of one connection, and returns whether the server's last reply so far has reported a conflict. */
+/** Consumes each write on one connection, and returns true if the server's latest reply has reported a conflict. */
 export type ConflictReader = (bytes: Buffer, isOfClient: boolean) => boolean;
 
-/** What a client sends to tidy up after a conflict, before it throws. */
+/**
+ * Matches the requests with which a client cleans up after a conflict, before it throws. Their replies do not clear the
+ * conflict.
+ */
 const CLEAN_UP = /^(ROLLBACK|ABORT|UNWATCH|DISCARD|RELEASE|QUIT)|\babortTransaction\b/i;
 
 export function conflictReader(): ConflictReader {
@@ -143,7 +161,10 @@ export function conflictReader(): ConflictReader {
 
 const verbOf = (request: string): string => /[A-Za-z]+/.exec(request)?.[0].toUpperCase() ?? "other";
 
-/** From the first bytes of a client. */
+/**
+ * Detects the protocol from a client's first bytes, and returns its parsers, or null if no decoder recognizes the
+ * bytes.
+ */
 export function protocolOf(bytes: Buffer): Protocol | null {
   return Object.values(DECODERS).reduce<Protocol | null>((found, { open }) => found ?? open(bytes), null);
 }

@@ -1,6 +1,7 @@
 /**
- * The package fauxqs, as a guest that outlives the boots of its host: it keeps its data in memory, and AWS forgets
- * nothing in an outage. Its one connection is in memory too, so no fault reaches it and no trace shows it.
+ * Runs the package fauxqs, an emulator of S3 and SQS, as a guest that survives restarts of its host: fauxqs keeps its
+ * data in memory, and AWS loses no data in an outage. The one connection to fauxqs is in memory too, so faults do not
+ * affect it and traces do not show it.
  */
 import { fileURLToPath } from "node:url";
 import { runAs } from "../../runtime/guards/guards.ts";
@@ -14,10 +15,15 @@ import { Messages, NO_BODY, type Request, type Response, refuse, requestBytes } 
 
 type Pending = { readonly callback: () => void; timer?: Timer };
 
-/** Longer timers only close idle connections: sqs.ts does the long polling. */
+/**
+ * Timers of fauxqs with a longer delay than this never fire. They would only close idle connections, because sqs.ts
+ * does the long polling.
+ */
 const TIMER_US_MAX = 10_000;
 
-/** Throws UsageError, with the command that installs the package, if there is none. */
+/**
+ * Returns the guest program that runs fauxqs. Throws UsageError, with the install command, if the package is missing.
+ */
 export function fauxqsProgram(): GuestProgram {
   const entry = fileURLToPath(awsServer);
   runAs(null, () => requirePackages("aws()", ["fauxqs"], firstBasesOf(entry)));
@@ -25,16 +31,16 @@ export function fauxqsProgram(): GuestProgram {
 }
 
 export class Fauxqs {
-  /** The present boot. */
+  /** The host's current boot. */
   #host: Host;
   readonly #timers: Set<Pending> = new Set();
   readonly #responses: Messages = new Messages();
   readonly #connected: Promise<ConnectionHandlers>;
-  /** Settles when the last task has. */
+  /** Settles when the most recently queued task has finished. */
   #last: Promise<unknown> = Promise.resolve();
   #onBytes: () => void = () => {};
 
-  /** Call it at the first boot of the host. */
+  /** Starts fauxqs. Construct this object at the first boot of the host. */
   constructor(host: Host, program: GuestProgram) {
     this.#host = host;
     const { promise, resolve } = resolvers<ConnectionHandlers>();
@@ -48,13 +54,18 @@ export class Fauxqs {
     bootGuest(lasting, program, {}, "client");
   }
 
-  /** Call it at each later boot. */
+  /**
+   * Moves the pending timers to a new boot of the host, where they fire at once. Call it at every boot after the first.
+   */
   resume(host: Host): void {
     this.#host = host;
     for (const pending of this.#timers) this.#arm(pending, 0);
   }
 
-  /** Runs a task after all earlier ones. Only a task may call `ask`, and it must wait for nothing else. */
+  /**
+   * Runs `task` after all earlier tasks have finished. Only a task may send requests to fauxqs, and a task must await
+   * nothing else.
+   */
   inTurn<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last.then(task);
     this.#last = result.catch(() => {});
@@ -63,7 +74,7 @@ export class Fauxqs {
 
   async ask(method: string, target: string, content: Partial<Request> = {}): Promise<Response> {
     const server = await this.#connected;
-    // Without a signature, fauxqs keeps everything in one region.
+    // Drop the request's signature, so that fauxqs keeps all data in one region.
     const { authorization: _, ...headers } = content.headers ?? {};
     const bytes = requestBytes({ method, target, headers: { ...headers, host: "aws" }, body: content.body ?? NO_BODY });
     const { promise, resolve } = resolvers<Response>();

@@ -1,4 +1,4 @@
-/** S3 and SQS as a server of any scenario or workload (docs/servers/aws.md). */
+/** Provides emulated S3 and SQS as a server for any scenario or workload (docs/servers/aws.md). */
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { registerNames } from "../../runtime/guests/bindings/names.ts";
@@ -18,19 +18,22 @@ export type AwsOptions = {
   readonly queues?: QueueAttributes;
 };
 
-/** Without these, the SDK looks for credentials and a region that no simulated host has. */
+/**
+ * Dummy credentials and a region for clients' environments. Without them, the AWS SDK searches for values that no
+ * simulated host has.
+ */
 export const AWS_VARIABLES: { readonly [name: string]: string } = {
   AWS_ACCESS_KEY_ID: "test",
   AWS_SECRET_ACCESS_KEY: "test",
   AWS_REGION: "us-east-1",
 };
 
-/** By host name, for the present run. */
+/** The AWS services of the current run, by host name. */
 const services = new Map<string, Service>();
 
 /**
- * S3 and SQS, under their public names and on port 4566 of the host. Throws UsageError, with the command that installs
- * it, without the package `fauxqs`.
+ * Returns a program that serves S3 and SQS, under their public DNS names and on port 4566 of its host. Throws
+ * UsageError, with the install command, if the package `fauxqs` is missing.
  */
 export function aws({ queues = {}, ...others }: AwsOptions = {}): Program {
   const [unknown] = Object.keys(others);

@@ -1,4 +1,4 @@
-/** S3 and SQS over the package fauxqs (docs/servers/aws.md). */
+/** The server kind for S3 and SQS, which are emulated with the package fauxqs (docs/servers/aws.md). */
 import type { ServerKind, ServerNode } from "../kind.ts";
 import { Line } from "../kit/line.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";
@@ -18,7 +18,10 @@ export const AWS: ServerKind = {
   store,
 };
 
-/** The server keeps the snapshots, so that no object has to cross the network. */
+/**
+ * Returns the store that snapshots and restores S3 and SQS. The snapshots stay on the server and are restored by
+ * number, so that no object has to cross the network.
+ */
 function store({ host }: StoreContext, { address }: ServerNode): Store<Numbered> {
   const line = new Line(host, address);
   const ask = async (method: string, target: string): Promise<Numbered> => {

@@ -1,4 +1,7 @@
-/** ListObjects and ListObjectsV2. fauxqs sorts keys by the machine's locale, so its pages skip and repeat keys. */
+/**
+ * Implements S3's ListObjects and ListObjectsV2. fauxqs cannot be used for these: it sorts keys by the machine's
+ * locale, so its pages skip and repeat keys.
+ */
 import type { Response } from "./wire.ts";
 import { elements, errorResponse, xmlResponse } from "./xml.ts";
 
@@ -6,7 +9,7 @@ const KEYS_MAX = 1_000;
 
 const compare = (x: string, y: string): number => Buffer.compare(Buffer.from(x), Buffer.from(y));
 
-/** `objects` has the response to a GET of each key. */
+/** Returns one page of a bucket's listing. `objects` maps each key to the response that a GET of that key returns. */
 export function listing(bucket: string, objects: ReadonlyMap<string, Response>, query: URLSearchParams): Response {
   const prefix = query.get("prefix") ?? "";
   const delimiter = query.get("delimiter");

@@ -1,23 +1,32 @@
-/** Which service of AWS a name or a request stands for. */
+/** Determines which AWS service, and which S3 bucket, a host name or a request addresses. */
 
 const AWS_NAME = /(?:^|\.)(?:s3|sqs|queue)(?:[.-][\w-]+)*\.amazonaws\.com(?:\.cn)?$/;
-/** A credential names its service, in the header Authorization and in a presigned URL. */
+/** Captures the service name from a signature's credential scope, in an Authorization header or a presigned URL. */
 const SCOPE = /(?:\/|%2F)([\w-]+)(?:\/|%2F)aws4_request/i;
-/** What follows the bucket in a virtual host: the domains of S3 and of compatible stores, or a name without dots. */
+/**
+ * Matches the part of a virtual-hosted S3 host name that follows the bucket: a domain of S3 or of a compatible store,
+ * or a host name without dots.
+ */
 const AFTER_BUCKET =
   /\.(?:s3[.-].*|[^.]+\.(?:r2\.cloudflarestorage|digitaloceanspaces)\.com|storage\.googleapis\.com)$|(?<=^[^.]+)\.[^.]+$/;
 
-/** Whether it is a public name of S3 or SQS. */
+/** True if `name` is a public DNS name of S3 or SQS. */
 export function isAwsName(name: string): boolean {
   return AWS_NAME.test(name);
 }
 
-/** Such as "s3" or "dynamodb", for a text with the head of a signed request. */
+/**
+ * Returns the AWS service, such as "s3" or "dynamodb", for which the request with this head is signed. Undefined if it
+ * is unsigned.
+ */
 export function signedService(head: string): string | undefined {
   return SCOPE.exec(head)?.[1];
 }
 
-/** Undefined if the bucket is in the path. `host` has no port. */
+/**
+ * Returns the bucket in a virtual-hosted S3 host name, or undefined if the bucket is in the URL's path instead. `host`
+ * must not include a port.
+ */
 export function bucketIn(host: string): string | undefined {
   const at = host.search(AFTER_BUCKET);
   return at < 0 ? undefined : host.slice(0, at);

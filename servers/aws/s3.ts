@@ -1,4 +1,7 @@
-/** S3 in front of fauxqs: finds the bucket, adds faults, corrects known differences, and refuses what is missing. */
+/**
+ * Serves S3 requests by forwarding them to the emulator fauxqs. It resolves the bucket, injects faults, corrects known
+ * differences from S3, and refuses unsupported operations.
+ */
 import { unescape as percentDecoded } from "node:querystring";
 import type { Faults } from "../kit/faults.ts";
 import type { Fauxqs } from "./fauxqs.ts";
@@ -7,29 +10,34 @@ import { bucketIn } from "./names.ts";
 import { type Headers, NO_BODY, type Request, type Response, refuse } from "./wire.ts";
 import { elements, errorResponse, textsOf, xmlResponse } from "./xml.ts";
 
-/** For each bucket, the response to a GET of each key, oldest key first. */
+/** The contents of S3: for each bucket and key, the response to a GET of that key. Keys are in order of creation. */
 export type Buckets = Map<string, Map<string, Response>>;
 
 type Call = Request & { readonly bucket: string; readonly key: string; readonly query: URLSearchParams };
 
-/** Parameters that choose no operation. */
+/** Matches the query parameters that do not select an S3 operation. */
 const PLAIN =
   /^(?:x-id|x-amz-.*|response-.*|AWSAccessKeyId|Signature|Expires|partNumber|prefix|delimiter|marker|max-keys|list-type|start-after|continuation-token|encoding-type|fetch-owner)$/i;
-/** fauxqs takes any other operation for a plain read or write. */
+/**
+ * The supported operations on an object that a query parameter selects. fauxqs would mistake any other for a plain read
+ * or write.
+ */
 const OF_OBJECT = ["PUT uploadId", "POST uploadId", "DELETE uploadId", "POST uploads", "GET attributes"];
-/** Every client may do everything, so these have nothing to change. */
+/**
+ * Matches the access-control operations. They succeed without effect, because every client is allowed to do everything.
+ */
 const OF_ACCESS = /^(?:PUT|DELETE) (?:acl|policy|cors|publicAccessBlock|ownershipControls)$/;
 const STORED_HEADER = /^(?:content-(?:type|language|disposition|encoding)|cache-control|x-amz-meta-.*)$/;
-/** The limit of fauxqs. */
+/** The largest request body that fauxqs accepts. */
 const BODY_BYTES_MAX = 11 << 20;
-/** How long a conditional write takes under `s3-conflict`. */
+/** The duration of a conditional write under the fault `s3-conflict`. */
 const WRITE_US = { min: 20_000, max: 300_000 };
 const DONE: Response = { status: 200, headers: {}, body: NO_BODY };
 
 export class S3 {
   readonly buckets: Buckets = new Map();
   readonly #fauxqs: Fauxqs;
-  /** Any other bucket is created at its first use. */
+  /** The buckets that a client has deleted. Any other bucket is created at its first use. */
   readonly #deleted: Set<string> = new Set();
 
   constructor(fauxqs: Fauxqs) {
@@ -56,7 +64,10 @@ export class S3 {
     });
   }
 
-  /** Call it in a task of fauxqs. Buckets that were created later stay, empty. */
+  /**
+   * Restores the objects of a snapshot. Buckets created since the snapshot remain, but empty. Call it only inside a
+   * queued task of `Fauxqs`.
+   */
   async restore(wanted: Buckets): Promise<void> {
     const summary = (object?: Response): string => JSON.stringify(object && [object.headers["etag"], storedOf(object)]);
     for (const bucket of new Set([...wanted.keys(), ...this.buckets.keys()])) {
@@ -108,10 +119,10 @@ export class S3 {
       (source.includes("?") || Object.keys(given).some((name) => name.includes("source-if-")))
     )
       refuse("a copy in S3 with a condition on its source, or with a version");
-    // A presigned URL has headers in its query.
+    // A presigned URL carries the metadata headers as query parameters.
     const hoisted = Object.fromEntries([...query].filter(([name]) => name.startsWith("x-amz-meta-")));
     const headers = { ...(/^P/.test(method) && { "content-type": "binary/octet-stream" }), ...hoisted, ...given };
-    // fauxqs ignores the conditions of HEAD.
+    // Send HEAD as GET, because fauxqs ignores conditional headers on HEAD.
     const response = await this.#fauxqs.ask(isWrite ? method : "GET", `${pathOf(bucket, key)}?${query}`, {
       headers,
       body,
@@ -147,7 +158,7 @@ export class S3 {
     );
   }
 
-  /** Returns the error if there can be no such bucket. */
+  /** Creates the bucket at its first use. Returns an error response if it was deleted or cannot be created. */
   async #open(bucket: string): Promise<Response | undefined> {
     if (this.#deleted.has(bucket)) return errorResponse(404, "NoSuchBucket", "The specified bucket does not exist");
     if (this.buckets.has(bucket)) return undefined;
@@ -165,7 +176,7 @@ export class S3 {
   }
 }
 
-/** The headers that belong to an object. */
+/** Returns the response headers that S3 stores with an object, such as its content type and user metadata. */
 export function storedOf({ headers }: Response): Headers {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => STORED_HEADER.test(name)));
 }
@@ -181,14 +192,14 @@ function pathOf(bucket: string, key?: string): string {
   return `/${[bucket, ...(key?.split("/") ?? [])].map(encodeURIComponent).join("/")}`;
 }
 
-/** Of a presigned URL; NaN for any other. */
+/** Returns the Unix time at which a presigned URL expires, or NaN if the URL is not presigned. */
 function expiryMs(query: URLSearchParams): number {
   const signed = query.get("X-Amz-Date")?.replace(/^(....)(..)(..T..)(..)/, "$1-$2-$3:$4:");
   if (signed === undefined) return 1000 * Number(query.get("Expires") ?? Number.NaN);
   return Date.parse(signed) + 1000 * Number(query.get("X-Amz-Expires"));
 }
 
-/** Of an upload through a presigned POST. */
+/** Returns the object key in the multipart form of a presigned POST upload. */
 function keyOfForm(form: string): string {
   const file = /; filename="(?:[^"]*[/\\])?([^"]*)"/.exec(form)?.[1] ?? "";
   return /name="key".*?\r\n\r\n(.*?)\r\n/s.exec(form)?.[1]?.replace(/\$\{filename\}/g, () => file) ?? "";

@@ -1,4 +1,7 @@
-/** The host of `aws()`. Its data belongs to the run, so a crash is an outage in which nothing is forgotten. */
+/**
+ * The HTTP server on the host of `aws()`. Its data lasts for the whole run, so a crash of the host is an outage that
+ * loses no data.
+ */
 import type { GuestProgram } from "../../runtime/guests/project/program.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { UNDECIDED, type Undecided } from "../../runtime/engine/undecided.ts";
@@ -14,10 +17,13 @@ import { stateOf } from "./state.ts";
 import { Messages, type Request, type Response, refuse, responseBytes } from "./wire.ts";
 import { errorResponse } from "./xml.ts";
 
-/** That of LocalStack. */
+/** The port that LocalStack uses. */
 export const PORT = 4566;
 export const PORTS: readonly number[] = [80, 443, PORT];
-/** GET takes a snapshot and returns its number and state. PUT with a number restores one. No bucket has this name. */
+/**
+ * The path of Seedbed's snapshot endpoint. GET takes a snapshot and returns its number and state. PUT with a number
+ * appended restores that snapshot. The path is not a valid bucket name.
+ */
 export const SNAPSHOTS = "/_seedbed/";
 
 export class Service {
@@ -27,7 +33,7 @@ export class Service {
   readonly #snapshots: { readonly buckets: Buckets; readonly queues: Map<string, QueueState> }[] = [];
   #boot: Host;
 
-  /** Call it at the first boot of the host. */
+  /** Construct the service once, at the first boot of the host. */
   constructor(host: Host, program: GuestProgram, queues: QueueAttributes) {
     this.#boot = host;
     this.#fauxqs = new Fauxqs(host, program);
@@ -35,7 +41,7 @@ export class Service {
     this.#sqs = new Sqs(this.#fauxqs, queues);
   }
 
-  /** Call it at every boot. */
+  /** Starts listening on all ports. Call it at every boot of the host. */
   listen(host: Host): void {
     if (this.#boot !== host) this.#fauxqs.resume(host);
     this.#boot = host;
@@ -101,7 +107,7 @@ export class Service {
   }
 }
 
-/** Undefined while the request is incomplete, and null if it is no HTTP. */
+/** Returns the next HTTP request, undefined while it is incomplete, or null if the bytes are not HTTP. */
 function nextOf(input: Messages): Request | null | undefined {
   try {
     const message = input.next();

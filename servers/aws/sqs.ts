@@ -1,10 +1,13 @@
-/** SQS in front of fauxqs: creates queues at their first use, waits in long polls, and adds faults. */
+/**
+ * Serves SQS requests by forwarding them to the emulator fauxqs. It creates queues at their first use, implements long
+ * polling, and injects faults.
+ */
 import { current } from "../../runtime/guards/kit.ts";
 import type { Faults } from "../kit/faults.ts";
 import type { Fauxqs } from "./fauxqs.ts";
 import { type Request, type Response, refuse } from "./wire.ts";
 
-/** By name, the attributes of CreateQueue that a queue has, such as `{ jobs: { VisibilityTimeout: 5 } }`. */
+/** For each queue name, the attributes to pass to CreateQueue, such as `{ jobs: { VisibilityTimeout: 5 } }`. */
 export type QueueAttributes = {
   readonly [queue: string]: { readonly [attribute: string]: string | number | boolean | object };
 };
@@ -12,7 +15,7 @@ export type QueueAttributes = {
 // biome-ignore lint/suspicious/noExplicitAny: the JSON of SQS, which fauxqs validates.
 type Json = any;
 
-/** A message as fauxqs shows it. */
+/** An SQS message, as the inspection endpoint of fauxqs returns it. */
 export type Stored = {
   readonly body: string;
   readonly messageAttributes: Json;
@@ -24,24 +27,24 @@ export type Stored = {
 
 export type QueueState = {
   readonly attributes: Json;
-  /** A consumer has asked for messages. */
+  /** True once a consumer has called ReceiveMessage on the queue. */
   readonly isPolled: boolean;
-  /** Of the last change. */
+  /** The sequence number of the queue's latest change. A restore skips a queue whose version is unchanged. */
   readonly version: number;
   readonly messages: readonly Stored[];
 };
 
 type Queue = { -readonly [field in Exclude<keyof QueueState, "messages">]: QueueState[field] } & {
-  /** No client has created it. */
+  /** True if the queue was created at its first use, and neither a client nor the scenario has configured it. */
   isImplied: boolean;
-  /** The second deliveries that `sqs-duplicate` has made. */
+  /** The pending duplicate deliveries that the fault `sqs-duplicate` has scheduled. */
   copies: { readonly atMs: number; readonly message: Json }[];
-  /** Wakes the long polls. */
+  /** Callbacks that wake the long polls waiting on this queue. */
   readonly waiting: Set<() => void>;
 };
 
 const ACCOUNT = "000000000000";
-/** Ends the receipt handle of a second delivery. */
+/** The suffix that marks the receipt handle of a duplicate delivery. */
 const COPY = "Copy";
 const COPY_DELAY_MS_MAX = 3_000;
 const WAIT_SECONDS_MAX = 20;
@@ -60,7 +63,10 @@ export class Sqs {
     this.#declared = declared;
   }
 
-  /** `origin` is the scheme and host that the client has used. `isGone`: it has closed its connection. */
+  /**
+   * Serves one SQS request. `origin` is the scheme and host that the client used. `isGone` returns true once the client
+   * has disconnected.
+   */
   async serve(request: Request, faults: Faults, origin: string, isGone: () => boolean): Promise<Response> {
     const action = request.headers["x-amz-target"]?.replace("AmazonSQS.", "") ?? refuse("the Query protocol of SQS");
     const input = inputOf(request.body.toString());
@@ -79,7 +85,7 @@ export class Sqs {
     return { ...response, body: Buffer.from(text) };
   }
 
-  /** Call it in a task of fauxqs. */
+  /** Returns a snapshot of all queues. Call it only inside a queued task of `Fauxqs`. */
   async read(): Promise<Map<string, QueueState>> {
     const all = new Map<string, QueueState>();
     for (const [name, { attributes, isPolled, version }] of this.#queues)
@@ -87,7 +93,10 @@ export class Sqs {
     return all;
   }
 
-  /** Call it in a task of fauxqs. A changed queue is made anew, so it also forgets its deduplication ids. */
+  /**
+   * Restores the queues of a snapshot. A changed queue is recreated, so it also loses its deduplication ids. Call it
+   * only inside a queued task of `Fauxqs`.
+   */
   async restore(wanted: ReadonlyMap<string, QueueState>, nowMs: number): Promise<void> {
     this.#deleted.clear();
     for (const name of wanted.keys()) await this.#open(name);
@@ -107,14 +116,15 @@ export class Sqs {
     }
   }
 
-  /** Creates the queues that the request names. Returns the error if that fails. */
+  /** Creates the queues that the request names. Returns an error response if that fails. */
   async #prepare(action: string, name: string, input: Json): Promise<Response | undefined> {
     if (action === "ListQueues") for (const each of Object.keys(this.#declared)) await this.#open(each);
     if (input.Attributes !== undefined) input.Attributes = await this.#attributesOf(input.Attributes);
     if (action !== "CreateQueue") return name === "" ? undefined : this.#open(name);
     this.#deleted.delete(name);
     if (!this.#queues.has(name)) return this.#create(name, input.Attributes ?? {});
-    // A program that found a queue missing in AWS would have created it with these attributes.
+    // If the queue was created implicitly, apply the attributes now: on real AWS the program would have found the queue
+    // missing, and created it with them.
     const { FifoQueue: _, ...Attributes } = input.Attributes ?? {};
     if (this.#queues.get(name)!.isImplied)
       await this.#call("SetQueueAttributes", { QueueUrl: urlOf(name), Attributes });
@@ -125,7 +135,8 @@ export class Sqs {
     if (this.#queues.has(name) || this.#deleted.has(name)) return undefined;
     const isDeclared = Object.hasOwn(this.#declared, name);
     const given = isDeclared ? this.#declared[name]! : isFifo(name) ? { ContentBasedDeduplication: true } : {};
-    // Its dead-letter queue may lead back to it.
+    // Mark the queue as deleted while its attributes are resolved. This stops the recursion if its dead-letter queue
+    // refers back to it.
     this.#deleted.add(name);
     const attributes = await this.#attributesOf(given);
     this.#deleted.delete(name);
@@ -149,7 +160,10 @@ export class Sqs {
     return undefined;
   }
 
-  /** As texts, and with a dead-letter queue that exists in the one region and account of fauxqs. */
+  /**
+   * Converts queue attributes to strings. Creates the dead-letter queue that they name, if any, and rewrites its ARN to
+   * the single region and account of fauxqs.
+   */
   async #attributesOf(given: QueueAttributes[string]): Promise<Json> {
     const textOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
     const attributes = Object.fromEntries(Object.entries(given ?? {}).map(([name, value]) => [name, textOf(value)]));
@@ -187,7 +201,10 @@ export class Sqs {
     return json({ ...output, Failed: [...(output.Failed ?? []), failure] });
   }
 
-  /** fauxqs itself would wake every 20 ms. */
+  /**
+   * Serves ReceiveMessage with long polling. It sleeps until the queue changes or a message is due, whereas fauxqs
+   * would wake every 20 ms.
+   */
   async #poll(name: string, input: Json, faults: Faults, isGone: () => boolean): Promise<Response> {
     const { clock, timers } = faults.host;
     const queue = Object.assign(this.#queues.get(name)!, { isPolled: true });
@@ -226,7 +243,7 @@ export class Sqs {
     if (Messages === undefined) return response;
     if (isFifo(name) && input.MaxNumberOfMessages > 1) current()?.leaveOut?.(NO_GROUP_BATCHES);
     for (const message of Messages) {
-      // fauxqs also returns the attributes that nobody has asked for.
+      // Remove the message attributes if the client requested none. Unlike SQS, fauxqs returns them anyway.
       if (!input.MessageAttributeNames?.length) message.MessageAttributes = message.MD5OfMessageAttributes = undefined;
       if (isFifo(name) || !faults.strikes("sqs-duplicate")) continue;
       const atMs = nowMs + faults.host.random.below(COPY_DELAY_MS_MAX);
@@ -238,7 +255,7 @@ export class Sqs {
 
   #changed(queue: Queue): void {
     queue.version = ++this.#changes;
-    // A message may go on to a dead-letter queue.
+    // Also mark the queue's dead-letter queue as changed, because a message may have moved there.
     const policy = String(queue.attributes.RedrivePolicy);
     const targets = [...this.#queues].flatMap(([name, other]) => (policy.includes(`:${name}"`) ? other : []));
     for (const other of targets) other.version = this.#changes;
@@ -248,7 +265,9 @@ export class Sqs {
     }
   }
 
-  /** Those in flight come first, because they are the oldest of a FIFO queue. */
+  /**
+   * Returns all messages of a queue. In-flight messages are listed first, because in a FIFO queue they are the oldest.
+   */
   async #messagesOf(name: string): Promise<Stored[]> {
     const { body } = await this.#fauxqs.ask("GET", `/_fauxqs/queues/${encodeURIComponent(name)}`);
     const { inflight = [], ready = [], delayed = [] } = JSON.parse(body.toString()).messages ?? {};

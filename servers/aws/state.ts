@@ -1,4 +1,4 @@
-/** The objects and queues of AWS as episodes compare them. */
+/** Converts S3 objects and SQS queues into the collections of rows that episodes compare. */
 import { createHash } from "node:crypto";
 import type { Collection, Row, State } from "../../checkers/states/state.ts";
 import { plainText } from "../../runtime/text/message-text.ts";
@@ -8,7 +8,10 @@ import type { QueueState } from "./sqs.ts";
 
 const TEXT_BYTES_MAX = 1 << 16;
 
-/** One collection for each first folder of a bucket, and one for each queue. */
+/**
+ * Returns one collection for each top-level folder of a bucket, and one for each queue without a consumer. The messages
+ * of other queues are only counted, as jobs.
+ */
 export function stateOf(buckets: Buckets, queues: ReadonlyMap<string, QueueState>, nowMs: number): State {
   const collections = new Map<string, Collection & { readonly rows: Row[] }>();
   const add = (name: string, row: Row, traits: Partial<Collection>): void => {
@@ -21,7 +24,8 @@ export function stateOf(buckets: Buckets, queues: ReadonlyMap<string, QueueState
       add(name, { key, value: contentOf(object.body), ...storedOf(object) }, { word: bucket, key: ["key"] });
     }
   for (const [queue, { isPolled, messages }] of queues) {
-    // What a consumer will take is unfinished work. Without a consumer, the messages are the result.
+    // The messages of a queue without a consumer are results, and are compared by content. Those of a polled queue are
+    // unfinished work, and are only counted.
     if (!isPolled)
       for (const { body, messageAttributes: attributes, messageGroupId: group = null } of messages)
         add(`${queue} in SQS`, { body: valueIn(body), attributes, group }, { word: queue });

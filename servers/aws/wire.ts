@@ -1,21 +1,21 @@
-/** The HTTP messages between clients, the host of `aws()` and fauxqs. */
+/** Parses and encodes the HTTP messages exchanged between clients, the host of `aws()` and the emulator fauxqs. */
 import { STATUS_CODES } from "node:http";
 import { bodyOf, headOf } from "../http/message.ts";
 import { ServerError } from "../kit/channel.ts";
 
-/** Names are in lower case. */
+/** HTTP headers, with names in lower case. */
 export type Headers = { readonly [name: string]: string };
 type Content = { readonly headers: Headers; readonly body: Buffer };
-/** `target` has the path and the query. */
+/** An HTTP request. `target` is the path with the query string. */
 export type Request = Content & { readonly method: string; readonly target: string };
 export type Response = Content & { readonly status: number };
 
 export const NO_BODY: Buffer = Buffer.alloc(0);
 const FRAMING = /^(?:content-length|transfer-encoding|connection|keep-alive|expect|date)$/;
 
-/** Cuts one direction of a connection into messages. */
+/** Splits the bytes of one direction of a connection into HTTP messages. */
 export class Messages {
-  /** It doubles, because an upload arrives in thousands of pieces. */
+  /** The unparsed bytes. The capacity doubles when it is full, because an upload arrives in thousands of pieces. */
   #buffer: Buffer = NO_BODY;
   #length = 0;
 
@@ -26,13 +26,16 @@ export class Messages {
     this.#length = length;
   }
 
-  /** Whether a head has arrived whose sender waits for "100 Continue". */
+  /** True if only the head of a request has arrived, and its sender waits for "100 Continue". */
   get awaitsContinue(): boolean {
     const head = headOf(this.#buffer.subarray(0, this.#length));
     return head?.end === this.#length && head.headers.some(([name]) => name === "expect");
   }
 
-  /** Undefined while it is incomplete. `isBodiless`: it responds to HEAD. Throws RangeError for an invalid length. */
+  /**
+   * Removes and returns the next message, or undefined while it is incomplete. Set `isBodiless` for a response to HEAD.
+   * Throws RangeError for an invalid length.
+   */
   next(isBodiless = false): (Content & { readonly first: readonly string[] }) | undefined {
     const bytes = this.#buffer.subarray(0, this.#length);
     const head = headOf(bytes);
@@ -65,7 +68,7 @@ function bytesOf(first: string, headers: Headers, body: Buffer, length: number):
   ]);
 }
 
-/** Makes the run unknown. */
+/** Throws ServerError for a feature of AWS that is not emulated, which makes the run's verdict unknown. */
 export function refuse(what: string): never {
   throw new ServerError(`Seedbed cannot simulate ${what}`, "Avoid it in the test; see docs/servers/aws.md.");
 }

@@ -1,9 +1,9 @@
-/** The XML of S3's responses and of its requests for several keys. */
+/** Writes the XML of S3's responses, and reads the XML of its DeleteObjects requests. */
 import type { Response } from "./wire.ts";
 
 const ENTITIES: { readonly [name: string]: string } = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
-/** One element for each field that has a value. */
+/** Returns one XML element for each field that is not null or undefined. */
 export function elements(fields: { readonly [name: string]: string | number | boolean | null | undefined }): string {
   const escaped = (text: string): string => text.replace(/[&<>"\r\n]/g, (each) => `&#${each.charCodeAt(0)};`);
   return Object.entries(fields)
@@ -11,7 +11,7 @@ export function elements(fields: { readonly [name: string]: string | number | bo
     .join("");
 }
 
-/** The texts of all elements with this name. */
+/** Returns the unescaped text of every XML element with this name. */
 export function textsOf(xml: string, name: string): string[] {
   const character = (whole: string, entity: string): string =>
     entity[0] === "#" ? String.fromCodePoint(Number(`0${entity.slice(1)}`)) : (ENTITIES[entity] ?? whole);

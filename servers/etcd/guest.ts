@@ -1,4 +1,7 @@
-/** Seedbed's etcd as a guest: the served program, on the production host, over simulated sockets and files. */
+/**
+ * Runs Seedbed's etcd as a guest: the same program as `seedbed serve etcd`, with its production `Host`, over simulated
+ * sockets and files.
+ */
 import { fileURLToPath } from "node:url";
 import type { Program } from "../../sim/host.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
@@ -20,14 +23,14 @@ export type EtcdGuestOptions = GuestOptions & {
 };
 
 /**
- * An etcd member that serves clients on port 2379. Pass further flags of `seedbed serve etcd` in `argv`. Throws
- * UsageError without `@grpc/grpc-js`.
+ * Returns a program that runs an etcd member, which serves clients on port 2379. Pass further flags of `seedbed serve
+ * etcd` in `argv`. Throws UsageError if `@grpc/grpc-js` is not installed.
  */
 export function etcd(options: EtcdGuestOptions = {}): Program {
   return keepingData(etcdFrom(fileURLToPath(etcdServer), options));
 }
 
-/** The same for the guest program `entry`, which may belong to another build of Seedbed. */
+/** Like `etcd`, but runs the guest program at the path `entry`, which may belong to another build of Seedbed. */
 export function etcdFrom(entry: string, { members, ...options }: EtcdGuestOptions): Program {
   if (members !== undefined && !(Array.isArray(members) && members.every((name) => typeof name === "string")))
     throw new UsageError(`etcd(): members must be a list of host names, not ${quoted(members)}.`);
@@ -41,7 +44,7 @@ export function etcdFrom(entry: string, { members, ...options }: EtcdGuestOption
       "advertise-client-urls": `http://${host.name}:${CLIENT_PORT}`,
       "listen-peer-urls": "http://0.0.0.0:2380",
       "initial-cluster": (members ?? [host.name]).map((name) => `${name}=http://${name}:2380`).join(),
-      // The first election ends before a run's first fault.
+      // Short timeouts, so that the first election finishes before a run's first fault.
       "heartbeat-interval": "40",
       "election-timeout": "200",
     };

@@ -1,4 +1,4 @@
-/** Seedbed's own etcd (docs/servers/guests-etcd.md). */
+/** The server kind for Seedbed's own implementation of etcd (docs/servers/guests-etcd.md). */
 import type { ServerKind } from "../kind.ts";
 import { CLIENT_PORT, etcd } from "./guest.ts";
 

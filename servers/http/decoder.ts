@@ -1,11 +1,11 @@
-/** Describes the messages of HTTP/1.1 as "POST /orders {…}" and "201 {…}". */
+/** Decodes HTTP/1.1 messages into short texts, such as "POST /orders {…}" and "201 {…}". */
 import { signedService } from "../aws/names.ts";
 import type { Advice } from "../kit/advice.ts";
 import { ALL, EMPTY, type Statement } from "../kit/statement.ts";
 import { bodyOf, headOf } from "./message.ts";
 import { type Decoder, type Parser, type Protocol, type Request, readable } from "../kit/reader.ts";
 
-/** Conflict, Precondition Failed and Locked. */
+/** The HTTP statuses that indicate contention: Conflict, Precondition Failed and Locked. */
 const CONTENDED = ["409", "412", "423"];
 const S3_ADVICE: Advice = {
   anomalies: {
@@ -39,11 +39,11 @@ export function http(): Protocol {
       if (isRequest) methods.push(method);
       else methods.shift();
       isUpgraded = !isRequest && target === "101";
-      // Other headers are left out: they are alike in all requests, and may hold credentials.
+      // Show only the idempotency key. The other headers are similar in all requests, and may contain credentials.
       const key = isRequest ? header(/^(?:x-)?idempotency-key$/) : undefined;
-      // Only the name tells one outside service from another.
+      // Show the Host header's domain, which is all that distinguishes one outside service from another.
       const service = /^(?:[\w-]+\.)+[a-z]{2,}(?=:|$)/i.exec(header(/^host$/) ?? "")?.[0] ?? "";
-      // All requests to SQS have one path.
+      // Show the SQS operation from its header, because all SQS requests have the same path.
       const operation = /^AmazonSQS\.(.+)/.exec(header(/^x-amz-target$/) ?? "")?.[1];
       const action = operation === undefined ? "" : ` ${operation}`;
       const start = isRequest

@@ -1,4 +1,4 @@
-/** The host that answers for all outside HTTP services (docs/servers/outside.md). */
+/** The server kind for outside HTTP services. One host responds for all of them (docs/servers/outside.md). */
 import type { ServerKind } from "../kind.ts";
 
 export const HTTP: ServerKind = {

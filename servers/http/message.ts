@@ -3,13 +3,13 @@
 export type Head = {
   /** The request line or the status line. */
   readonly first: string;
-  /** The names are in lower case. */
+  /** The headers in order, with names in lower case. */
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** The offset of the body. */
+  /** The byte offset at which the head ends and the body starts. */
   readonly end: number;
 };
 
-/** Undefined while it is incomplete. */
+/** Parses the first line and the headers of an HTTP message. Returns undefined while they are incomplete. */
 export function headOf(bytes: Buffer): Head | undefined {
   const end = bytes.indexOf("\r\n\r\n");
   if (end < 0) return undefined;
@@ -23,7 +23,10 @@ export function headOf(bytes: Buffer): Head | undefined {
 
 type Body = { readonly bytes: Buffer; readonly end: number };
 
-/** `length` is null for a chunked body. Undefined while it is incomplete. Throws RangeError for an invalid length. */
+/**
+ * Parses the HTTP body at `start`, or returns undefined while it is incomplete. `length` is null for a chunked body.
+ * Throws RangeError for an invalid length.
+ */
 export function bodyOf(bytes: Buffer, start: number, length: number | null): Body | undefined {
   return length === null ? chunked(bytes, start) : sized(bytes, start, length);
 }

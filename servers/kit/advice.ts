@@ -1,6 +1,6 @@
-/** The usual remedies for a race, in the terms of one kind of server. */
+/** The advice that reports give for fixing a race condition, worded for one kind of server. */
 
-/** docs/services/episodes.md defines them. */
+/** The kinds of race that episodes report. docs/services/episodes.md defines them. */
 export type Anomaly =
   | "lostUpdate"
   | "staleCheck"
@@ -13,15 +13,15 @@ export type Anomaly =
 
 export type Advice = {
   readonly anomalies: { readonly any: string } & { readonly [anomaly in Anomaly]?: string };
-  /** A write replaces the whole value of a key, so that a new key can be a lost update too. */
+  /** Set if a write replaces the whole value of a key, so that even the creation of a key can be a lost update. */
   readonly isKeyValue?: true;
-  /** For a lost update of something other than a number. */
+  /** The advice for a lost update of a value that is not a number. */
   readonly lostWrite?: string;
-  /** For a transaction that the server has aborted because of another one. */
+  /** The advice for a transaction that the server aborted because of a concurrent transaction. */
   readonly conflict?: string;
-  /** What inserts a row unless it exists. */
+  /** The server's syntax for inserting a row unless it exists, such as "ON CONFLICT". */
   readonly upsert?: string;
-  /** For any other error. */
+  /** The advice for a race that causes an error other than a conflict or a duplicate key. */
   readonly error?: string;
 };
 

@@ -1,13 +1,13 @@
 /**
- * Input and output with another process inside one event, so that virtual time stands still meanwhile. Node has no
- * synchronous sockets: these read and write a non-blocking descriptor, and sleep in between.
+ * Synchronous I/O with another process. It completes within one event of the simulation, so no virtual time passes.
+ * Node has no synchronous sockets, so this code polls a non-blocking descriptor and sleeps between attempts.
  */
 import * as fs from "node:fs";
 import { internals } from "../../runtime/guests/internals.ts";
 
-/** A real server cannot serve the run. The run is unknown. */
+/** Thrown when a server cannot serve the run. The run's verdict is then unknown. */
 export class ServerError extends Error {
-  /** What the user can do about it. */
+  /** Advice that tells the user how to avoid the error. */
   readonly remedy: string;
 
   constructor(message: string, remedy: string) {
@@ -20,7 +20,10 @@ const NAP_MS = { min: 0.02, max: 2 };
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 const chunk = Buffer.alloc(1 << 16);
 
-/** Calls `attempt` with the real time that has passed, until it returns a result. */
+/**
+ * Blocks until `attempt` returns something other than undefined, and returns that. `attempt` receives the elapsed real
+ * time.
+ */
 export function poll<T>(attempt: (elapsedMs: number) => T | undefined): T {
   const startMs = performance.now();
   for (let elapsedMs = 0; ; elapsedMs = performance.now() - startMs) {
@@ -31,7 +34,7 @@ export function poll<T>(attempt: (elapsedMs: number) => T | undefined): T {
 }
 
 export class Channel {
-  /** The other side has closed it. */
+  /** True once the peer has closed the channel. */
   isEnded = false;
   readonly #handle: { readonly fd: number; close(): void };
   #unsent: Uint8Array = new Uint8Array();
@@ -40,7 +43,7 @@ export class Channel {
     this.#handle = handle;
   }
 
-  /** Connects to a Unix socket. A failure shows as the end of the channel. */
+  /** Connects to a Unix socket. A failure to connect does not throw: a later `read` sets `isEnded`. */
   static connect(socket: string): Channel {
     const { Pipe, PipeConnectWrap, constants } = internals().internalBinding("pipe_wrap");
     const pipe = new Pipe(constants.SOCKET);
@@ -49,13 +52,13 @@ export class Channel {
     return new Channel(pipe);
   }
 
-  /** What does not fit into the socket's buffer is sent by later calls of `read`. */
+  /** Sends bytes without blocking. Bytes that do not fit into the socket's buffer are sent by later calls of `read`. */
   write(bytes: Uint8Array): void {
     this.#unsent = this.#unsent.length === 0 ? bytes : Buffer.concat([this.#unsent, bytes]);
     this.#flush();
   }
 
-  /** Null if nothing has arrived. */
+  /** Returns the bytes that have arrived, or null if there are none. It does not block. */
   read(): Buffer | null {
     this.#flush();
     const count = unlessBlocked(() => fs.readSync(this.#handle.fd, chunk, 0, chunk.length, null));
@@ -76,10 +79,10 @@ export class Channel {
   }
 }
 
-/** Null if the call would block; 0 if the other side is gone. */
+/** Runs a read or write system call and returns its byte count: null if it would block, or 0 if the peer is gone. */
 function unlessBlocked(call: () => number): number | null {
   const limit = Error.stackTraceLimit;
-  // The stack would cost more than the system call.
+  // Capturing a stack trace for EAGAIN would cost more than the system call itself.
   Error.stackTraceLimit = 0;
   try {
     return call();

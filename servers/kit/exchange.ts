@@ -1,9 +1,9 @@
-/** One request to a server on a connection of its own. */
+/** Sends a single request to a server over a new connection. */
 import type { Address, Host } from "../../sim/host.ts";
 
 /**
- * Sends `request`, and resolves with the first result of `parse`, which gets all bytes so far and returns undefined while
- * they are incomplete. Rejects if the connection fails or ends before that.
+ * Sends `request`, and resolves with the first result of `parse`. `parse` receives all bytes so far, and returns
+ * undefined while the reply is incomplete. Rejects if the connection fails or ends first.
  */
 export function exchange<T>(
   host: Host,

@@ -1,11 +1,14 @@
-/** The faults of nemesis/kinds/servers.ts that are active in one boot of a server, and hit its requests at a rate. */
+/**
+ * Tracks the server faults (nemesis/kinds/servers.ts) that are active in one boot of a server. Each affects a random
+ * fraction of the requests.
+ */
 import type { Host } from "../../sim/host.ts";
 
 export type ActiveFault = { readonly kind: string; readonly perMillion: number; readonly onEffect: () => void };
 
-/** A server offers it as `seedbedFaults`. */
+/** The active faults of a server. The server exposes this object to the nemesis as `seedbedFaults` on its handle. */
 export class Faults {
-  /** The kinds that would have had an effect so far. */
+  /** The fault kinds that could have affected one of the requests served so far. */
   readonly kinds: string[] = [];
   readonly active: Set<ActiveFault> = new Set();
   readonly host: Host;
@@ -16,7 +19,7 @@ export class Faults {
     this.#onBegin = onBegin;
   }
 
-  /** Returns what heals the fault. */
+  /** Activates a fault, and returns a function that heals it. */
   begin({ kind, perMillion }: ActiveFault, onEffect: () => void): () => void {
     const fault = { kind, perMillion, onEffect };
     this.active.add(fault);
@@ -28,12 +31,18 @@ export class Faults {
     if (!this.kinds.includes(kind)) this.kinds.push(kind);
   }
 
-  /** The fault of one of these kinds that applies to the present request, if any. */
+  /**
+   * Decides at random whether an active fault of one of these kinds affects the current request, and returns that
+   * fault.
+   */
   draw(...kinds: string[]): ActiveFault | undefined {
     return [...this.active].find(({ kind, perMillion }) => kinds.includes(kind) && this.host.random.chance(perMillion));
   }
 
-  /** Offers and draws a fault that has its effect at once. */
+  /**
+   * Decides at random whether a fault of this kind affects the current request. If so, records the effect and returns
+   * true.
+   */
   strikes(kind: string): boolean {
     this.offer(kind);
     const fault = this.draw(kind);
@@ -41,7 +50,7 @@ export class Faults {
     return fault !== undefined;
   }
 
-  /** The entry of a batch that a fault of this kind hits, if any. */
+  /** Returns the entry of a batch that a fault of this kind makes fail, or undefined if no fault fires. */
   failingAmong<T>(kind: string, entries: readonly T[]): T | undefined {
     return entries.length > 0 && this.strikes(kind) ? this.host.random.pick(entries) : undefined;
   }

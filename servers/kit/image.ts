@@ -1,17 +1,20 @@
-/** Images: copies of a stopped server's data directory, from which every run starts. */
+/** Creates and restores images: copies of a stopped server's data directory, from which every run starts. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { poll } from "./channel.ts";
 
-/** A data directory that can be put back to an image. Only the files that have changed are copied. */
+/**
+ * A server's data directory, which can be reset to a saved copy (an image). A reset copies only the files that have
+ * changed.
+ */
 export class DataDirectory {
   readonly path: string;
   readonly #give: (file: string) => void;
   #image: string | null = null;
-  /** The entries of the image, by the relative path of their directory. */
+  /** A cache of the image's directory listings, by relative path. */
   readonly #listings: Map<string, readonly fs.Dirent[]> = new Map();
 
-  /** `give` makes the server the owner of a file. */
+  /** The callback `give` changes a file's owner to the user that runs the server. */
   constructor(directory: string, give: (file: string) => void) {
     this.path = directory;
     this.#give = give;
@@ -40,10 +43,10 @@ export class DataDirectory {
       const exists = extra.delete(entry.name);
       if (entry.isDirectory()) this.#restore(image, `${folder}/${entry.name}`);
       else if (!exists || fs.lstatSync(file).mtimeMs !== 0) {
-        // Overwriting in place would make ext4 write the file to the disk.
+        // Delete the file first: overwriting it in place would make ext4 flush it to disk.
         if (exists) fs.unlinkSync(file);
         fs.copyFileSync(`${from}/${entry.name}`, file, fs.constants.COPYFILE_EXCL);
-        // Any write changes this time.
+        // Set the modification time to 0, so that the next restore can detect any write to the file.
         fs.lutimesSync(file, 0, 0);
         this.#give(file);
       }
@@ -53,8 +56,8 @@ export class DataDirectory {
 }
 
 /**
- * Returns `find()`, after `make()` if that is null. Of the processes that need the same thing in `folder`, one makes it
- * while the others wait. `make` gets an empty directory, which it may rename.
+ * Returns `find()`, first calling `make` if that is null. A lock in `folder` ensures that only one process calls
+ * `make`, while the others wait. `make` receives an empty directory, which it may rename.
  */
 export function madeOnce<T>(folder: string, find: () => T | null, make: (scratch: string) => void): T | null {
   const lock = path.join(folder, "lock");
@@ -78,10 +81,16 @@ export function madeOnce<T>(folder: string, find: () => T | null, make: (scratch
   }
 }
 
-/** Longer than anything takes to make: the process id of an older lock may belong to another process by now. */
+/**
+ * The age at which a lock counts as stale, because its process id may have been reused. No build under the lock takes
+ * this long.
+ */
 const LOCK_MS_MAX = 600_000;
 
-/** The lock is a symbolic link to the id of its holder. One of a dead process is removed. */
+/**
+ * Tries to take the lock, which is a symbolic link to its holder's process id. Removes a stale lock, so that the next
+ * attempt can succeed.
+ */
 function tryLock(lock: string): boolean {
   try {
     fs.symlinkSync(String(process.pid), lock);

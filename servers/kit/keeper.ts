@@ -1,6 +1,7 @@
 /**
- * The temporary directory and the processes of one private server. A shell, the keeper, starts them. When its input
- * ends, as it does however this process dies, it stops the server and removes the directory.
+ * Manages the temporary directory and the processes of one installed server that Seedbed starts for itself. A
+ * supervising shell starts the processes. Its standard input closes however this process dies, and it then stops the
+ * server and removes the directory.
  */
 import { spawn, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -11,7 +12,10 @@ import { Channel, poll, ServerError } from "./channel.ts";
 
 export type Owner = { readonly uid: number; readonly gid: number };
 
-/** A process that was stopped takes no other signal until it continues. A starting one may ignore the first. */
+/**
+ * The script of the supervising shell. It sends SIGCONT because a stopped process handles no other signal until it
+ * continues. It repeats the kill signal because a starting server may ignore the first.
+ */
 const SCRIPT = `
 server= stopped=
 resume() { [ -z "$stopped" ] || kill -CONT $stopped; stopped=; }
@@ -30,14 +34,17 @@ while read -r verb rest; do
     stop) kill -"$rest" $server; resume; wait $server; server=; echo 0 ;;
   esac
 done`;
-/** The path of a Unix socket has at most 103 bytes on macOS. */
+/**
+ * Maximum length of the parent directory's path. It leaves room for a Unix socket inside, whose path is limited to 103
+ * bytes on macOS.
+ */
 const PARENT_BYTES_MAX = 60;
 const LOG_TAIL = 600;
 const EXIT_MS_MAX = 2_000;
 
 export class Keeper {
   readonly directory: string;
-  /** Servers refuse to run as root. Undefined for any other user. */
+  /** The user "nobody" if Seedbed runs as root, because servers refuse to run as root. Otherwise undefined. */
   readonly owner: Owner | undefined = process.getuid?.() === 0 ? nobody() : undefined;
   readonly #commands: Channel;
   readonly #replies: Channel;
@@ -45,7 +52,7 @@ export class Keeper {
   readonly #frozen: Set<number> = new Set();
   #logRead = 0;
 
-  /** `signal` ends the server at once, with its child processes. */
+  /** `signal` must be a signal that terminates the server and its child processes immediately. */
   constructor(name: string, signal: "QUIT" | "KILL") {
     this.directory = fs.mkdtempSync(path.join(this.#parent(), `seedbed-${name}-`));
     this.write("log", "");
@@ -56,7 +63,7 @@ export class Keeper {
       cwd: this.directory,
       env: { PATH: "/usr/bin:/bin", LC_ALL: "C", TZ: "UTC" },
       stdio: ["pipe", "pipe", "ignore"],
-      // Ctrl-C must not reach the server before this process.
+      // Use a separate process group, so that Ctrl-C does not reach the server before it reaches this process.
       detached: true,
     });
     shell.on("error", () => {}).unref();
@@ -75,37 +82,40 @@ export class Keeper {
     });
   }
 
-  /** Runs a program in the directory to its end. Returns whether it succeeded. */
+  /** Runs a program in the temporary directory, and waits for it to exit. Returns true if it succeeded. */
   run(argv: readonly string[]): boolean {
     return this.#ask(`run ${quote(argv)}`) === 0;
   }
 
-  /** Returns the process id. Truncates the log. */
+  /** Truncates the log, starts the server, and returns its process id. */
   start(argv: readonly string[]): number {
     fs.ftruncateSync(this.#log);
     this.#logRead = 0;
     return this.#ask(`start ${quote(argv)}`);
   }
 
-  /** Returns when the server has exited. */
+  /** Sends `signal` to the server, and waits until it has exited. */
   stop(signal: "QUIT" | "INT" | "TERM" | "KILL"): void {
     this.#frozen.clear();
     this.#ask(`stop ${signal}`);
   }
 
-  /** Stops one of the server's processes until `thaw`. */
+  /** Suspends one of the server's processes with SIGSTOP, until `thaw` is called. */
   freeze(pid: number): void {
     this.#commands.write(Buffer.from(`stopped ${pid}\n`));
     process.kill(pid, "SIGSTOP");
     this.#frozen.add(pid);
   }
 
-  /** Does nothing to a process that is not frozen: it may exit at any moment, and a signal would then fail. */
+  /**
+   * Resumes a process that `freeze` suspended. Any other process is skipped: it may exit at any moment, and the signal
+   * would then fail.
+   */
   thaw(pid: number): void {
     if (this.#frozen.delete(pid)) process.kill(pid, "SIGCONT");
   }
 
-  /** The complete lines that were logged since the last call. */
+  /** Returns the complete lines that the server has logged since the last call. */
   newLines(): string[] {
     const bytes = Buffer.alloc(fs.fstatSync(this.#log).size - this.#logRead);
     if (bytes.length === 0) return [];
@@ -115,13 +125,13 @@ export class Keeper {
     return bytes.toString("utf8", 0, end).split("\n").slice(0, -1);
   }
 
-  /** The end of the log as one line, without the name of the directory. */
+  /** The end of the server's log as one line, with the temporary directory's path elided. */
   get logTail(): string {
     const text = fs.readFileSync(path.join(this.directory, "log"), "utf8").replaceAll(this.directory, "…");
     return text.replace(/\s+/g, " ").trim().slice(-LOG_TAIL);
   }
 
-  /** Writes a file for the server, and returns its path. */
+  /** Writes a file, owned by the server's user, into the temporary directory. Returns its path. */
   write(name: string, text: string): string {
     const file = path.join(this.directory, name);
     fs.writeFileSync(file, text);
@@ -129,7 +139,7 @@ export class Keeper {
     return file;
   }
 
-  /** Makes the server the owner of a file. */
+  /** Changes a file's owner to the user that runs the server. */
   give(file: string): void {
     if (this.owner !== undefined) fs.lchownSync(file, this.owner.uid, this.owner.gid);
   }
@@ -148,7 +158,8 @@ export class Keeper {
     const folder = os.tmpdir();
     const isOpen = (each: string): boolean =>
       (fs.statSync(each).mode & 1) === 1 && (each === path.dirname(each) || isOpen(path.dirname(each)));
-    // The keeper must be able to remove its directory from it.
+    // If the server runs as "nobody", the folder must be writable and reachable by all users, so that the supervising
+    // shell can remove its directory.
     const isShared = (): boolean => (fs.statSync(folder).mode & 2) === 2 && isOpen(fs.realpathSync(folder));
     const fits = Buffer.byteLength(folder) <= PARENT_BYTES_MAX && /^\/[\w./-]*$/.test(folder);
     return fits && (this.owner === undefined || isShared()) ? folder : "/tmp";

@@ -1,8 +1,11 @@
-/** A lasting connection to a server, for one request at a time. It is opened again after the server has closed it. */
+/** A persistent connection to a server, for one request at a time. It reconnects after the server has closed it. */
 import type { Address, Connection, Host } from "../../sim/host.ts";
 import { StoreError } from "../store.ts";
 
-/** Gets all bytes since the request, and returns undefined while they are incomplete. */
+/**
+ * Parses a reply. It receives all bytes that have arrived since the request, and returns undefined while the reply is
+ * incomplete.
+ */
 export type Parse<T> = (received: Buffer) => T | undefined;
 
 const ANSWER_US_MAX = 60_000_000;
@@ -15,7 +18,7 @@ export class Line {
   #onData: (bytes: Uint8Array) => void = () => {};
   #onLost: () => void = () => {};
 
-  /** `greet` may use `ask` to log in. */
+  /** `greet` is called after each connect, and may send requests through this object to log in. */
   constructor(host: Host, to: Address, greet: () => Promise<unknown> = async () => {}) {
     this.#host = host;
     this.#to = to;

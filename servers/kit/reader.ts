@@ -1,58 +1,75 @@
-/** The bytes of one direction of a connection, cut into the messages of its protocol. */
+/**
+ * Splits the bytes of one direction of a connection into protocol messages, and defines the interface of the decoders.
+ */
 import { plainText } from "../../runtime/text/message-text.ts";
 import type { Advice } from "./advice.ts";
 import type { Statement } from "./statement.ts";
 
-/** `text` is for display only. `statement` is lazy, since a trace needs none. */
+/**
+ * A decoded request. `text` is for display only. `statement` computes its reads and writes lazily, because a trace does
+ * not need them.
+ */
 export type Request = {
   readonly text: string;
   readonly statement: () => Statement;
-  /** A text that says more, for a trace. */
+  /** Returns a more detailed text, for the trace. */
   readonly traced?: (scripts: Scripts) => string;
   readonly isUnacknowledged?: boolean;
-  /** Names its transaction, if that belongs to no connection. */
+  /** Identifies the request's transaction, in a protocol whose transactions are not tied to a connection. */
   readonly session?: string | undefined;
 };
 
-/** The scripts that a run has sent, by their hash. `code` is null for a long one. */
+/** The Redis scripts that clients have sent in a run, by hash. `code` is null for a long script. */
 export type Scripts = Map<string, { readonly label: string; readonly code: string | null }>;
 
 export type Response = {
   readonly text: string;
   readonly traced?: (scripts: Scripts) => string;
-  /** Whether a transaction is open afterwards. Undefined if the server does not say. */
+  /** True if a transaction is open after this response. Undefined if the protocol does not report that. */
   readonly isInTransaction?: boolean | undefined;
   readonly error?: "conflict" | "duplicate" | "other" | undefined;
-  /** Other work holds a lock or has changed the data, in a way that `error` does not count as a conflict. */
+  /**
+   * True if the response shows that another client holds a lock or has changed the data, although `error` is not
+   * "conflict".
+   */
   readonly isContended?: boolean;
-  /** It responds to no request. */
+  /** True if the server sent this message on its own initiative, not in response to a request. */
   readonly isPushed?: boolean;
 };
 
-/** What a trace shows. With `isMessage`, it is no request or response that is matched by its order. */
+/**
+ * A decoded message as a trace shows it. `isMessage` marks a standalone message, which is not paired with a request or
+ * response by order.
+ */
 export type Message = Pick<Request, "text" | "traced"> & {
   readonly isMessage?: boolean;
-  /** Names its call, where calls share a connection. */
+  /** The id of the call that the message belongs to, if several calls share one connection. */
   readonly stream?: number;
 };
 
 /**
- * Takes one message from the start of `bytes`; undefined while it is incomplete. It may complete a request or a
- * response, or be a part of one.
+ * Parses one protocol message at the start of `bytes`, and returns its length, or undefined while it is incomplete.
+ * `value` is the request or response that the message completes, or "part" if more messages must follow.
  */
 export type Parser<T> = (
   bytes: Buffer,
 ) => { readonly length: number; readonly value?: T | "part" | undefined } | undefined;
 
-/** How to make a statement fail as its timeout would: `request` replaces it, and `reply` what the server answers. */
+/**
+ * How to make a statement fail as if it had timed out. `request` is sent in place of the statement, and `reply`
+ * converts the server's response into the one that the client receives.
+ */
 export type Failure = {
   readonly request: Buffer;
-  /** The statement itself follows `request`. */
+  /** If set, `request` is sent before the statement instead of replacing it. */
   readonly isPrefix?: true;
   readonly reply: (received: Buffer) => Buffer | undefined;
 };
 
-/** How to run a statement in a transaction of its own. `reply` makes the three replies into that of the statement. */
+/**
+ * How to wrap a statement in its own transaction. `reply` reduces the replies to `begin`, the statement and `commit` to
+ * the one reply that the client expects.
+ */
 export type Wrapping = Pick<Failure, "reply"> & { readonly begin: Buffer; readonly commit: Buffer };
 
 /** The parsers of one connection. They may share state. */
@@ -65,27 +82,33 @@ export type Protocol = {
   readonly advice?: Advice;
 };
 
-/** A wire protocol. Every run loads the decoders, so they import nothing of guests. */
+/**
+ * The decoder of one wire protocol. Decoders must not import the guest runtime, because runs without guests load them
+ * too.
+ */
 export type Decoder = {
-  /** Null unless these are the first bytes of one of its clients. */
+  /** Returns the parsers for a new connection, or null if the client's first bytes are not of this protocol. */
   readonly open: (sent: Buffer) => Protocol | null;
   readonly shown: Shown;
 };
 
-/** How reports read the texts in a trace. Those may be cut, so no verdict depends on this. */
+/**
+ * Rules by which reports interpret a protocol's decoded texts in a trace. Those texts may be truncated, so no verdict
+ * depends on these rules.
+ */
 export type Shown = {
   readonly statement: (request: string) => Statement;
-  /** Matches the values in a request. Default: all but its first two words. */
+  /** Matches the data values in a request's text. By default, everything after the first two words counts as values. */
   readonly values?: RegExp;
   /** Matches the responses to a write that changed nothing. */
   readonly unchanged?: RegExp;
   /** Matches the requests that get no response. */
   readonly oneWay?: RegExp;
-  /** The transaction of a request, if that belongs to no connection. */
+  /** Extracts the transaction from a request's text, in a protocol whose transactions are not tied to a connection. */
   readonly session?: (request: string) => { readonly id: string; readonly step: string } | undefined;
 };
 
-/** A message that grows beyond this ends the decoding of its direction. */
+/** Maximum size of an incomplete message. Beyond it, decoding stops for that direction of the connection. */
 const PENDING_BYTES_MAX = 1 << 20;
 const TEXT_MAX = 2_000;
 
@@ -104,12 +127,15 @@ export class Reader<T extends { readonly text: string }> {
     return this.#pending === null;
   }
 
-  /** Whether a request or a response has begun, and is not complete. */
+  /** True if part of a request or response has arrived, but not all of it. */
   get isMidway(): boolean {
     return this.#pending !== null && (this.#hasPart || this.#pending.length > 0);
   }
 
-  /** What these bytes complete. Bytes that break the protocol end the decoding. */
+  /**
+   * Consumes bytes, and returns the requests or responses that they complete. After a protocol violation, nothing more
+   * is decoded.
+   */
   read(bytes: Uint8Array): T[] {
     if (this.#pending === null) return [];
     let rest = Buffer.concat([this.#pending, bytes]);
@@ -135,13 +161,14 @@ export class Reader<T extends { readonly text: string }> {
 
 export function oneLine(text: string): string {
   let flat = text.replace(/\s+/g, " ").trim();
-  // The columns that an ORM lists would leave no room for the tables and the condition.
+  // Elide long SELECT lists. The columns that an ORM lists would otherwise leave no room for the tables and the
+  // condition.
   if (flat.length > TEXT_MAX)
     flat = flat.replace(/\b(SELECT) .*?( FROM\b|$)/gi, (whole, select, from) => (from ? `${select} …${from}` : whole));
   return flat.length > TEXT_MAX ? `${flat.slice(0, TEXT_MAX - 1)}…` : flat;
 }
 
-/** Text as it is; anything else by its size. */
+/** Returns the bytes as a string if they are plain text, and otherwise a placeholder with their size. */
 export function readable(bytes: Buffer): string {
   return plainText(bytes) ?? `<${bytes.length} bytes>`;
 }

@@ -1,4 +1,7 @@
-/** What the real servers have in common: how a scenario uses one, and how runs share its processes. */
+/**
+ * Code shared by the installed servers (Postgres, MySQL and MongoDB): how a scenario uses such a server, and how runs
+ * reuse its processes.
+ */
 import { crc32 } from "node:zlib";
 import type { Host, Program } from "../../sim/host.ts";
 import { eventHooks } from "../../runtime/engine/event-hooks.ts";
@@ -7,34 +10,46 @@ import type { Installed } from "../../runtime/packages/installed.ts";
 import { REPLY_OF, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
 import { ServerError } from "./channel.ts";
 
-/** One kind of real server. */
+/** One kind of installed server that runs in lock-step with the simulation. */
 export type RealServer = {
-  /** Throws UsageError, with the command that installs it, if there is none. */
+  /** Returns the server's installation. Throws UsageError, with the install command, if it is not installed. */
   readonly require: () => Installed;
-  /** It changes with all that an image depends on. */
+  /**
+   * Returns a cache key for saved data directories (images). It changes whenever anything that an image depends on
+   * changes.
+   */
   readonly imageName: () => string;
-  /** `image`: the data that a run starts with. Throws UsageError for an invalid flag, or without the server. */
+  /**
+   * Returns the program for the server's host. `image` is the data directory that each run starts from. Throws
+   * UsageError for an invalid flag, or if the server is not installed.
+   */
   readonly program: (argv: readonly string[], image?: string) => Program;
-  /** Saves the data of a host in the present run to a new directory. The host cannot be used after that. */
+  /** Saves the data of a host in the current run to the new directory `image`. The host cannot be used afterwards. */
   readonly saveImage: (hostName: string, image: string) => void;
 };
 
-/** A private server. `stop` ends its use by a run; it throws ServerError if no other run can use it. */
+/**
+ * A server process that Seedbed has started for itself. `stop` ends a run's use of it, and throws ServerError if it
+ * cannot be reused.
+ */
 export type Instance = { readonly installed: Installed; stop(): void };
 
-/** One boot of a simulated host. `release` rolls back its open transactions, as a crash does. */
+/** One boot of a server's simulated host. `release` rolls back the boot's open transactions, as a crash does. */
 export type Boot = { release(): void };
 
-/** The private servers of one kind in this process. A host keeps its server for a whole run. */
+/**
+ * A pool of installed servers of one kind, reused across the runs of this process. A host keeps the same server for a
+ * whole run.
+ */
 export class Instances<I extends Instance> {
-  /** Those that no run uses now. */
+  /** The servers that no run is using. */
   readonly #spare: I[] = [];
-  /** The latest boot of each host of the present run. */
+  /** The latest boot of each host in the current run, by host name. */
   readonly #boots: Map<string, { readonly instance: I; readonly boot: Boot }> = new Map();
 
   /**
-   * Call it inside `LockStep.act`. The first boot of a host takes a spare server or `create`s one, and `start`s it. A
-   * later one releases the boot before it.
+   * Boots a host. Its first boot takes a spare server or creates one, and starts it. A later boot keeps that server,
+   * and releases the previous boot's transactions. Call this inside `LockStep.act`.
    */
   boot<B extends Boot>(
     { hostName, installed, afterRun }: LockStep,
@@ -53,7 +68,7 @@ export class Instances<I extends Instance> {
     return boot;
   }
 
-  /** The server of a host in the present run, without open transactions. */
+  /** Rolls back the open transactions of a host in the current run, and returns its server. */
   released(hostName: string): I {
     const latest = this.#boots.get(hostName);
     if (latest === undefined) throw new ServerError(`${hostName} has not started`, "");
@@ -68,13 +83,13 @@ export class Instances<I extends Instance> {
       instance.stop();
       this.#spare.unshift(instance);
     } catch (error) {
-      // Its keeper is gone, and has cleaned up. The next run gets a new one.
+      // Discard the server: its supervising shell has exited and cleaned up. The next run creates a new server.
       if (!(error instanceof ServerError)) throw error;
     }
   }
 }
 
-/** Ties one boot of a simulated host to a real server, which works while virtual time stands still. */
+/** Ties one boot of a simulated host to a real server process. No virtual time passes while the server works. */
 export class LockStep {
   readonly hostName: string;
   readonly installed: Installed;
@@ -84,7 +99,10 @@ export class LockStep {
   readonly #note: (word: number) => void = current()!.note!;
   #isBroken = false;
 
-  /** Call it when the host boots. `title` is its kind's; in lower case it is the property of a run that it cannot serve. */
+  /**
+   * Construct this when the host boots. `title` is the server's name, such as "Postgres". In lower case, it names the
+   * property that becomes unknown if the server cannot serve the run.
+   */
   constructor(host: Host, title: string, installed: Installed) {
     this.hostName = host.name;
     this.installed = installed;
@@ -94,7 +112,10 @@ export class LockStep {
     host.observe(WITHOUT_DISK, () => title.toLowerCase());
   }
 
-  /** Does something with the real server. If that cannot serve the run, the run stops and is unknown. */
+  /**
+   * Runs `work`, which uses the real server. If `work` throws, the run stops with the verdict unknown, and later calls
+   * do nothing.
+   */
   act(work: () => void): void {
     if (this.#isBroken) return;
     try {
@@ -108,11 +129,12 @@ export class LockStep {
     }
   }
 
-  /** Mixes a reply into the digest. */
+  /** Mixes the checksum of a server's reply into the run's digest. */
   noteReply(bytes: Uint8Array, statement: () => string): void {
     const checksum = crc32(bytes);
     this.#note(checksum);
-    // Where two executions differ, this is the first record that does.
+    // Trace the checksum too. If the server replies differently in two executions, this is the first record that
+    // differs.
     this.#host.log(REPLY_OF + this.#title, () => ({ checksum, statement: statement() }));
   }
 }

@@ -1,17 +1,27 @@
 /**
- * Statements of SQL dialects for which there is no parser. Every name in one may be a table that it reads, so no clause
- * can hide a table. Only writes to a single table are recognized, and all other forms are unknown.
+ * Derives the reads and writes of SQL statements from tokens alone, for dialects without a parser. Every name in a
+ * statement is treated as a table that it may read, so no clause can hide a table. Only single-table writes are
+ * recognized; all other forms are marked unknown.
  */
 import { combined, EMPTY, HOUSEKEEPING, type Statement, UNKNOWN, wordsOf } from "./statement.ts";
 
 export type Dialect = {
-  /** Global. Its groups are a comment, a quoted name, and a word. Any other match is a string or a symbol. */
+  /**
+   * A global regular expression that matches one token. Its three groups capture a comment, a quoted name and a word.
+   * Any other match is a string or a symbol.
+   */
   readonly token: RegExp;
-  /** Recognizes the dialect's own statements by their unquoted words and symbols. */
+  /**
+   * Classifies statements specific to the dialect, given their lower-case tokens. Returns undefined for any other
+   * statement.
+   */
   readonly special: (codes: readonly string[]) => Statement | undefined;
 };
 
-/** `code` is in lower case, and empty for a quoted name. */
+/**
+ * A SQL token. `code` is its text in lower case, or empty for a quoted name. `name` is set if the token may be an
+ * identifier.
+ */
 type Token = { readonly code: string; readonly name: string | undefined };
 
 const WRITES = wordsOf("insert replace update delete merge");
@@ -61,7 +71,7 @@ function controlOf(codes: readonly string[]): Statement | undefined {
   const [verb] = codes;
   const text = codes.join(" ");
   if (/^select (?:\d+|(?:sqlite_)?version \( \))$/.test(text) || verb === "show") return HOUSEKEEPING;
-  // An option may take a snapshot or a lock.
+  // BEGIN with options has unknown effects, because an option may take a snapshot or a lock.
   if (verb === "begin" || verb === "start")
     return { ...EMPTY, role: "begin", isUnknown: !/^\w+(?: work| transaction)?$/.test(text) };
   if (verb === "commit" || verb === "end") return { ...EMPTY, role: "commit" };

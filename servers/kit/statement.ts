@@ -1,8 +1,9 @@
 /**
- * What a request does to the data of its server. Episodes skip work by these facts, so in doubt a statement is unknown.
+ * Describes what a request reads, writes and locks on its server. Episodes use this to skip schedules, so any doubtful
+ * statement is marked unknown.
  *
- * A write also reads the tables that its foreign keys name, and writes those to which it may cascade. The decoders
- * treat these as unknown:
+ * A write also reads the tables that its foreign keys refer to, and writes the tables to which it may cascade. The
+ * decoders mark the following as unknown:
  * - Postgres (from its parser, its catalogue and the transaction status of each reply): views, rules, policies,
  *   inheritance, partitions, users' functions and operators, advisory locks, writes with triggers, DDL.
  * - MySQL and SQLite (from a tokenizer, the catalogue and the transaction status): views, virtual tables, routines,
@@ -11,34 +12,58 @@
  * - Redis and HTTP: scripts and rare commands. Any write conflicts with all messages to its server.
  */
 
-/** Names are the `word` of a collection in lower case. Equal names in two schemas count as one, which only adds conflicts. */
+/**
+ * The effect of one request on a server's data. Tables are named by `Collection.word` in lower case. Tables with the
+ * same name in two schemas count as one, which can only add conflicts.
+ */
 export type Statement = {
-  /** Housekeeping is what drivers send on a new connection or to keep it alive. It uses no data. */
+  /**
+   * The statement's purpose. "housekeeping" means a request that drivers send to set up a connection or keep it alive,
+   * which accesses no data.
+   */
   readonly role: "data" | "begin" | "commit" | "rollback" | "housekeeping";
   readonly reads: readonly string[];
-  /** What it changes or removes, it also reads. A plain insert only writes. */
+  /**
+   * The tables that the statement writes. An update or delete also lists its table in `reads`; a plain insert does not.
+   */
   readonly writes: readonly string[];
-  /** It may lock what it reads. */
+  /** True if the statement may lock the rows that it reads. */
   readonly locks: boolean;
-  /** It may read, write and lock anything on its server. The lists then hold only what its text names. */
+  /**
+   * True if the statement may read, write and lock anything on its server. `reads` and `writes` then list only the
+   * tables that its text names.
+   */
   readonly isUnknown: boolean;
-  /** Other names that the server's catalogue may define, such as functions. Present if the catalogue has to be consulted. */
+  /**
+   * Other identifiers in the statement that the server's catalogue may define, such as functions. Present only if the
+   * catalogue has to be consulted.
+   */
   readonly names?: readonly string[];
-  /** It has the same effect inside the protocol's `wrapping`. `hasQuery`: it also reads rows that it need not lock. */
+  /**
+   * Present if the statement has the same effect when wrapped in its own transaction (`Protocol.wrapping`). `hasQuery`
+   * is true if it also reads rows that it need not lock.
+   */
   readonly wrappable?: { readonly hasQuery: boolean } | undefined;
-  /** What only foreign keys have added to the lists. */
+  /** The tables that are in `reads` or `writes` only because of foreign keys. */
   readonly implied?: readonly string[];
 };
 
 /**
- * `table`: holds rows. `opaque`: any use may run more than the text shows (a view, a function, a policy). `trigger`: a
- * write may. `parent`: a write checks a foreign key in another table. `cascade`: an update or a delete may change one.
+ * The kinds of entry in a database's catalogue:
+ * - `table`: an ordinary table.
+ * - `opaque`: a view, function or policy, any use of which may do more than the statement's text shows.
+ * - `trigger`: a table on which a write may do more than the text shows.
+ * - `parent`: a write to the table checks a foreign key in another table.
+ * - `cascade`: an update or delete in the table may change another table.
  */
 type EntryKind = "table" | "opaque" | "trigger" | "parent" | "cascade";
-/** A row of a query: an EntryKind, a name, and for a foreign key the other table. */
+/** A row of the catalogue query: an EntryKind, a name, and for a foreign key the other table. */
 export type CatalogEntry = readonly (string | null)[];
 
-/** Stands for the whole server. Statements add it where names are generated and differ between executions, as keys do. */
+/**
+ * A pseudo-table that represents the whole server. Statements list it where names are generated and differ between
+ * executions, as Redis keys do.
+ */
 export const ALL = "(all)";
 
 export const EMPTY: Statement = { role: "data", reads: [], writes: [], locks: false, isUnknown: false };
@@ -53,7 +78,7 @@ export function endsTransaction({ role }: Statement): boolean {
   return role === "commit" || role === "rollback";
 }
 
-/** Several statements in one request. */
+/** Merges the statements of one request into a single statement with all their effects. */
 export function combined(all: readonly Statement[]): Statement {
   const parts = all.filter(({ role }) => role !== "housekeeping");
   if (parts.length <= 1) return parts[0] ?? HOUSEKEEPING;
@@ -75,7 +100,10 @@ export function wordsOf(text: string): ReadonlySet<string> {
   return new Set(text.split(/\s+/));
 }
 
-/** Returns a function that adds to a statement what the schema makes it do. A table that is not listed is unknown. */
+/**
+ * Returns a function that extends a statement with the effects that the schema implies, such as cascades. A statement
+ * that uses a table missing from `catalog` is marked unknown.
+ */
 export function resolverOf(catalog: readonly CatalogEntry[]): (statement: Statement) => Statement {
   const entries = new Map<string, string[]>();
   for (const [kind, name, other] of catalog) {

@@ -1,17 +1,26 @@
-/** The handshake of simulated TLS. Each of its messages is one write, and the data after it is plain text. */
+/**
+ * Recognizes the handshake of simulated TLS. Each handshake message is a single write, and the data after the handshake
+ * is plain text.
+ */
 
-/** A record of type "handshake" with its length, and JSON in place of the cryptography. */
+/**
+ * True if the bytes are one simulated TLS handshake message: a record of type "handshake" that contains JSON in place
+ * of the cryptography.
+ */
 export function isHandshake(bytes: Uint8Array): boolean {
   const isRecord = bytes[0] === 0x16 && bytes[1] === 3 && bytes[2] === 3 && bytes[5] === "{".charCodeAt(0);
   return isRecord && bytes.length === 5 + bytes[3]! * 256 + bytes[4]!;
 }
 
-/** Removes the server's hello from what a client reads. Unlike a write, it can arrive in pieces. */
+/**
+ * Removes the server's TLS hello from the bytes that a client reads. The hello is written at once, but may be read in
+ * pieces.
+ */
 export class HelloFilter {
-  /** Null once the whole hello has passed. */
+  /** The bytes of the hello received so far, or null once the whole hello has been skipped. */
   #received: Buffer | null = Buffer.alloc(0);
 
-  /** The part of these bytes that follows the hello. */
+  /** Returns the part of `bytes` that follows the TLS hello. */
   after(bytes: Uint8Array): Uint8Array {
     if (this.#received === null) return bytes;
     const all = Buffer.concat([this.#received, bytes]);

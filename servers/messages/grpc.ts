@@ -1,4 +1,7 @@
-/** Describes gRPC calls as `Put {key:"a", value:"b"}` and `Put reply {revision:5}`. Only etcd's fields have names. */
+/**
+ * Decodes gRPC calls into texts for the trace, such as `Put {key:"a", value:"b"}` and `Put reply {revision:5}`. Field
+ * names are known only for etcd's messages.
+ */
 import { messageText, plainText } from "../../runtime/text/message-text.ts";
 import { ENUMS, isEnum, isMessage, layoutOf } from "../../systems/etcd/messages.ts";
 import { LENGTH, VARINT, WireReader } from "../../systems/etcd/wire.ts";
@@ -26,7 +29,7 @@ export function grpc(): { readonly request: Parser<Message>; readonly response: 
 
 function frames(paths: Map<number, string>, isClient: boolean): Parser<Message> {
   const headersOf = headerDecoder();
-  /** By stream, the start of its next message. */
+  /** For each HTTP/2 stream, the bytes received so far of its next, incomplete message. */
   const unread = new Map<number, Buffer>();
   let block: Buffer = Buffer.alloc(0);
   let hasBegun = !isClient;
@@ -67,14 +70,18 @@ function frames(paths: Map<number, string>, isClient: boolean): Parser<Message> 
       : "";
     for (; rest.length >= 5 && rest.length >= 5 + rest.readUInt32BE(1); rest = rest.subarray(5 + rest.readUInt32BE(1)))
       texts.push(valueText(rest.toString("latin1", 5, 5 + rest.readUInt32BE(1)), schema || "message", 0));
-    // Other HTTP/2 has no flag of compression in its first byte.
+    // A gRPC message starts with a compression flag of 0 or 1. Anything else is other HTTP/2 data, which is shown as it
+    // is.
     if (rest[0]! > 1) texts.push(messageText(rest));
     else unread.set(stream, rest);
     return texts.length === 0 ? { length } : message(texts.join(" "));
   };
 }
 
-/** Without a type, bytes are taken for text if they can be, and else for a nested message. */
+/**
+ * Formats a length-delimited protobuf value. If its type is unknown (""), it is shown as text if possible, and
+ * otherwise as a nested message.
+ */
 function valueText(value: string, type: string, depth: number): string {
   const bytes = Buffer.from(value, "latin1");
   const isBytes = type === "bytes" || type === "string" || depth === DEPTH_MAX;
@@ -98,7 +105,7 @@ function fieldTexts(reader: WireReader, message: string, depth: number): string[
       texts.push(`${name}:${isEnum(type) ? ENUMS[type][Number(value)] : value}`);
     } else if (tag % 8 === LENGTH) {
       const text = valueText(reader.bytes(name), type, depth + 1);
-      // The rest of etcd's header is the same in every response.
+      // Show only the revision of etcd's response header, because its other fields are the same in every response.
       texts.push(...(type === "ResponseHeader" ? (text.match(/revision:\d+/) ?? []) : [`${name}:${text}`]));
     } else reader.skip(tag % 8);
   }

@@ -1,8 +1,11 @@
-/** The headers of HTTP/2 (RFC 7541), as far as gRPC's method and status need them. */
+/** Decodes HTTP/2 headers (HPACK, RFC 7541), only as far as is needed to read a gRPC call's method and status. */
 
 type Header = readonly [name: string, value: string];
 
-/** The Huffman code is canonical, so the symbols of each length define it. Longer codes do not occur in these headers. */
+/**
+ * The symbols of HPACK's Huffman code, by code length in bits. This defines the code, because it is canonical. Longer
+ * codes do not occur in gRPC's headers.
+ */
 const SYMBOLS: { readonly [bits: number]: string } = {
   5: "012aceiost",
   6: " %-./3456789=A_bdfghlmnpru",
@@ -18,9 +21,12 @@ const SYMBOLS: { readonly [bits: number]: string } = {
 const STATIC_ENTRIES = 61;
 const STATIC_PATHS = [4, 5];
 
-/** Decodes the header blocks of one direction, in order. Of the static table it knows only `:path`. Throws RangeError. */
+/**
+ * Returns a decoder for the header blocks of one direction of a connection, which must be passed in order. Of HPACK's
+ * static table, the decoder knows only `:path`. It throws RangeError for an invalid block.
+ */
 export function headerDecoder(): (block: Buffer) => ReadonlyMap<string, string> {
-  // Indexes count from the newest entry, so none needs to be evicted.
+  // HPACK's dynamic table. Indexes count from the newest entry, so old entries never need to be evicted.
   const table: Header[] = [];
   const entry = (index: number): Header =>
     (index > STATIC_ENTRIES ? table.at(STATIC_ENTRIES - index) : undefined) ?? [
@@ -62,7 +68,7 @@ export function headerDecoder(): (block: Buffer) => ReadonlyMap<string, string> 
 
 function huffmanText(bytes: Buffer): string {
   let text = "";
-  // `rank`: the bits so far, less the first code of their length.
+  // `rank` is the value of the bits read so far, minus the first Huffman code of that length.
   let rank = 0;
   let bits = 0;
   for (let i = 0; i < bytes.length * 8; i++) {

@@ -1,4 +1,4 @@
-/** The messages of a WebSocket (RFC 6455), unmasked, joined and inflated (RFC 7692). */
+/** Decodes WebSocket messages (RFC 6455): unmasks frames, joins fragments, and decompresses payloads (RFC 7692). */
 import { constants, inflateRawSync } from "node:zlib";
 import { messageText } from "../../runtime/text/message-text.ts";
 import type { Message, Parser, Protocol } from "../kit/reader.ts";
@@ -6,11 +6,11 @@ import type { Message, Parser, Protocol } from "../kit/reader.ts";
 const CLOSE = 8;
 const PING = 9;
 const PONG = 10;
-/** A message that is larger when inflated shows only its size. */
+/** Maximum decompressed size of a message. A larger message is shown only by its compressed size. */
 const INFLATED_BYTES_MAX = 1 << 20;
 const WINDOW_BYTES = 1 << 15;
 
-/** The parsers of HTTP, which read frames after the response 101. */
+/** Wraps the HTTP parsers of a connection so that they switch to WebSocket frames after a 101 response. */
 export function upgradable(http: Protocol): { readonly request: Parser<Message>; readonly response: Parser<Message> } {
   let isUpgraded = false;
   const sent = frames();
@@ -57,7 +57,10 @@ function frames(): Parser<Message> {
   };
 }
 
-/** For one direction. A message may refer to the end of the earlier ones; without context takeover none does. */
+/**
+ * Returns a function that decompresses the messages of one direction. It keeps the end of the earlier messages as a
+ * dictionary, which is harmless if context takeover is off.
+ */
 function inflater(): (payload: Buffer) => string {
   let dictionary = Buffer.alloc(0);
   return (payload) => {
@@ -67,7 +70,8 @@ function inflater(): (payload: Buffer) => string {
       dictionary = Buffer.concat([dictionary, bytes]).subarray(-WINDOW_BYTES);
       return messageText(bytes);
     } catch {
-      // A later reference to this message must fail, and not read an earlier one.
+      // Clear the dictionary, so that a later back-reference to this undecoded message fails instead of reading older
+      // data.
       dictionary = Buffer.alloc(0);
       return `<${payload.length} compressed bytes>`;
     }

@@ -1,12 +1,12 @@
 /**
- * BSON without loss. Unlike the `bson` package's objects, these documents keep the order of numeric field names and the
- * type of every number, so a proxy can change one field of a message and nothing else.
+ * A lossless BSON codec. Unlike the objects of the `bson` package, its documents keep the order of numeric field names
+ * and the type of every number, so a proxy can change one field of a message and nothing else.
  */
 
 export type Document = Map<string, Value>;
-/** A value that was not decoded: its type's number, and its bytes. */
+/** An undecoded BSON value: its type code and its bytes. */
 export type Raw = { readonly type: number; readonly bytes: Buffer };
-/** A decoded number is an int32. Any other number is encoded as a double. */
+/** A BSON value. Only int32 is decoded to a `number`. On encoding, a number that is not an int32 becomes a double. */
 export type Value = null | boolean | number | string | Raw | Value[] | Document;
 
 export const TYPE = {
@@ -25,13 +25,13 @@ export const TYPE = {
   decimal: 19,
 } as const;
 
-/** By type: the bytes of a value. */
+/** The size in bytes of each fixed-size BSON type, by type code. */
 const FIXED: { readonly [type: number]: number } = {
   ...{ 1: 8, 6: 0, 7: 12, 8: 1, 9: 8, 10: 0, 16: 4, 17: 8, 18: 8, 19: 16, 127: 0, 255: 0 },
 };
-/** By type: the bytes of a value beyond the length that it begins with. */
+/** For each length-prefixed BSON type code, the number of bytes that a value has in addition to its stated length. */
 const PREFIXED: { readonly [type: number]: number } = { 2: 4, 3: 0, 4: 0, 5: 5, 12: 16, 13: 4, 14: 4, 15: 0 };
-/** MongoDB's own limit. */
+/** Maximum nesting depth of a document, the same as in MongoDB. */
 const DEPTH_MAX = 200;
 const END = Buffer.alloc(1);
 
@@ -39,7 +39,10 @@ export function document(fields: { readonly [name: string]: Value | undefined })
   return new Map(Object.entries(fields).filter((field): field is [string, Value] => field[1] !== undefined));
 }
 
-/** The document at the start of `bytes`. What lies more than `levels` deep stays raw. Throws RangeError if it is invalid. */
+/**
+ * Decodes the BSON document at the start of `bytes`. Documents and arrays nested deeper than `levels` stay undecoded.
+ * Throws RangeError if the document is invalid.
+ */
 export function decode(bytes: Buffer, levels: number = Number.POSITIVE_INFINITY, depth = 0): Document {
   const end = bytes.readInt32LE(0) - 1;
   if (end < 4 || bytes[end] !== 0 || depth > DEPTH_MAX) throw new RangeError("invalid BSON document");
@@ -73,17 +76,17 @@ export function isRaw(value: Value | undefined): value is Raw {
   return typeof value === "object" && value !== null && "bytes" in value;
 }
 
-/** The value at a path of field names. */
+/** Returns the value at a path of field names, or undefined if there is none. */
 export function at(value: Value | undefined, ...path: readonly string[]): Value | undefined {
   return path.reduce((inner, name) => (inner instanceof Map ? inner.get(name) : undefined), value);
 }
 
-/** The documents in an array; none in anything else. */
+/** Returns the elements of `value` that are documents, or an empty list if it is not an array. */
 export function documentsIn(value: Value | undefined): Document[] {
   return Array.isArray(value) ? value.filter((each) => each instanceof Map) : [];
 }
 
-/** NaN for anything but an int32, a double or an int64. */
+/** Converts an int32, a double or an int64 to a number. Returns NaN for any other value. */
 export function numberOf(value: Value | undefined): number {
   if (!isRaw(value)) return typeof value === "number" ? value : Number.NaN;
   if (value.type === TYPE.long) return Number(value.bytes.readBigInt64LE());
@@ -104,7 +107,7 @@ export function binary(data: Buffer, subtype = 0): Raw {
   return { type: TYPE.binary, bytes: Buffer.concat([int32(data.length), Buffer.of(subtype), data]) };
 }
 
-/** The data of a binary value; empty for any other. */
+/** Returns the data of a BSON binary value, or an empty buffer for any other value. */
 export function dataOf(value: Value | undefined): Buffer {
   return isRaw(value) && value.type === TYPE.binary ? value.bytes.subarray(5) : Buffer.alloc(0);
 }
@@ -115,7 +118,7 @@ export function int32(value: number): Buffer {
   return bytes;
 }
 
-/** NaN for an unknown type. */
+/** Returns the size in bytes of the BSON value at `start`, or NaN if its type is unknown. */
 function sizeOf(type: number, bytes: Buffer, start: number): number {
   if (type === TYPE.regex) return bytes.indexOf(0, bytes.indexOf(0, start) + 1) + 1 - start;
   if (type in FIXED) return FIXED[type]!;

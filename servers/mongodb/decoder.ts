@@ -1,4 +1,7 @@
-/** MongoDB's commands and replies. A transaction belongs to a session, not to a connection, so its commands name it. */
+/**
+ * Decodes MongoDB's commands and replies. A transaction belongs to a session rather than to a connection, so the text
+ * of each of its commands includes the transaction's id.
+ */
 import type { Advice } from "../kit/advice.ts";
 import { HOUSEKEEPING } from "../kit/statement.ts";
 import { at, type Document, dataOf, document, documentsIn, numberOf } from "./bson.ts";
@@ -10,12 +13,18 @@ import type { Decoder, Failure, Parser, Protocol, Request, Response } from "../k
 
 export type TransactionStep = { readonly id: string; readonly step: "starts" | "in" | "commits" | "aborts" };
 
-/** Ends the text of a request that gets no reply. */
+/** The suffix of the decoded text of a request that gets no reply. */
 const UNACKNOWLEDGED = " (unacknowledged)";
 
-/** What drivers send by themselves. The payload of a login is not for a trace. */
+/**
+ * Matches the commands that drivers send on their own. They are shown without their contents, which keeps login
+ * payloads out of traces.
+ */
 const OF_DRIVER = /^(?:hello|ismaster|saslStart|saslContinue|buildInfo|endSessions|ping)$/i;
-/** The reader's own limit must not cut off what follows the command. */
+/**
+ * Maximum length of a command's text. It is below the limit in kit/reader.ts, so that a suffix such as the transaction
+ * id is never cut off.
+ */
 const TEXT_MAX = 1_900;
 const ERRORS: { readonly [code: number]: Response["error"] } = { 112: "conflict", 11000: "duplicate" };
 const FAILURE: Failure = {
@@ -64,7 +73,7 @@ export function mongodb(): Protocol {
     const name = nameOf(command);
     const failed = isOk(body) ? documentsIn(body.get("writeErrors"))[0] : body;
     const error = failed && (ERRORS[numberOf(failed.get("code"))] ?? "other");
-    // The server aborts a transaction at its first error.
+    // MongoDB aborts a transaction at its first error, so an error ends it just as a commit or an abort does.
     const goesOn = error === undefined && name !== "commitTransaction" && name !== "abortTransaction";
     return {
       length,
@@ -74,7 +83,10 @@ export function mongodb(): Protocol {
   return { name: "mongodb", request, response, failure: FAILURE, advice: ADVICE };
 }
 
-/** Undefined for the text of a request outside of a transaction. */
+/**
+ * Extracts the transaction's id and step from a request's decoded text. Returns undefined for a request outside a
+ * transaction.
+ */
 export function transactionStepOf(request: string): TransactionStep | undefined {
   const [, step, id] = / \((starts|in) transaction ([\da-f]+\.\d+)\)$/.exec(request) ?? [];
   if (id === undefined) return undefined;
@@ -100,7 +112,7 @@ export const DECODER: Decoder = {
       return text === CONNECT ? HOUSEKEEPING : mongodbStatement(new Map([[name, subject]]));
     },
     values: /"(?:[^"\\]|\\.)*"?| \(\w+ transaction \S+$/g,
-    // "ok" answers what creates a collection or an index.
+    // "ok" is the reply to a command that creates a collection or an index, which changes no documents.
     unchanged: /^(?:deleted 0|matched \d+, modified 0|no documents|ok)$/,
     oneWay: / \(unacknowledged\)$/,
     session: transactionStepOf,

@@ -1,18 +1,24 @@
-/** BSON values as plain JSON, for people and for checks. */
+/** Converts between BSON values and plain JSON, for display and for checks. */
 import { dataOf, date, decode, isRaw, numberOf, type Raw, TYPE, type Value } from "./bson.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
 const DECIMAL_BIAS = 6_176;
 
-/** ObjectIds and binary data become hexadecimal text, dates ISO text, and so does any number that JSON cannot hold. */
+/**
+ * Converts a BSON value to JSON. ObjectIds and binary data become hexadecimal strings, dates become ISO strings, and
+ * numbers that JSON cannot represent become strings.
+ */
 export function jsonOf(value: Value): Json {
   if (Array.isArray(value)) return value.map(jsonOf);
   if (value instanceof Map) return Object.fromEntries([...value].map(([name, each]) => [name, jsonOf(each)]));
   return isRaw(value) ? jsonOfRaw(value) : value;
 }
 
-/** Reads `{ $oid }` and `{ $date }` as in Extended JSON. Throws RangeError for an invalid one. */
+/**
+ * Converts JSON to a BSON value. `{ $oid }` and `{ $date }` are read as in Extended JSON, and throw RangeError if they
+ * are invalid.
+ */
 export function bsonOf(json: Json): Value {
   if (typeof json !== "object" || json === null) return json;
   if (Array.isArray(json)) return json.map(bsonOf);
@@ -54,7 +60,7 @@ function jsonOfRaw(raw: Raw): Json {
   }
 }
 
-/** IEEE 754 decimal128 with a binary coefficient. */
+/** Formats an IEEE 754 decimal128 number (binary coefficient encoding), given its two 64-bit halves. */
 function decimalText(high: bigint, low: bigint): string {
   const sign = high >> 63n === 1n ? "-" : "";
   if (((high >> 61n) & 3n) === 3n) return ((high >> 58n) & 31n) === 30n ? `${sign}Infinity` : "NaN";

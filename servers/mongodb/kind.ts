@@ -1,4 +1,4 @@
-/** The installed MongoDB (docs/servers/mongodb.md). */
+/** The server kind for the locally installed MongoDB (docs/servers/mongodb.md). */
 import type { ServerKind } from "../kind.ts";
 import { loginFlags, selectOnMongodb } from "./query.ts";
 import { mongodbServer } from "./real/program.ts";

@@ -1,4 +1,4 @@
-/** Seedbed as a client of a MongoDB server, and what that server must know of the programs. */
+/** Runs the queries of invariants on MongoDB, and derives the server's login flags from the programs' environments. */
 import { unescape as percentDecoded } from "node:querystring";
 import type { Address, Host } from "../../sim/host.ts";
 import { at, type Document, document, documentsIn, numberOf, type Value } from "./bson.ts";
@@ -10,7 +10,10 @@ import { type MongodbQuery, ROWS_MAX, type Row, type Selected } from "../query.t
 
 const URL_START = /^mongodb(?:\+srv)?:\/\//;
 
-/** The flags for the passwords and the name of the replica set that the programs' variables have. */
+/**
+ * Returns `--password` and `--replSet` flags for the passwords and replica set names found in the programs' environment
+ * variables.
+ */
 export function loginFlags(environments: readonly Variables[]): string[] {
   const variables = environments.flatMap((env) => Object.entries(env));
   const flags = variables.flatMap(([name, value]) => {
@@ -27,7 +30,7 @@ export function loginFlags(environments: readonly Variables[]): string[] {
   return [...new Set(flags)];
 }
 
-/** The query of an invariant. `seen` counts the documents of its collection. */
+/** Runs the query of an invariant. In the result, `seen` is the total number of documents in the queried collection. */
 export async function selectOnMongodb(
   host: Host,
   server: Address,
@@ -46,7 +49,7 @@ export async function selectOnMongodb(
   return { rows, seen: total === undefined ? 0 : numberOf(total.get("n")) };
 }
 
-/** Undefined while the reply is incomplete. */
+/** Parses the body of a MongoDB reply. Returns undefined while the reply is incomplete. */
 export function replyIn(received: Buffer, levels?: number): Document | undefined {
   const length = lengthOf(received);
   return length === undefined ? undefined : parse(received.subarray(0, length), levels).body;

@@ -1,18 +1,18 @@
-/** What a command of MongoDB uses. */
+/** Determines which collections a MongoDB command reads and writes. */
 import { EMPTY, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
 import type { Document, Value } from "./bson.ts";
 import { nameOf } from "./wire.ts";
 
 const READS = wordsOf("find aggregate count distinct killCursors");
 const WRITES = wordsOf("insert update delete findAndModify findandmodify");
-/** The stages that use other collections. */
+/** The aggregation stages that use other collections. A command with one of them has unknown effects. */
 const OPAQUE = wordsOf("$lookup $graphLookup $unionWith $out $merge $changeStream");
 
 export function mongodbStatement(command: Document): Statement {
   const name = nameOf(command);
   if (name === "commitTransaction") return { ...EMPTY, role: "commit" };
   if (name === "abortTransaction") return { ...EMPTY, role: "rollback" };
-  // No catalogue lists these names, so they become unknown there.
+  // Report a read of a pseudo-collection. No catalogue lists it, so the statement is later marked unknown.
   if (name === "getMore" || name.startsWith("list")) return { ...EMPTY, reads: [`$${name}`], names: [] };
   const collection = command.get(name);
   if (typeof collection !== "string" || !(READS.has(name) || WRITES.has(name))) return UNKNOWN;

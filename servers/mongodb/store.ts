@@ -1,4 +1,7 @@
-/** The collections of a MongoDB server. A field that holds the ObjectId of a document counts as a foreign key. */
+/**
+ * Reads and restores the collections of a MongoDB server. A field that holds another document's ObjectId is treated as
+ * a foreign key.
+ */
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
 import { type Document, decode, document, isRaw, type Raw, TYPE, type Value } from "./bson.ts";
@@ -9,21 +12,27 @@ import { replyIn } from "./query.ts";
 import { Line } from "../kit/line.ts";
 import type { Snapshot, Store, StoreContext } from "../store.ts";
 
-/** `dumped` is the server's description, with its documents still encoded. */
+/** A snapshot of one collection. `dumped` is the server's description of it, with the documents still encoded. */
 type Contents = { readonly dumped: Document; readonly documents: readonly Raw[]; readonly collection: Collection };
-/** By "database.collection". */
+/** A snapshot of all collections. `contents` is keyed by "database.collection". */
 type Collections = Snapshot & { readonly contents: ReadonlyMap<string, Contents> };
 type References = { [field: string]: readonly [collection: string, field: string] };
 
-/** Larger collections hold reference data. Reading them for every episode would take most of the time. */
+/**
+ * Collections with more documents than this are assumed to hold reference data, and are neither compared nor restored.
+ * Reading them in every episode would take most of the time.
+ */
 const DOCUMENTS_MAX = 5_000;
-/** The reply, its list, each collection, and the list of its documents. */
+/** Decoding depth of a dump: the reply, its list of collections, each collection, and its list of documents. */
 const LEVELS = 4;
 
 export class MongodbStore implements Store<Collections> {
   readonly #line: Line;
   readonly #context: StoreContext;
-  /** All states share the references of a collection, so that an id is compared in one way whenever it was read. */
+  /**
+   * The name and foreign keys of each collection, by path. All snapshots share these objects, so that ids are compared
+   * in the same way regardless of when a snapshot was read.
+   */
   readonly #known: Map<string, { readonly name: string; readonly references: References }> = new Map();
   readonly #lasting: WeakSet<Row> = new WeakSet();
   #tooLarge: string[] | null = null;
@@ -53,19 +62,23 @@ export class MongodbStore implements Store<Collections> {
     return { contents, state: [...contents.values()].map(({ collection }) => collection) };
   }
 
-  /** A collection that is new stays, empty: the program will not create its indexes again. */
+  /**
+   * Restores the snapshot `wanted`. A collection created since then is emptied but not dropped, because the program
+   * will not create its indexes again.
+   */
   async restore(wanted: Collections, now: Collections): Promise<void> {
     const changes = [...new Map([...now.contents, ...wanted.contents])].flatMap(([path, { dumped }]) => {
       const was = wanted.contents.get(path)?.documents ?? [];
       const is = now.contents.get(path)?.documents ?? [];
       if (!now.contents.has(path)) return [dumped];
-      // All after the first difference are inserted again, so that their natural order is restored too.
+      // Reinsert all documents from the first difference on, so that their natural order is restored too.
       const same = sharedStart(was, is);
       if (same === was.length && same === is.length) return [];
       const removed = is.slice(same).map(({ bytes }) => decode(bytes, 1).get("_id")!);
       return [new Map([...dumped, ["removed", removed], ["documents", was.slice(same)]])];
     });
-    // It also aborts the transactions that killed programs have left open.
+    // The restore command may be sent even without changes, because it also aborts the transactions that killed
+    // programs left open.
     if (changes.length > 0 || !this.#context.hasOpenTransaction()) await this.#ask(document({ [RESTORE]: changes }));
     this.#last = wanted.contents;
   }
@@ -112,7 +125,10 @@ export class MongodbStore implements Store<Collections> {
     }
   }
 
-  /** The server stops the run if it cannot do this. */
+  /**
+   * Sends one of Seedbed's own commands. The reply needs no error check, because the server stops the run if the
+   * command fails.
+   */
   #ask(command: Document): Promise<Document> {
     return this.#line.ask(message(command), (received) => replyIn(received, LEVELS));
   }

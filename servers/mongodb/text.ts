@@ -1,9 +1,9 @@
-/** Commands as `update users {name: "a"} {$inc: {n: 1}}`, and replies as "matched 1, modified 1". */
+/** Formats MongoDB commands as `update users {name: "a"} {$inc: {n: 1}}`, and replies as "matched 1, modified 1". */
 import { at, type Document, documentsIn, numberOf, type Value } from "./bson.ts";
 import { jsonOf } from "./json.ts";
 import { isOk, nameOf } from "./wire.ts";
 
-/** The fields that are shown without their names. */
+/** The command fields whose values are shown without the field's name. */
 const OPERANDS = ["filter", "query", "q", "u", "update", "pipeline", "documents", "indexes"];
 const OPTIONS = ["key", "sort", "skip", "upsert", "multi", "remove"];
 const DOCUMENTS_SHOWN = 20;
@@ -25,7 +25,7 @@ export function commandText(command: Document): string {
   return [name, typeof collection === "string" ? collection : "", operands.join(", ")].filter(Boolean).join(" ");
 }
 
-/** `name` is that of the command. */
+/** Formats the reply to the command called `name`. */
 export function replyText(name: string, reply: Document): string {
   const error = isOk(reply) ? documentsIn(reply.get("writeErrors"))[0] : reply;
   const count = (field: string): number => numberOf(reply.get(field));

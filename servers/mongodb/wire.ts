@@ -1,38 +1,46 @@
-/** The messages of MongoDB's wire protocol: OP_MSG, and the OP_QUERY and OP_REPLY of a handshake. */
+/** Parses and encodes MongoDB's wire protocol: OP_MSG, and the legacy OP_QUERY and OP_REPLY that handshakes use. */
 import { type Document, decode, encode, int32, numberOf } from "./bson.ts";
 
 export type Message = {
   readonly id: number;
-  /** An OP_QUERY, which needs an OP_REPLY. */
+  /** True for a legacy message. An OP_QUERY must be answered with an OP_REPLY. */
   readonly isLegacy: boolean;
   /** False for an unacknowledged write. */
   readonly wantsReply: boolean;
-  /** With its document sequences as arrays, and with `$db`. */
+  /** The command or reply document. Document sequences are included as array fields, and a command always has `$db`. */
   readonly body: Document;
 };
 
-/** Seedbed's own commands: they read all collections, and change them as `load` of the server describes. */
+/** Seedbed's own commands: DUMP reads all collections, and RESTORE changes them as `load` in real/data.ts describes. */
 export const DUMP = "seedbedDump";
 export const RESTORE = "seedbedRestore";
-/** Makes the next command on its connection exceed its time limit. It gets no reply. */
+/** Seedbed's own command that makes the next command on the same connection fail with a timeout. It gets no reply. */
 export const FAIL_NEXT = "seedbedFailNext";
-/** As `$db`: the first database that the programs have used. No real one can have this name. */
+/**
+ * A placeholder for `$db` that means the first database that the programs have used. It is not a valid database name.
+ */
 export const MAIN_DATABASE = "$main";
 
 const OP = { reply: 1, query: 2004, message: 2013 };
 const FLAG = { checksum: 1, moreToCome: 2 };
 const HEADER_BYTES = 16;
 export const MESSAGE_BYTES_MAX = 48_000_000;
-/** With one more document of 16 MiB it fits into a message, and it cannot exceed the server's 100,000 documents. */
+/**
+ * The size at which a batch of statements is closed. With one more document of 16 MiB, the batch still fits into a
+ * message, and it stays below the server's limit of 100,000 documents.
+ */
 const BATCH_BYTES_MAX = 1_000_000;
 
-/** Whether these are the first bytes of a client. */
+/** True if the bytes look like the first message of a MongoDB client. */
 export function isMongodb(bytes: Buffer): boolean {
   if (bytes.length <= HEADER_BYTES || bytes.readInt32LE(8) !== 0) return false;
   return [OP.query, OP.message].includes(bytes.readInt32LE(12)) && bytes.readUInt32LE(0) <= MESSAGE_BYTES_MAX;
 }
 
-/** The length of the first message; undefined while that is incomplete. Throws RangeError for an impossible one. */
+/**
+ * Returns the length of the first message, or undefined while that message is incomplete. Throws RangeError for an
+ * invalid length.
+ */
 export function lengthOf(bytes: Buffer): number | undefined {
   if (bytes.length < 4) return undefined;
   const length = bytes.readInt32LE(0);
@@ -40,13 +48,13 @@ export function lengthOf(bytes: Buffer): number | undefined {
   return length <= bytes.length ? length : undefined;
 }
 
-/** Collects the chunks of a stream, and copies them only when a message is complete. */
+/** Splits a byte stream into MongoDB messages. It copies the received chunks only once a message is complete. */
 export class Framer {
   #chunks: Uint8Array[] = [];
   #size = 0;
   #needed = 4;
 
-  /** The messages that these bytes complete. Throws RangeError as `lengthOf` does. */
+  /** Consumes bytes, and returns the messages that they complete. Throws RangeError for an invalid message length. */
   add(bytes: Uint8Array): Buffer[] {
     this.#chunks.push(bytes);
     this.#size += bytes.length;
@@ -62,7 +70,9 @@ export class Framer {
   }
 }
 
-/** `bytes` is one whole message, and `levels` as for `decode`. Throws RangeError if it is invalid. */
+/**
+ * Parses one complete MongoDB message, decoding its body `levels` deep. Throws RangeError if the message is invalid.
+ */
 export function parse(bytes: Buffer, levels?: number): Message {
   const id = bytes.readInt32LE(4);
   const op = bytes.readInt32LE(12);
@@ -81,14 +91,17 @@ export function parse(bytes: Buffer, levels?: number): Message {
   return { id, isLegacy: false, wantsReply: (flags & FLAG.moreToCome) === 0, body: bodyOf(sections, levels) };
 }
 
-/** A request, or the reply to `to`. The array `sequence` goes outside of the body, which may have only 16 MiB. */
+/**
+ * Encodes a request, or the reply to `to`. The array field named by `sequence` is sent as a document sequence, because
+ * the body is limited to 16 MiB.
+ */
 export function message(body: Document, to?: Pick<Message, "id" | "isLegacy">, sequence?: string): Buffer {
   const parts = to?.isLegacy ? [Buffer.alloc(16), int32(1), encode(body)] : [int32(0), ...sectionsOf(body, sequence)];
   const length = parts.reduce((sum, part) => sum + part.length, HEADER_BYTES);
   return Buffer.concat([...[length, 0, to?.id ?? 0, to?.isLegacy ? OP.reply : OP.message].map(int32), ...parts]);
 }
 
-/** Divides statements among as many commands as they need. */
+/** Splits write statements into batches that each fit into one command. */
 export function batchesOf(statements: readonly Document[]): Document[][] {
   const batches: Document[][] = [];
   let size = BATCH_BYTES_MAX;
@@ -103,7 +116,7 @@ export function batchesOf(statements: readonly Document[]): Document[][] {
   return batches;
 }
 
-/** A command's name is that of its first field. */
+/** Returns a command's name, which is the name of its first field. */
 export function nameOf(command: Document): string {
   return command.keys().next().value ?? "";
 }

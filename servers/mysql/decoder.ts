@@ -1,4 +1,7 @@
-/** MySQL's protocol as SQL with its parameters filled in, and as "INSERT 1: {insertId: 2}". The greeting has no text. */
+/**
+ * Decodes MySQL's protocol: requests as SQL with the parameters filled in, and replies as texts such as "INSERT 1:
+ * {insertId: 2}". The server's greeting is not shown.
+ */
 import { SQL_ADVICE } from "../kit/advice.ts";
 import { EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { binaryValue, binaryValuesIn, hasBit, INTEGER_BYTES, Reply, type Result, TYPE, valuesIn } from "./reply.ts";
@@ -32,7 +35,7 @@ type Prepared = { readonly sql: string; readonly parameters: number; types: Buff
 const ROWS_SHOWN = 20;
 const COMMANDS: { readonly [command: number]: Request } = {
   [COMMAND.ping]: { text: "PING", statement: () => HOUSEKEEPING },
-  // Whether it is sent depends on the driver's cache.
+  // A prepare counts as housekeeping, because the driver's statement cache decides whether it is sent.
   [COMMAND.prepare]: { text: PREPARE, statement: () => HOUSEKEEPING },
   [COMMAND.changeUser]: { text: CONNECT, statement: () => HOUSEKEEPING },
   [COMMAND.resetConnection]: {
@@ -45,11 +48,11 @@ const ERRORS: { readonly [code: number]: Response["error"] } = {
   1213: "conflict",
   1062: "duplicate",
 };
-/** The errors of a wait for a lock that took too long, and of NOWAIT. */
+/** MySQL's error codes for a lock wait timeout (1205) and for a lock that NOWAIT could not take (3572). */
 const LOCKED: readonly unknown[] = [1205, 3572];
 const ADVICE = { ...SQL_ADVICE, upsert: "ON DUPLICATE KEY UPDATE" };
 const FAILURE: Failure = {
-  // The transaction goes on.
+  // Send a no-op in place of the statement, because an interrupted statement does not abort a MySQL transaction.
   request: framed([command(COMMAND.query, "DO 0")], 0),
   reply: (received) =>
     packetIn(received) && framed([errorPayload(1317, "70100", "Query execution was interrupted")], 1),
@@ -57,14 +60,14 @@ const FAILURE: Failure = {
 const PLACEHOLDER = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\?/gs;
 const DATES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.datetime];
 
-/** Whether the bytes begin with a client's login, or with its request for TLS. */
+/** True if the bytes begin with a MySQL client's login packet, or with its request for TLS. */
 export function isMysql(bytes: Buffer): boolean {
   const { payload, sequence } = packetIn(bytes) ?? {};
   if (payload === undefined || sequence !== 1 || payload.length < LOGIN_HEAD_BYTES) return false;
   return (payload.readInt32LE(0) & CAPABILITY.protocol41) !== 0 && payload.subarray(9, 28).every((byte) => byte === 0);
 }
 
-/** Empty unless the bytes are a login that names one. */
+/** Returns the database named in a MySQL login packet, or "" if the bytes are not a login or name no database. */
 export function mysqlDatabaseIn(bytes: Buffer): string {
   try {
     return isMysql(bytes) ? loginIn(packetIn(bytes)!.payload).database : "";
@@ -104,7 +107,7 @@ export function mysql(): Protocol {
     const code = reply.results.at(-1)!.error?.code;
     const failure = code === undefined ? undefined : (ERRORS[code] ?? "other");
     if (typeof status === "number") escapes = (status & STATUS.noBackslashEscapes) === 0;
-    // An error has no status. Only a conflict ends the transaction.
+    // An error packet has no status flags. Of the errors, only a conflict ends the transaction.
     const isOpen = typeof status === "number" ? (status & STATUS.inTransaction) !== 0 : undefined;
     const facts = {
       isInTransaction: failure === "conflict" ? false : isOpen,
@@ -175,7 +178,7 @@ function binaryText(value: Buffer, type: number, isUnsigned: boolean): string {
   if (type in INTEGER_BYTES)
     return String(isUnsigned ? value.readUIntLE(0, value.length) : value.readIntLE(0, value.length));
   if (type !== TYPE.time && !DATES.includes(type)) return readable(value);
-  // The parts that are zero may be left out.
+  // Pad the value with zeros, because the binary protocol omits trailing date and time fields that are zero.
   const parts = Buffer.concat([value], 12);
   const two = (number: number): string => String(number).padStart(2, "0");
   const clock = (hours: number, at: number): string => {

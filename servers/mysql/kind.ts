@@ -1,4 +1,4 @@
-/** The installed MySQL or MariaDB (docs/servers/mysql-server.md). */
+/** The server kind for the locally installed MySQL or MariaDB (docs/servers/mysql-server.md). */
 import type { ServerKind } from "../kind.ts";
 import { SQL_EXAMPLE } from "../query.ts";
 import { isMysql, mysqlDatabaseIn } from "./decoder.ts";
@@ -14,7 +14,7 @@ export const MYSQL: ServerKind = {
   detection: {
     recognizes: isMysql,
     ports: [3306],
-    // The `.sql` files of the setup must know the program's database before it starts.
+    // Pass the database's name as a flag, because the setup's `.sql` files need it before the program has started.
     flagsFor: ({ sent }) => (mysqlDatabaseIn(sent) === "" ? [] : [`--database=${mysqlDatabaseIn(sent)}`]),
   },
   urls: { mysql: "mysql://app@localhost/app" },

@@ -16,11 +16,16 @@ const UTF8MB4 = 45;
 const JSON_METADATA = 8;
 const NUMBERS: readonly number[] = [TYPE.float, TYPE.double, TYPE.decimal];
 const TIMES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.time, TYPE.datetime];
-/** A command of the `mysql` program, and the mark that Drizzle puts between statements. */
+/**
+ * These match the `DELIMITER` command of the `mysql` client, and the separator that Drizzle puts between statements.
+ */
 const DELIMITER = /^[ \t]*delimiter[ \t]+(\S+)[ \t\r]*$/im;
 const BREAKPOINT = /--> statement-breakpoint/g;
 
-/** The server accepts it before its greeting has arrived. Without `database`, it chooses the application's. */
+/**
+ * Returns Seedbed's own login packet, which can be sent without waiting for the greeting. If `database` is empty, the
+ * server selects the application's database.
+ */
 export function loginRequest(database: string = "", allowsSeveral: boolean = true): Buffer {
   const flags = CAPABILITY.multipleResults | (allowsSeveral ? CAPABILITY.multipleStatements : 0);
   return framed(
@@ -33,7 +38,10 @@ export function queryRequest(sql: string): Buffer {
   return framed([command(COMMAND.query, sql)], 0);
 }
 
-/** The results of `count` replies, or of those up to an error. Undefined until they are complete. */
+/**
+ * Parses `count` replies, stopping early at an error, and returns their results. Returns undefined while the replies
+ * are incomplete.
+ */
 export function resultsIn(bytes: Buffer, count: number = 1): Result[] | undefined {
   const results: Result[] = [];
   let reply = new Reply(COMMAND.query);
@@ -49,12 +57,15 @@ export function resultsIn(bytes: Buffer, count: number = 1): Result[] | undefine
   }
 }
 
-/** Its bytes are no text. */
+/** True if the column holds binary data rather than text, numbers, times or JSON. */
 export function isBytes({ type, isBinary }: Column): boolean {
   return isBinary && !(type in INTEGER_BYTES) && type !== TYPE.json && !NUMBERS.includes(type) && !TIMES.includes(type);
 }
 
-/** Runs a script as the `mysql` program would. `database`: one that no script of the setup creates. */
+/**
+ * Runs a SQL script as the `mysql` client would. `database` is the database to select, and must not be one that a setup
+ * script creates.
+ */
 export async function runScript(
   host: Host,
   to: Address,
@@ -80,7 +91,10 @@ export function queriesOf(script: string): string[] {
   return queries.filter((query) => /[^\s;]/.test(codeOf(query)));
 }
 
-/** The one in the server's flags or in a program's variables, unless a script creates it. */
+/**
+ * Returns the application's database, as named by the server's flags or a program's environment. Returns undefined if
+ * there is none, or if one of `scripts` creates it.
+ */
 export function databaseFor(argv: readonly string[], env: Variables, scripts: readonly string[]): string | undefined {
   const url = Object.values(env).find((value) => /^(?:mysql|mariadb)\w*:\/\//.test(value)) ?? "";
   const name =
@@ -91,7 +105,9 @@ export function databaseFor(argv: readonly string[], env: Variables, scripts: re
   return created.some((each) => each[1] === name) ? undefined : name;
 }
 
-/** The query of an invariant. It counts the rows of the tables that the query names. */
+/**
+ * Runs the query of an invariant. In the result, `seen` is the total number of rows in the tables that the query names.
+ */
 export async function selectOnMysql(host: Host, server: Address, sql: string, database?: string): Promise<Selected> {
   const use = database === undefined ? [] : [`USE ${identifier(database)}`];
   const limits = [`SET sql_select_limit = ${ROWS_MAX + 1}`, "SET TRANSACTION READ ONLY", "START TRANSACTION"];
@@ -110,7 +126,10 @@ export async function selectOnMysql(host: Host, server: Address, sql: string, da
   return { rows: rowsOf({ columns, rows }), seen: Number(String(valuesIn(total.rows[0]!)[0])) };
 }
 
-/** The statement is prepared. Texts reach its variables in hexadecimal, so that the server never parses them. */
+/**
+ * Runs one statement with bound parameters, as a prepared statement. Strings are sent as hexadecimal literals, so they
+ * need no escaping.
+ */
 export async function execute(
   host: Host,
   server: ServerNode,
@@ -125,7 +144,7 @@ export async function execute(
   const runIn = async (database?: string): Promise<Result> =>
     (await ask(host, server.address, loginRequest(database, false), queries)).at(-1)!;
   let result = await runIn();
-  // No program has connected yet.
+  // The server knows no default database until a program has connected, so retry with the configured one.
   if (result.error?.code === NO_DATABASE)
     result = await runIn(databaseFor(server.definition.argv ?? [], server.environments[0]!, []));
   return result.error === null ? { rows: rowsOf(result) } : { error: result.error.message };

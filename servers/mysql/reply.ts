@@ -1,4 +1,6 @@
-/** The reply of a MySQL server to one command, and the values in it. Readers throw RangeError for invalid bytes. */
+/**
+ * Parses a MySQL server's reply to one command, and the values in it. The parsers throw RangeError for invalid bytes.
+ */
 import { COMMAND, Fields, STATUS } from "./wire.ts";
 
 export type Column = {
@@ -6,19 +8,19 @@ export type Column = {
   readonly name: string;
   readonly type: number;
   readonly isUnsigned: boolean;
-  /** Its character set is `binary`, as is that of numbers and times. */
+  /** True if the column's character set is `binary`. This is also the case for numbers and times. */
   readonly isBinary: boolean;
   readonly isJson: boolean;
 };
 
-/** That of one statement. */
+/** The result of one SQL statement. */
 export type Result = {
   readonly payloads: Buffer[];
   readonly columns: Column[];
   readonly rows: Buffer[];
   affected: number;
   insertId: number;
-  /** Null after an error. */
+  /** The server's status flags, or null after an error. */
   status: number | null;
   error: { readonly code: number; readonly message: string } | null;
   prepared: { readonly id: number; readonly parameters: number } | null;
@@ -35,7 +37,7 @@ export const TYPE = {
   json: 245,
   decimal: 246,
 } as const;
-/** The sizes of the integer types in the binary protocol. */
+/** The size in bytes of each integer type in the binary protocol, by type code. */
 export const INTEGER_BYTES: { readonly [type: number]: number } = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
 const OTHER_BYTES: { readonly [type: number]: number } = { [TYPE.float]: 4, [TYPE.double]: 8, [TYPE.null]: 0 };
 const BINARY_COLLATION = 63;
@@ -45,14 +47,14 @@ const NULL = 0xfb;
 export class Reply {
   readonly results: Result[] = [];
   readonly #command: number;
-  /** How many EOF packets the last result still needs. */
+  /** The number of EOF packets that the current result still needs. */
   #ends = 0;
 
   constructor(command: number) {
     this.#command = command;
   }
 
-  /** Returns whether the payload completes the reply. */
+  /** Adds the next packet of the reply. Returns true if the reply is then complete. */
   add(payload: Buffer): boolean {
     const isFirst = this.#ends === 0;
     if (isFirst) {
@@ -92,7 +94,7 @@ export class Reply {
 function columnIn(payload: Buffer): Column {
   const fields = new Fields(payload);
   const [, schema, , , name] = Array.from({ length: 5 }, () => fields.string().toString());
-  // MariaDB may put more between the names and these.
+  // Read the fixed-size fields from the end of the packet, because MariaDB may insert extra metadata after the names.
   const tail = payload.subarray(-12);
   const isBinary = tail.readUInt16LE(0) === BINARY_COLLATION;
   const isUnsigned = (tail.readUInt16LE(7) & UNSIGNED) !== 0;
@@ -100,7 +102,7 @@ function columnIn(payload: Buffer): Column {
   return { schema: schema!, name: name!, type: tail[6]!, isUnsigned, isBinary, isJson };
 }
 
-/** The values of a row of the text protocol. */
+/** Returns the column values of a result row in MySQL's text protocol. SQL NULL becomes null. */
 export function valuesIn(row: Buffer): (Buffer | null)[] {
   const values: (Buffer | null)[] = [];
   for (const fields = new Fields(row); fields.at < row.length; ) {
@@ -111,7 +113,7 @@ export function valuesIn(row: Buffer): (Buffer | null)[] {
   return values;
 }
 
-/** The same for the binary protocol, in which the replies to prepared statements are. */
+/** Returns the values of a row in the binary protocol, which the results of prepared statements use. */
 export function binaryValuesIn(row: Buffer, columns: readonly Column[]): (Buffer | null)[] {
   const fields = new Fields(row, 1);
   const nulls = fields.bytes((columns.length + 9) >> 3);
@@ -127,7 +129,10 @@ export function hasBit(bitmap: Buffer, i: number): boolean {
   return (bitmap[i >> 3]! & (1 << (i & 7))) !== 0;
 }
 
-/** The row with NULL in the chosen columns, which must be times. `isBinary`: its protocol. */
+/**
+ * Returns a copy of the row with NULL in the chosen columns, which must have time types. `isBinary` is true for a row
+ * of the binary protocol.
+ */
 export function withNulls(
   row: Buffer,
   columns: readonly Column[],
@@ -140,7 +145,7 @@ export function withNulls(
   for (const [i, value] of (isBinary ? binaryValuesIn(copy, columns) : valuesIn(copy)).entries()) {
     if (value === null || !chosen[i]) continue;
     const start = value.byteOffset - copy.byteOffset;
-    // The length of a time takes one byte.
+    // Also drop the value's length prefix, which for a time is always one byte.
     parts.push(copy.subarray(from, start - 1), Buffer.from(isBinary ? [] : [NULL]));
     from = start + value.length;
     if (isBinary) copy[1 + ((i + 2) >> 3)]! |= 1 << ((i + 2) & 7);

@@ -1,4 +1,4 @@
-/** The installed MySQL or MariaDB, for real processes. */
+/** Describes how to run the installed MySQL or MariaDB in real time, for applications that run as real processes. */
 import { UsageError } from "../../runtime/command/errors.ts";
 import { APP, type Handshake, type Standalone } from "../kit/standalone.ts";
 import { ask, loginRequest } from "./query.ts";
@@ -16,7 +16,10 @@ const FLAGS = [
   "--performance-schema=1",
   "--performance-schema-instrument=wait/lock/metadata/sql/mdl=ON",
 ];
-/** Those of tables and of GET_LOCK. */
+/**
+ * A query for the sessions that wait for metadata locks (table locks and GET_LOCK), and for the sessions that block
+ * them.
+ */
 const METADATA_WAITS = `SELECT waiter.processlist_id, holder.processlist_id FROM performance_schema.metadata_locks wanted
   JOIN performance_schema.metadata_locks held ON held.object_schema <=> wanted.object_schema AND held.object_name <=> wanted.object_name
   JOIN performance_schema.threads waiter ON waiter.thread_id = wanted.owner_thread_id
@@ -69,7 +72,10 @@ export const STANDALONE: Standalone = {
   },
 };
 
-/** As root, and only with the capabilities that the decoder knows. */
+/**
+ * Logs a client in to the real server as root, with only the capabilities that the decoder supports. Returns the
+ * connection's id.
+ */
 async function logIn(wires: Handshake): Promise<number> {
   const next = async (side: "fromClient" | "fromServer"): Promise<Buffer> =>
     (await wires[side]((bytes) => packetIn(bytes)?.length)).subarray(4);
@@ -85,13 +91,14 @@ async function logIn(wires: Handshake): Promise<number> {
   };
   wires.toServer(framed([loginPayload(login)], 1));
   let reply = await next("fromServer");
-  // The server asks for another method, in which the empty password is empty too.
+  // The server requests another authentication method. With an empty password, the response is empty for any method.
   if (reply[0] === 0xfe) {
     wires.toServer(framed([Buffer.alloc(0)], 3));
     reply = await next("fromServer");
   }
   wires.toClient(framed([reply], 2));
-  // Such a client selects its database with a command, and waits for the reply.
+  // A client that named no database selects one later with COM_INIT_DB. Intercept that command to create the database;
+  // this is safe because the client waits for the reply.
   if (database === "")
     wires.divert(async (bytes) => {
       const { payload, length } = packetIn(bytes) ?? {};

@@ -1,9 +1,12 @@
-/** What a statement of MySQL or MariaDB uses, and the query for the catalogue that completes it. */
+/**
+ * Determines what a MySQL or MariaDB statement reads and writes, and defines the catalogue queries that refine the
+ * result.
+ */
 import { type Dialect, sqlStatement } from "../kit/sql.ts";
 import { EMPTY, HOUSEKEEPING, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
 
 const OWN = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
-/** Each gives rows of CatalogEntry. */
+/** Queries that describe the schema. Each returns rows of type CatalogEntry. */
 export const CATALOG_QUERIES: readonly string[] = [
   `SELECT IF(engine = 'InnoDB' AND table_type <> 'SEQUENCE', 'table', 'opaque'), table_name FROM information_schema.tables
     WHERE table_schema ${OWN} ORDER BY 1, 2`,
@@ -15,7 +18,10 @@ export const CATALOG_QUERIES: readonly string[] = [
     WHERE constraint_schema ${OWN} AND concat(update_rule, delete_rule) REGEXP 'CASCADE|SET' ORDER BY 2, 3`,
 ];
 
-/** Executable comments, named locks, and the state of a session, which a pool passes from one request to another. */
+/**
+ * Tokens that make a statement's effects unknown: executable comments, named locks, and session state, which a
+ * connection pool carries from one request to the next.
+ */
 const OPAQUE = wordsOf(`/*! /*m! @ get_lock release_lock release_all_locks is_free_lock is_used_lock last_insert_id
   row_count found_rows`);
 
@@ -31,7 +37,7 @@ function dialectOf(escapes: boolean): Dialect {
   const quoted = (quote: string): string =>
     escapes ? String.raw`(?:${quote}[^${quote}\\]*(?:\\.[^${quote}\\]*)*${quote})+` : plain(quote);
   const comment = String.raw`(?:--(?=\s|$)|#)[^\n]*|\/\*(?!m?!).*?\*\/`;
-  // With ANSI_QUOTES, double quotes enclose a name.
+  // Treat double-quoted text as a name, because it is one in the mode ANSI_QUOTES.
   const token = String.raw`(${comment})|(${plain("`")}|${quoted('"')})|([\w$\x80-\uffff]+)|${quoted("'")}|\/\*m?!|@@|\S`;
   return { token: new RegExp(token, "gs"), special };
 }
@@ -39,7 +45,10 @@ function dialectOf(escapes: boolean): Dialect {
 const ESCAPED = dialectOf(true);
 const PLAIN = dialectOf(false);
 
-/** `escapes`: whether a backslash escapes a quote, as the server's status says. */
+/**
+ * Returns what the SQL reads and writes. `escapes` is true if a backslash escapes a quote, which the server's status
+ * flags report.
+ */
 export function mysqlStatement(sql: string, escapes = true): Statement {
   return sqlStatement(sql, escapes ? ESCAPED : PLAIN);
 }

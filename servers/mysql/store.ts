@@ -1,4 +1,4 @@
-/** The tables in all databases of a MySQL server. */
+/** Reads and restores the tables of all databases on a MySQL server. */
 import type { Collection } from "../../checkers/states/state.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
 import { NAMED_LOCKS, SYSTEM_DATABASES } from "./real/server.ts";
@@ -11,11 +11,11 @@ import { Line } from "../kit/line.ts";
 import { type Counts, ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
 
 type Field = { readonly name: string; readonly isFloat: boolean; readonly isGenerated: boolean };
-/** `sql` creates it, with the settings that it had. */
+/** A trigger. `sql` recreates it with its original `sql_mode`. */
 type Trigger = { readonly path: string; readonly sql: string };
 type Table = {
   readonly about: Omit<Collection, "rows">;
-  /** Quoted, with its database. */
+  /** The table's quoted name, qualified with its database. */
   readonly path: string;
   readonly fields: readonly Field[];
   readonly triggers: readonly Trigger[];
@@ -26,17 +26,23 @@ type Contents = {
   readonly result: Result;
   readonly collection: Collection;
 };
-/** `objects` has the statement that drops each table and database. `contents` is by path. */
+/**
+ * A snapshot of a MySQL server. `objects` has a DROP statement for each table and database. `contents` is keyed by the
+ * table's qualified name.
+ */
 type Tables = Snapshot & { readonly objects: readonly string[]; readonly contents: ReadonlyMap<string, Contents> };
 
 const LOCK_TIMEOUT = 1205;
-/** Without foreign keys, and with times in UTC. A table that a program has locked is not waited for long. */
+/**
+ * The settings of the store's session: no foreign key checks, times in UTC, and a short timeout for tables that a
+ * program has locked.
+ */
 const SETTINGS = `SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0,
   lock_wait_timeout = 1, wait_timeout = 31536000; SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED`;
 const USER_LOCKS = `SELECT concat_ws('', object_schema, object_name) FROM performance_schema.metadata_locks
   WHERE object_type = 'USER LEVEL LOCK' AND lock_status = 'GRANTED'`;
 const OWN = `NOT IN (${SYSTEM_DATABASES.map(literal)})`;
-/** The catalogue is read again when these change. */
+/** Queries that list the databases and tables. The full catalogue is read again only when their results change. */
 const NAMES = [
   `SELECT schema_name FROM information_schema.schemata WHERE schema_name ${OWN} ORDER BY 1`,
   `SELECT table_schema, table_name, count(*) FROM information_schema.columns WHERE table_schema ${OWN} GROUP BY 1, 2 ORDER BY 1, 2`,
@@ -59,7 +65,10 @@ export class MysqlStore implements Store<Tables> {
   readonly #line: Line;
   readonly #locksQuery: string;
   readonly #context: StoreContext;
-  /** Whether each table was too large, or absent at the start, when it was first seen. */
+  /**
+   * For each table, as determined when it was first seen: whether it is too large to snapshot, and whether it was
+   * created after the first snapshot.
+   */
   readonly #seen: Map<string, { readonly isLarge: boolean; readonly isLate: boolean }> = new Map();
   #schema: { readonly names: string; readonly tables: Table[] } | null = null;
   #main: string | undefined;
@@ -81,7 +90,7 @@ export class MysqlStore implements Store<Tables> {
       ...tables.map(({ path }) => `DROP TABLE ${path}`),
       ...listed[0]!.map(([name]) => `DROP DATABASE ${identifier(name!)}`),
     ];
-    // A FLOAT is shown with fewer digits than it has.
+    // Select FLOAT columns as DOUBLE, because MySQL prints a FLOAT with fewer digits than it stores.
     const shown = ({ name, isFloat }: Field): string => `${identifier(name)}${isFloat ? " + 0e0" : ""}`;
     const results = await this.#ask(tables.map(({ path, fields }) => `SELECT ${fields.map(shown)} FROM ${path}`));
     if (results.at(-1)?.error?.code === LOCK_TIMEOUT) return null;
@@ -100,7 +109,10 @@ export class MysqlStore implements Store<Tables> {
     return { objects, contents: this.#last, state: all.map(({ collection }) => collection) };
   }
 
-  /** A program may remember that it has created a table. */
+  /**
+   * True if the set of tables or databases has changed. The programs must then be restarted, because they may remember
+   * having created a table.
+   */
   needsBoot(wanted: Tables, now: Tables): boolean {
     return wanted.objects.join() !== now.objects.join();
   }
@@ -114,7 +126,7 @@ export class MysqlStore implements Store<Tables> {
       throw new StoreError(`The table ${lost.collection.name} was dropped, and cannot be restored.`);
     await this.#query(now.objects.filter((each) => !wanted.objects.includes(each)));
     if (stale.length === 0) return;
-    // MySQL cannot turn triggers off.
+    // Drop the triggers during the restore and recreate them afterwards, because MySQL cannot disable triggers.
     const triggers = stale.flatMap(({ table }) => table.triggers);
     this.#last = wanted.contents;
     await this.#query([
@@ -167,7 +179,8 @@ export class MysqlStore implements Store<Tables> {
           word,
           key: key.length > 0 ? key : ["id"],
           references: Object.fromEntries(references),
-          // It is dropped, so its counter starts again.
+          // Report the auto-increment column of a table created after the first snapshot: a restore drops that table,
+          // so its counter restarts.
           ...(counter && (this.#seen.get(path)?.isLate ?? isLate) ? { counter } : {}),
         },
         path,
@@ -230,7 +243,7 @@ function literal(text: string): string {
   return `'${text.replace(/['\\]/g, "\\$&")}'`;
 }
 
-/** NULL is empty. */
+/** Returns a result's rows as strings, with "" for NULL. */
 function textsOf({ rows }: Result): string[][] {
   return rows.map((row) => valuesIn(row).map((value) => value?.toString() ?? ""));
 }

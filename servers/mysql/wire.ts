@@ -1,6 +1,6 @@
 /**
- * MySQL's client/server protocol, without compression and with the EOF packets of version 4.1. Readers throw RangeError
- * for bytes that break it.
+ * Parses and encodes MySQL's client/server protocol, without compression and with the EOF packets of version 4.1. The
+ * parsers throw RangeError for invalid bytes.
  */
 
 export const COMMAND = {
@@ -31,7 +31,10 @@ export const CAPABILITY = {
 
 export const STATUS = { inTransaction: 1, autocommit: 2, moreResults: 8, noBackslashEscapes: 0x200 } as const;
 
-/** `flags`: its capabilities. `mariadbFlags` are MariaDB's further ones. */
+/**
+ * The fields of a login packet. `flags` are the client's capabilities, and `mariadbFlags` are MariaDB's extended
+ * capabilities.
+ */
 export type Login = {
   readonly flags: number;
   readonly mariadbFlags: number;
@@ -41,12 +44,15 @@ export type Login = {
 };
 
 const PAYLOAD_BYTES_MAX = 0xff_ffff;
-/** The fixed part of a login, which alone asks for TLS. */
+/** The size of a login packet's fixed header. A packet with only this header is a request for TLS. */
 export const LOGIN_HEAD_BYTES = 32;
 
 export type Packet = { readonly payload: Buffer; readonly sequence: number; readonly length: number };
 
-/** The first packet, joined with its continuations. `sequence` is that of the last part. */
+/**
+ * Returns the first packet joined with its continuation packets, or undefined while it is incomplete. `sequence` is the
+ * sequence number of its last part.
+ */
 export function packetIn(bytes: Buffer): Packet | undefined {
   const parts: Buffer[] = [];
   for (let at = 0; at + 4 <= bytes.length; ) {
@@ -61,7 +67,7 @@ export function packetIn(bytes: Buffer): Packet | undefined {
   return undefined;
 }
 
-/** Numbers the packets from `first` on. */
+/** Frames payloads as MySQL packets, with sequence numbers starting at `first`. */
 export function framed(payloads: readonly Buffer[], first: number): Buffer {
   const parts: Buffer[] = [];
   for (const payload of payloads)
@@ -73,10 +79,10 @@ export function framed(payloads: readonly Buffer[], first: number): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Cuts a stream into packets. */
+/** Splits a byte stream into MySQL packets. */
 export class Packets {
   #bytes: Buffer = Buffer.alloc(0);
-  /** Joining them one by one would take quadratic time. */
+  /** Received chunks that are not yet appended to `#bytes`. Appending each on arrival would take quadratic time. */
   #later: Uint8Array[] = [];
   #laterBytes = 0;
 
@@ -105,7 +111,7 @@ export function errorPayload(code: number, state: string, message: string): Buff
   return Buffer.concat([Buffer.from([0xff, code, code >> 8]), Buffer.from(`#${state}${message}`)]);
 }
 
-/** With an empty password. */
+/** Encodes a login packet with an empty password. */
 export function loginPayload({ flags, mariadbFlags, collation, user, database }: Login): Buffer {
   const head = Buffer.alloc(LOGIN_HEAD_BYTES);
   const others = (flags | CAPABILITY.protocol41 | CAPABILITY.secureConnection) & ~CAPABILITY.database;
@@ -152,19 +158,19 @@ export class Fields {
     return this.bytes(size).readUIntLE(0, size);
   }
 
-  /** A length-encoded integer. */
+  /** Reads a length-encoded integer. */
   count(): number {
     const first = this.integer(1);
     if (first < 0xfc) return first;
     return first === 0xfe ? Number(this.bytes(8).readBigUInt64LE()) : this.integer(first - 0xfa);
   }
 
-  /** Follows its length. */
+  /** Reads a length-prefixed string. */
   string(): Buffer {
     return this.bytes(this.count());
   }
 
-  /** Ends with a zero byte. */
+  /** Reads a NUL-terminated string. */
   text(): string {
     const end = this.#payload.indexOf(0, this.at);
     if (end < 0) throw new RangeError("a text does not end");

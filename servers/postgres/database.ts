@@ -8,16 +8,16 @@ import { Line } from "../kit/line.ts";
 import { ROWS_MAX, type Snapshot, type StoreContext, StoreError, valueIn } from "../store.ts";
 
 type Values = readonly (string | null)[];
-/** Of one statement. `bytes` are its messages. */
+/** The result of one SQL statement, as the raw bytes of its protocol messages. */
 type Result = { readonly bytes: Buffer };
 type Table = {
   readonly about: Omit<Collection, "rows">;
-  /** Quoted, with its schema. */
+  /** The table's quoted name, qualified with its schema. */
   readonly path: string;
-  /** The path, without the tables that inherit from it. */
+  /** The table's name for use in queries, with ONLY if needed to exclude the tables that inherit from it. */
   readonly only: string;
   readonly generated: readonly string[];
-  /** For a materialized view. */
+  /** Set only for a materialized view: true if it has been populated. */
   readonly isPopulated?: boolean;
 };
 type Contents = Result & {
@@ -26,7 +26,10 @@ type Contents = Result & {
   readonly columns: string[];
   readonly rows: Values[];
 };
-/** `objects` has the statement that drops each table, type and so on. `contents` is by path. */
+/**
+ * A snapshot of a Postgres database. `objects` has a DROP statement for each table, type, function and so on.
+ * `contents` is keyed by the table's qualified name.
+ */
 export type Tables = Snapshot & {
   readonly objects: readonly string[];
   readonly contents: ReadonlyMap<string, Contents>;
@@ -45,7 +48,10 @@ const CATALOG = `SELECT nspname, relname, ${COLUMNS("attgenerated <> ''", "c.oid
   relkind, relispopulated, ${COLUMNS("CASE WHEN NOT attisdropped THEN pg_get_serial_sequence(c.oid::regclass::text, attname) <> '' END", "c.oid")} ->> 0
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND relpersistence <> 't' AND nspname ${OWN} ORDER BY 1, 2`;
-/** Without those that are dropped with another object. Lower ids are built in. */
+/**
+ * A query that lists the user-defined objects, except those that are dropped along with another object. Object ids
+ * below 12000 are built in.
+ */
 const OBJECTS = `SELECT type, identity, filled FROM (
     SELECT tableoid, oid, relnamespace, relispopulated FROM pg_class WHERE relkind IN ('r', 'p', 'm', 'v', 'S')
     UNION ALL SELECT tableoid, oid, typnamespace, true FROM pg_type WHERE typtype IN ('e', 'd')
@@ -54,26 +60,34 @@ const OBJECTS = `SELECT type, identity, filled FROM (
   WHERE id >= 12000 AND space = ANY (ARRAY(SELECT oid FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)'))
     AND (SELECT count(*) = 0 FROM pg_depend WHERE classid = class AND objid = id AND objsubid = 0
       AND (deptype IN ('e', 'i') OR deptype = 'a' AND refobjsubid > 0)) ORDER BY 1, 2`;
-/** Reading such a table would wait for the end of a program's transaction. */
+/**
+ * A query that finds an exclusively locked table. Reading that table would block until a program's transaction ends.
+ */
 const LOCKED = `SELECT 1 FROM pg_locks JOIN pg_class c ON c.oid = relation
   WHERE mode = 'AccessExclusiveLock' AND relpersistence <> 't' LIMIT 1`;
-/** For Seedbed's SQL engine. Its tables are taken to have the key `id` and no references. */
+/**
+ * The catalogue query for Seedbed's SQL engine. It lists only names, so each table is assumed to have the key `id` and
+ * no foreign keys.
+ */
 const NAMES = `SELECT table_schema, table_name FROM information_schema.tables WHERE table_schema ${OWN} ORDER BY 1, 2`;
 
 export class Database {
-  /** For the next login. Null leaves the choice to the server. */
+  /** The database to name in the next login, or null to let the server choose. */
   name: string | null;
   readonly #line: Line;
   readonly #engine: NonNullable<ServerNode["definition"]["engine"]>;
   readonly #context: StoreContext;
-  /** Whether each table was too large, or absent at the start, when it was first seen. */
+  /**
+   * For each table, as determined when it was first seen: whether it is too large to snapshot, and whether it was
+   * created after the first snapshot.
+   */
   readonly #seen: Map<string, { readonly isLarge: boolean; readonly isLate: boolean }> = new Map();
   #schema: { readonly bytes: Buffer; readonly objects: string[]; readonly tables: Table[] } | null = null;
-  /** For Seedbed's engine: an order of the tables in which their foreign keys allow inserts. */
+  /** For Seedbed's SQL engine: an order in which the tables can be refilled without violating foreign keys. */
   #order: string[] = [];
   #last: Tables["contents"] = new Map();
 
-  /** It logs in as the superuser, from whom row security hides nothing. */
+  /** The connection logs in as the superuser, so that row security hides no rows. */
   constructor(context: StoreContext, { address, definition }: ServerNode, name: string | null) {
     this.name = name;
     this.#line = new Line(context.host, address, () => {
@@ -84,7 +98,7 @@ export class Database {
     this.#context = context;
   }
 
-  /** Null if a table is locked. */
+  /** Returns a snapshot of the database, or null if a program has locked a table exclusively. */
   async read(): Promise<Tables | null> {
     if (
       this.#engine === "installed" &&
@@ -132,7 +146,8 @@ export class Database {
       const all = this.#order.map((path) => wanted.contents.get(path)!);
       const answer = await this.#ask(refilling(all));
       if (typeof answer !== "string") return;
-      // The last table in the message is the one with the foreign key.
+      // In a foreign key error, the last table named is the referencing table. Move it to the end of the order, and
+      // retry.
       const child = [...answer.matchAll(/table "([^"]+)"/g)].at(-1)?.[1];
       const at = all.findIndex(({ collection }) => collection.word === child);
       if (at < 0 || tries === 0) throw new StoreError(`The tables cannot be restored: ${answer}`);
@@ -144,7 +159,7 @@ export class Database {
     return (await this.#query(statements)).map(({ bytes }) => rowsIn(bytes).rows);
   }
 
-  /** Waits until the server has noticed. The next query connects again. */
+  /** Closes the connection, and waits briefly for the server to notice. The next query reconnects. */
   close(): Promise<void> {
     this.#line.close();
     return this.#context.host.timers.sleep(CLOSE_US);
@@ -162,7 +177,8 @@ export class Database {
           word: word!,
           key: JSON.parse(key ?? '["id"]'),
           references: Object.fromEntries(references),
-          // Its sequence is dropped with it, and starts again.
+          // Report the serial column of a table created after the first snapshot: a restore drops that table, so its
+          // sequence restarts.
           ...(counter && (this.#seen.get(path)?.isLate ?? isLate) ? { counter } : {}),
         },
         path,
@@ -206,8 +222,9 @@ function refilling(all: readonly Contents[]): string[] {
 }
 
 /**
- * Refills tables without foreign keys and triggers. A materialized view counts as a table meanwhile, since REFRESH
- * cannot bring back stale rows. The server is private, so its catalogue may be edited.
+ * Returns the SQL that refills tables with foreign keys and triggers disabled. It temporarily turns materialized views
+ * into tables, because REFRESH cannot restore stale rows. Editing the catalogue is safe because only Seedbed uses this
+ * server.
  */
 function unguarded(all: readonly Contents[]): string[] {
   const guards = (isOn: boolean): string[] => [
@@ -245,7 +262,10 @@ export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** The result of each statement, or the message of an error. Undefined until the server is ready again. */
+/**
+ * Returns the result of each statement, or the error message as a string. Returns undefined until ReadyForQuery has
+ * arrived.
+ */
 function resultsIn(bytes: Buffer): Result[] | string | undefined {
   const results: Result[] = [];
   let from = 0;

@@ -1,6 +1,6 @@
 /**
- * Postgres's protocol as SQL with its parameters filled in, and as "INSERT 0 1: {id: 2}". A request ends with Query or
- * Sync, and its response with ReadyForQuery.
+ * Decodes Postgres's protocol: requests as SQL with the parameters filled in, and responses as texts such as "INSERT 0
+ * 1: {id: 2}". A request ends with Query or Sync, and its response ends with ReadyForQuery.
  */
 import { SQL_ADVICE } from "../kit/advice.ts";
 import {
@@ -19,10 +19,10 @@ import { combined, EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { postgresStatement } from "./statement.ts";
 import { message, messagesIn, textsOf, typeOf } from "./wire.ts";
 
-/** The text of the startup, to which the server responds as to a query. */
+/** The decoded text of a connection's startup message, which is treated as a request with a response. */
 export const CONNECT = "(connect)";
 
-/** The text of a request that executes nothing. */
+/** The decoded text of a request that only prepares statements, and executes nothing. */
 export const PREPARE = "(prepare)";
 
 export const NEGOTIATIONS: readonly number[] = [80_877_103, 80_877_104];
@@ -35,7 +35,7 @@ const ERRORS: { readonly [code: string]: Response["error"] } = {
 const LOCK_NOT_AVAILABLE = "55P03";
 const TIMEOUT = ["SERROR", "VERROR", "C57014", "Mcanceling statement due to statement timeout", ""];
 const FAILURE: Failure = {
-  // A real error aborts the transaction on the server too.
+  // Send a statement that really fails, so that the server aborts the transaction as it would after a timeout.
   request: message("Q", "SELECT 1/0"),
   reply: (received) => {
     const ready = received.subarray(-6);
@@ -44,7 +44,10 @@ const FAILURE: Failure = {
       : undefined;
   },
 };
-/** A simple query discards the unnamed statement, so `lost` repeats its Parse if the request does not have it. */
+/**
+ * Returns the messages that wrap a statement in a transaction. The BEGIN discards the unnamed prepared statement, so
+ * `lost` supplies its Parse message if the wrapped request relies on an earlier one.
+ */
 const wrappingOf = (lost: () => readonly Buffer[]): Wrapping => ({
   get begin() {
     return Buffer.concat([message("Q", "BEGIN"), ...lost()]);
@@ -54,7 +57,8 @@ const wrappingOf = (lost: () => readonly Buffer[]): Wrapping => ({
     const all = [...messagesIn(received)].map(([, start, end]) => received.subarray(start - 5, end));
     const [begun, done, committed] = [...all.keys()].filter((i) => typeOf(all[i]!) === "Z");
     if (committed === undefined) return undefined;
-    // Notifications stay, and so does the error of a deferred constraint.
+    // Remove only the replies to the added messages. Notifications, and the error of a deferred constraint, still reach
+    // the client.
     const isOwn = (each: Buffer, i: number): boolean =>
       ((i <= begun! || (i >= done! && i < committed)) && "CZ".includes(typeOf(each))) ||
       (i === begun! + lost().length && typeOf(each) === "1");
@@ -76,7 +80,10 @@ export function postgres(): Protocol {
   let error: Response["error"];
   let code: string | undefined;
   let executes = false;
-  /** The Parse of the unnamed statement. `isEarlier`: the client has waited for its reply. */
+  /**
+   * `unnamed` is the latest Parse message of the unnamed statement. `isEarlier` is true once a Sync or Flush has
+   * followed that Parse.
+   */
   let unnamed = [] as Buffer[];
   let isEarlier = false;
   let lost = [] as Buffer[];
@@ -104,7 +111,7 @@ export function postgres(): Protocol {
       executes ||= type === "E";
       if (type !== "S") return "PBE".includes(type) ? "part" : undefined;
       const all = sent.splice(0);
-      // Without a Bind, an Execute continues an earlier portal.
+      // An Execute without a Bind continues an earlier portal, so its effects are unknown.
       const other = executes ? UNKNOWN : EMPTY;
       executes = false;
       if (all.length === 0) return { text: PREPARE, statement: () => other };
@@ -184,7 +191,7 @@ function errorFields(body: Fields): Map<string, string> {
   return fields;
 }
 
-/** Reads the fields of one message in order. Throws RangeError beyond its end. */
+/** Reads the fields of one Postgres message in order. Throws RangeError when reading past the end. */
 export class Fields {
   readonly #bytes: Buffer;
   #at = 0;
@@ -199,7 +206,7 @@ export class Fields {
     return this.skipping(this.#bytes.toString("utf8", this.#at, end), end + 1 - this.#at);
   }
 
-  /** The names in a RowDescription. */
+  /** Reads the column names of a RowDescription. */
   columns(): string[] {
     return this.list(() => this.skipping(this.text(), 18));
   }
@@ -223,6 +230,6 @@ export class Fields {
 
 export const DECODER: Decoder = {
   open: (sent) => (isPostgres(sent) && sent.readInt32BE(0) <= sent.length ? postgres() : null),
-  // The parser of Postgres rejects a cut text, and SQLite's tokens are near enough.
+  // Use SQLite's tokenizer, which is close enough, because Postgres's parser rejects the truncated texts in a trace.
   shown: shownSql(sqliteStatement, [CONNECT, PREPARE]),
 };

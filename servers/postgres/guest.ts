@@ -1,4 +1,7 @@
-/** The Postgres server as a guest. PGlite's first database comes from an image, which is made once, outside of any run. */
+/**
+ * Provides a Postgres server as a guest. With PGlite, the initial database is unpacked from an image that is created
+ * once, outside any run.
+ */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -19,17 +22,17 @@ import { installedEngine } from "./real/program.ts";
 import { sqlEngineGuest } from "./sql-engine.ts";
 
 /**
- * "installed" is the Postgres of this machine. "seedbed" is Seedbed's own SQL engine, which has less of its SQL. With
- * both, transactions overlap; with "pglite" they do not.
+ * The implementation of Postgres. "installed" is the locally installed server. "seedbed" is Seedbed's own SQL engine,
+ * which supports less SQL. Both run transactions concurrently, whereas "pglite" runs one at a time.
  */
 export type PostgresEngine = "pglite" | "seedbed" | "installed";
 
 export type PostgresGuestOptions = GuestOptions & {
-  /** Default: "pglite". */
+  /** The implementation of Postgres to use. Default: "pglite". */
   readonly engine?: PostgresEngine;
 };
 
-/** For the line `untested:` of a pass. */
+/** The text that a passing run reports in its `untested:` line when it uses PGlite. */
 const NO_OVERLAP = 'concurrent transactions, which never overlap on PGlite (engine: "installed")';
 
 /**
@@ -49,7 +52,10 @@ export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions
   });
 }
 
-/** Returns the guest's path of the image. It lies among the packages, whose files a guest can read. */
+/**
+ * Creates PGlite's initial database image if necessary, and returns its path as the guest sees it. It is stored under
+ * node_modules, which guests can read.
+ */
 function prepareImage(): string {
   const entry = fileURLToPath(postgresServer);
   const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];

@@ -1,4 +1,7 @@
-/** The query of an invariant: its rows as JSON, and how many rows the tables that it reads have. */
+/**
+ * Runs the query of an invariant on Postgres. The result has its rows as JSON, and the number of rows in the tables
+ * that it reads.
+ */
 import type { Address, Host } from "../../sim/host.ts";
 import { ROWS_MAX, type Selected } from "../query.ts";
 import { askPostgres, type PostgresAnswer } from "./query.ts";
@@ -9,14 +12,17 @@ export function selectOnPglite(host: Host, server: Address, sql: string): Promis
   return selectWithPlan(sql, "", (text) => askPostgres(host, server, text));
 }
 
-/** Its plans must hold nothing that is measured in real time. */
+/**
+ * Runs an invariant's query on the installed Postgres. EXPLAIN's summary and buffer counts are turned off, because they
+ * differ between executions.
+ */
 export function selectOnInstalled(host: Host, server: Address, sql: string, database?: string): Promise<Selected> {
   return selectWithPlan(sql, "SUMMARY OFF, BUFFERS OFF, ", (text) =>
     askPostgres(host, server, text, database === undefined ? {} : { database }),
   );
 }
 
-/** Counts the rows in a plan with sequential scans. */
+/** Runs the query, and counts the rows that it examines by using EXPLAIN ANALYZE with index scans disabled. */
 async function selectWithPlan(
   sql: string,
   options: string,
@@ -31,7 +37,10 @@ async function selectWithPlan(
   return { rows, seen: rowsScanned(plan[0].Plan) };
 }
 
-/** The engine has no EXPLAIN and no values for whole rows. This counts the tables that the query names. */
+/**
+ * Runs an invariant's query on Seedbed's SQL engine, which supports neither EXPLAIN nor whole-row values. It counts the
+ * rows of the tables that the query names instead.
+ */
 export async function selectOnOwnEngine(host: Host, server: Address, sql: string): Promise<Selected> {
   const listTables = `SELECT table_schema, table_name FROM information_schema.tables
     WHERE table_schema NOT IN ('pg_catalog', 'information_schema')`;

@@ -1,4 +1,7 @@
-/** Postgres: the installed server, Seedbed's SQL engine or PGlite (docs/servers/postgres.md). */
+/**
+ * The server kind for Postgres, which is provided by the installed server, Seedbed's SQL engine or PGlite
+ * (docs/servers/postgres.md).
+ */
 import type { ServerKind } from "../kind.ts";
 import { SQL_EXAMPLE } from "../query.ts";
 import { isPostgres } from "./decoder.ts";

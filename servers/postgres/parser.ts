@@ -1,4 +1,7 @@
-/** Postgres's own parser. The entry point of its package starts asynchronously, for which a simulation cannot wait. */
+/**
+ * Loads Postgres's own SQL parser (libpg-query) synchronously. The package's entry point initializes asynchronously,
+ * which a simulation cannot wait for.
+ */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import type { Node, ParseResult } from "libpg-query";
@@ -8,7 +11,7 @@ import type { Internal } from "../../runtime/guests/internals.ts";
 const engine: Internal = Reflect.get(globalThis, "WebAssembly");
 let instance: Internal | undefined;
 
-/** Null if the text is invalid, or too large for the parser. */
+/** Returns the syntax tree of each statement, or null if the SQL is invalid or too large for the parser. */
 export function parseSql(sql: string): Node[] | null {
   instance ??= runAs(null, load);
   const wasm = instance;
@@ -16,7 +19,8 @@ export function parseSql(sql: string): Node[] | null {
     const size = Buffer.byteLength(sql) + 1;
     const text = wasm["_malloc"](size);
     wasm["stringToUTF8"](sql, text, size);
-    // PgQueryParseResult: the tree, the output on stderr, and the error.
+    // The result points to a PgQueryParseResult struct, with three pointers: the tree, the output on stderr, and the
+    // error.
     const result = wasm["_wasm_parse_query_raw"](text);
     const json =
       wasm["getValue"](result + 8, "i32") === 0 ? wasm["UTF8ToString"](wasm["getValue"](result, "i32")) : null;
@@ -24,7 +28,7 @@ export function parseSql(sql: string): Node[] | null {
     wasm["_free"](text);
     return json === null ? null : ((JSON.parse(json) as ParseResult).stmts ?? []).map(({ stmt }) => stmt!);
   } catch {
-    // A trap or a stack overflow leaves the instance corrupt.
+    // Discard the WebAssembly instance, because a trap or a stack overflow leaves it corrupt.
     instance = undefined;
     return null;
   }

@@ -1,15 +1,23 @@
-/** Splits a script into statements and meta-commands, as psql does. All text is encoded as for the protocol. */
+/**
+ * Splits a script into statements and meta-commands, as psql does. All text is in the wire encoding, with one character
+ * per byte (see `encoded` in wire.ts).
+ */
 import { tokenAt } from "./real/rewrite.ts";
 
-/** A statement, a meta-command, or a statement that a meta-command such as `\gexec` ends. */
+/**
+ * One command of a psql script: a SQL statement, a meta-command, or a statement terminated by a meta-command such as
+ * `\gexec`.
+ */
 export type Command = {
   readonly line: number;
   readonly sql: string;
-  /** The tokens of `sql` in lower case, joined by spaces. Each string is one quote. */
+  /**
+   * The tokens of `sql` in lower case, joined by spaces. Each string literal is reduced to a single quote character.
+   */
   readonly words: string;
   /** The data of COPY FROM STDIN. */
   readonly rows?: string;
-  /** Without its backslash. A backquote stands for any command with a shell command in its arguments. */
+  /** The meta-command's name without its backslash, or a backquote if its arguments contain a shell command. */
   readonly meta?: string;
   readonly args?: readonly string[];
 };
@@ -21,7 +29,10 @@ const PIECE = /:(['"]?)\w+\1|'((?:[^'\\]|\\.|'')*)'|"[^"]*"|`/g;
 const ROWS = /[^\n]*\n?([\s\S]*?)(?:(?<=\n)\\\.\r?(?=\n|$)|$)/y;
 const ESCAPES: { readonly [letter: string]: string } = { n: "\n", t: "\t", r: "\r", b: "\b", f: "\f" };
 
-/** The caller may change `variables` between two commands. */
+/**
+ * Yields the commands of a psql script, with variables substituted. The caller may change `variables` between two
+ * commands.
+ */
 export function* commandsOf(script: string, variables: ReadonlyMap<string, string>): Generator<Command> {
   let sql = "";
   let words = [] as string[];
@@ -31,7 +42,7 @@ export function* commandsOf(script: string, variables: ReadonlyMap<string, strin
   let counted = 0;
   const read = (pattern: RegExp, at: number): RegExpExecArray => {
     pattern.lastIndex = at;
-    const found = pattern.exec(script)!; // each caller knows that it matches
+    const found = pattern.exec(script)!; // Callers pass only patterns that match at `at`.
     end = pattern.lastIndex;
     return found;
   };
@@ -79,7 +90,10 @@ function metaOf(name: string, rest: string, variables: ReadonlyMap<string, strin
   return { meta, args };
 }
 
-/** For `:name`, `:'name'` or `:"name"`; undefined unless the variable is set. */
+/**
+ * Returns the substitution for a psql variable (`:name`, `:'name'` or `:"name"`) at offset `at`, or undefined if the
+ * variable is not set.
+ */
 function valueAt(text: string, at: number, variables: ReadonlyMap<string, string>): string | undefined {
   VARIABLE.lastIndex = at;
   const [, quote = "", name = ""] = VARIABLE.exec(text) ?? [];

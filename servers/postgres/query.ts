@@ -10,10 +10,10 @@ export type PostgresAnswer =
   | { readonly columns: readonly string[]; readonly rows: readonly (readonly (string | null)[])[] }
   | { readonly error: string };
 
-/** Default: the user `postgres`, and the database that the server chooses. */
+/** The parameters of a Postgres login. By default the user is `postgres`, and the server chooses the database. */
 export type Login = { readonly user?: string; readonly database?: string; readonly application_name?: string };
 
-/** What the server sends up to one ReadyForQuery. `isIdle`: no transaction is open. */
+/** The contents of the server's messages up to one ReadyForQuery. `isIdle` is true if no transaction is open. */
 export type Reply = {
   columns: string[];
   rows: (string | null)[][];
@@ -22,27 +22,31 @@ export type Reply = {
 };
 
 const BOOLEAN = 16;
-/** smallint, integer, json and jsonb. */
+/** The type ids of smallint, integer, json and jsonb, whose values are parsed as JSON. */
 const JSON_TYPES = [21, 23, 114, 3802];
 
 export function askPostgres(host: Host, to: Address, sql: string, login: Login = {}): Promise<PostgresAnswer> {
   return exchange(host, to, Buffer.concat([startupOf(login), message("Q", encoded(sql))]), parsePostgresAnswer);
 }
 
-/** Its rows hold booleans, JSON and integers of up to 32 bits as such, and all else as text. */
+/**
+ * Runs one statement with bound parameters. In the returned rows, booleans, JSON and integers of up to 32 bits are
+ * parsed, and all other values are strings.
+ */
 export function execute(host: Host, to: Address, sql: string, params: readonly Parameter[]): Promise<Executed> {
   const none = Buffer.alloc(2);
   const values = params.flatMap((each) =>
     each === null ? -1 : [Buffer.byteLength(`${each}`), Buffer.from(`${each}`)],
   );
-  // The number's first two bytes are the count of format codes.
+  // `params.length` is written as four bytes, which Bind reads as two 16-bit counts: zero format codes, and the number
+  // of parameters.
   const bound = [message("P", "", encoded(sql), none), message("B", "", "", params.length, ...values, none)];
   const request = Buffer.concat([startupOf({}), ...bound, message("D", "P"), message("E", "", 0), SYNC]);
   return exchange<Executed>(host, to, request, (bytes) => {
     const answer = parsePostgresAnswer(bytes);
     if (answer === undefined || "error" in answer) return answer;
     let at = ([...messagesIn(bytes)].find(([type]) => type === "T")?.[1] ?? 0) + 2;
-    // In a RowDescription, 18 bytes follow each name. The type is at the seventh.
+    // In a RowDescription, 18 bytes follow each column's name. The type id starts at the seventh of them.
     const types = answer.columns.map(() => bytes.readInt32BE((at = bytes.indexOf(0, at) + 19) - 12));
     const entryOf = (text: string | null, i: number): unknown[] => [
       answer.columns[i],
@@ -63,13 +67,19 @@ export function startupOf(login: Login): Buffer {
   );
 }
 
-/** Undefined until the server has been ready after the startup and after the query, or has sent an error. */
+/**
+ * Parses the replies to a startup message and one query. Returns undefined until both are complete, or an error has
+ * arrived.
+ */
 export function parsePostgresAnswer(bytes: Buffer): PostgresAnswer | undefined {
   const reply = repliesIn(bytes, 2, true)?.at(-1);
   return reply && (reply.error ? { error: reply.error.text } : { columns: reply.columns, rows: reply.rows });
 }
 
-/** Undefined until there are `count` replies, or the session has ended with an error. */
+/**
+ * Parses `count` replies, or fewer if a fatal error arrives (any error, with `endsAtError`). Returns undefined while
+ * they are incomplete.
+ */
 export function repliesIn(bytes: Buffer, count: number = 1, endsAtError: boolean = false): Reply[] | undefined {
   const replies: Reply[] = [];
   let reply: Reply = { columns: [], rows: [] };

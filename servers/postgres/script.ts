@@ -11,27 +11,33 @@ import { SETUP_CLIENT } from "./real/roles.ts";
 import { decoded, encoded, message } from "./wire.ts";
 
 const INCLUDES_MAX = 16;
-/** The meta-commands that do not affect the data. */
+/** Matches the psql meta-commands that do not affect the data, and are ignored. */
 const DISPLAY = /^(?:q?echo|warn|timing|pset|[atx]|conninfo|list|[ld]\+?|d[a-zA-Z]{1,2}\+?|(?:un)?restrict);?$/;
 const OFF = /^(?:off?|false|no|0)$/i;
-/** A database, schema, relation, function or other object exists already. */
+/**
+ * Matches the SQLSTATE codes which report that a database, schema, relation, function or other object already exists.
+ */
 const DUPLICATE = /^42(?:P0[467]|710|723)$/;
 const UNDEFINED = /^(?:42704|42P01|42883|3[DF]000)$/;
-/** The statements that leave nothing out of the schema if their role, setting or object does not exist. */
+/**
+ * Matches the statements that can be skipped without harm to the schema if their role, setting or object does not
+ * exist.
+ */
 const OPTIONAL =
   /^(?:grant|revoke|set|drop|alter default privileges)\b|^alter .* (?:owner to \S+|drop constraint \S+|drop default)$/;
-/** A rollback does not reset sequences. Each row is a statement that does. */
+/** A query whose rows are statements that reset each sequence to its current value, which a rollback does not do. */
 const SEQUENCES = `SELECT format('SELECT setval(%L, %s, %L)', format('%I.%I', schemaname, sequencename),
   coalesce(last_value, start_value), last_value IS NOT NULL) FROM pg_sequences ORDER BY 1`;
 
-/** The result has `error`, with its line, if the script has stopped. */
+/** Runs a setup script. If it fails, the result's `error` has the message and the line number. */
 export async function runScript(host: Host, server: ServerNode, script: Script): Promise<{ error?: string }> {
   const isInstalled = server.definition.engine === "installed";
   const login = isInstalled ? { ...loginOf(script.env, script.scripts()), application_name: SETUP_CLIENT } : {};
   const commands = [...commandsOf(encoded(script.sql), new Map())];
   const commitsEarly = commands.slice(0, -1).some(({ words }) => /^(?:commit|end)\b/.test(words));
   let resets: Reply["rows"] = [];
-  // Migration tools run a file as one transaction. Their files may rely on that, and so does a retry after a crash.
+  // First try to run the whole file as one transaction, as migration tools do. Their files may rely on that, and so
+  // does a retry after a crash.
   if (!commitsEarly && commands.every(({ meta, rows }) => meta === undefined && rows === undefined)) {
     const queries = [...(isInstalled ? [SEQUENCES] : []), script.sql].map((sql) => message("Q", encoded(sql)));
     const request = Buffer.concat([startupOf(login), ...queries]);
@@ -69,7 +75,10 @@ class Loader {
     });
   }
 
-  /** Throws UsageError. `depth` counts the files that include this one. */
+  /**
+   * Runs the commands in `text`, which comes from `file`. `depth` is the nesting depth of includes. Throws UsageError
+   * on failure.
+   */
   async load(file: string, text: string, depth: number): Promise<void> {
     for (const command of commandsOf(encoded(text), this.#variables)) {
       if (command.meta === "q" || command.meta === "quit") return;
@@ -119,7 +128,8 @@ class Loader {
   }
 
   async #execute({ sql, words, rows, line }: Command, file: string): Promise<Reply | undefined> {
-    // Every name leads to an emulator's database. The installed server creates a missing one at the login.
+    // Skip CREATE DATABASE and DROP DATABASE on an emulator, where every name refers to its one database. On the
+    // installed server their errors are harmless, because a login creates a missing database.
     const isOfDatabase = /^(?:create|drop) database\b/.test(words);
     if (isOfDatabase && this.#hasOneDatabase) return undefined;
     const data = rows === undefined ? [] : [message("d", Buffer.from(rows, "latin1")), message("c")];
@@ -134,7 +144,9 @@ class Loader {
   }
 }
 
-/** The user and database in a program's variables, except those that the scripts create themselves. */
+/**
+ * Returns the user and the database named in a program's environment, omitting either if one of `scripts` creates it.
+ */
 function loginOf(env: Variables, scripts: readonly string[]): Login {
   const url = Object.values(env).find((value) => /^postgres(?:ql)?:\/\//.test(value)) ?? "";
   const [, inUrl, path] = /\/\/(?:([\w.-]+)(?::[^@]*)?@)?[^/]*(?:\/([\w.-]+))?/.exec(url) ?? [];

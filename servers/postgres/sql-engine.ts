@@ -1,4 +1,7 @@
-/** Seedbed's own SQL engine as a guest: `seedbed serve sql` on one node, with the flags of the PGlite server. */
+/**
+ * Runs Seedbed's own SQL engine as a guest: `seedbed serve sql` on one node. It accepts the same main flags as the
+ * PGlite server.
+ */
 import { isIPv4 } from "node:net";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -12,7 +15,10 @@ import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 
-/** The channels of systems/sql/records.ts for what the engine cannot do. */
+/**
+ * The diagnostics channels (systems/sql/records.ts) on which the engine reports unsupported statements and internal
+ * errors.
+ */
 const REFUSED = "sql.refused";
 const INTERNAL = "sql.internal";
 const TEXT_MAX = 120;
@@ -55,7 +61,7 @@ function translate(argv: readonly string[]): string[] {
   return [`--listen=${bind}:${port}`, `--data-dir=${dir}`, ...script, ...set.map((setting) => `--set=${setting}`)];
 }
 
-/** The same host, on which a refused statement or a bug in the engine makes the run unknown. */
+/** Wraps `host` so that an unsupported statement or a bug in the SQL engine makes the run's verdict unknown. */
 export function reporting(host: Host): Host {
   const report = (cause: string, remedy: string): void =>
     host.observe(UNDECIDED, (): Undecided => ({ property: SQL_ENGINE, cause, remedy }));
@@ -76,7 +82,7 @@ export function reporting(host: Host): Host {
   const onUncaught: Host["onUncaught"] = (handler) =>
     host.onUncaught((error, rejected) => {
       if (handler(error, rejected)) return true;
-      // An SQL error comes from --sql or -c.
+      // An uncaught SqlError is not a bug in the engine: it comes from the user's --sql or -c flag.
       if ((error as Error | null)?.name !== "SqlError") reportBug(brief(String(error)));
       return false;
     });

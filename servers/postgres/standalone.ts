@@ -1,4 +1,7 @@
-/** The installed Postgres, unmodified, for real processes. */
+/**
+ * Describes how to run the installed Postgres, unmodified and in real time, for applications that run as real
+ * processes.
+ */
 import * as path from "node:path";
 import { installedPostgres } from "../../runtime/packages/installed.ts";
 import { APP, type Handshake, type Standalone } from "../kit/standalone.ts";
@@ -46,7 +49,8 @@ export const STANDALONE: Standalone = {
       return answer.rows;
     },
     systemDatabases: ["postgres", "template0", "template1"],
-    // A login for CREATE DATABASE leaves an empty one, which must not be taken for the application's.
+    // List the largest database first. A login made only to run CREATE DATABASE leaves an empty one, which must not be
+    // mistaken for the application's.
     databases: "SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY pg_database_size(oid) DESC, oid",
     creation: (name) => [
       `CREATE DATABASE ${quoted(name)}`,
@@ -66,7 +70,7 @@ async function logIn(wires: Handshake): Promise<number> {
     wires.toClient(Buffer.from("N"));
     return logIn(wires);
   }
-  // Such as a request to cancel a statement.
+  // Forward a first message that is not a login, such as a cancel request, unchanged.
   if (version >> 16 !== 3) {
     wires.toServer(startup);
     return 0;
@@ -74,7 +78,7 @@ async function logIn(wires: Handshake): Promise<number> {
   const texts = textsOf(startup, Number.POSITIVE_INFINITY, 8).slice(0, -1);
   const given = new Map(texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1] ?? ""] as const] : [])));
   const user = decoded(given.get("user") ?? "postgres");
-  // The project may have created the role itself, with fewer rights.
+  // Ignore a failure, because the application may already have created the role itself, with fewer privileges.
   if (user !== "postgres") await wires.once(`CREATE ROLE ${quoted(user)} SUPERUSER LOGIN`).catch(() => {});
   const named = decoded(given.get("database") ?? "") || (user === "postgres" ? "" : user);
   given.set("database", encoded(await wires.databaseFor(named)));

@@ -1,4 +1,7 @@
-/** What a statement of Postgres uses, from its syntax tree, and the query for the catalogue that completes it. */
+/**
+ * Determines from its syntax tree what a Postgres statement reads and writes, and defines the catalogue queries that
+ * refine the result.
+ */
 import type { A_Expr, ColumnRef, CommonTableExpr, FuncCall, InsertStmt, Node, RangeVar } from "libpg-query";
 import { ALL, combined, EMPTY, HOUSEKEEPING, mayWrite, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
 import { parseSql } from "./parser.ts";
@@ -7,8 +10,9 @@ import { parseSql } from "./parser.ts";
 const USER = 16_384;
 const NAME = (oid: string): string => `(SELECT relname FROM pg_class WHERE oid = ${oid})`;
 /**
- * Gives rows of CatalogEntry. Postgres does not verify that a user's IMMUTABLE function reads no table, so only compiled
- * functions are trusted. A domain or a cast that calls any other can run in every statement.
+ * A query that describes the schema as rows of type CatalogEntry. Postgres does not verify that a user's IMMUTABLE
+ * function reads no table, so only compiled functions are trusted. A domain or a cast that calls any other function may
+ * run in any statement, so it makes all statements unknown.
  */
 export const CATALOG_QUERY: string = `WITH opaque AS (SELECT oid, proname FROM pg_proc
   WHERE oid >= ${USER} AND (prokind = 'a' AND proname NOT IN ('min', 'max') OR prolang NOT IN (12, 13))
@@ -28,13 +32,19 @@ export const CATALOG_QUERY: string = `WITH opaque AS (SELECT oid, proname FROM p
   UNION SELECT 'cascade', ${NAME("confrelid")}, ${NAME("conrelid")} FROM pg_constraint
     WHERE contype = 'f' AND (confupdtype NOT IN ('a', 'r') OR confdeltype NOT IN ('a', 'r'))
   ORDER BY 1, 2, 3`;
-/** Seedbed's own engine has no views, triggers or functions of users. Any foreign key is taken to cascade. */
+/**
+ * The catalogue query for Seedbed's SQL engine, which has no views, triggers or user-defined functions. Every foreign
+ * key is assumed to cascade.
+ */
 export const ENGINE_CATALOG_QUERY: string = `SELECT 'table', relname::text, '' FROM pg_class WHERE relkind = 'r'
   UNION SELECT 'parent', ${NAME("conrelid")}::text, ${NAME("confrelid")}::text FROM pg_constraint WHERE contype = 'f'
   UNION SELECT 'cascade', ${NAME("confrelid")}::text, ${NAME("conrelid")}::text FROM pg_constraint WHERE contype = 'f'`;
 
 const WRITES = wordsOf("InsertStmt UpdateStmt DeleteStmt MergeStmt");
-/** The built-in functions with state. Seedbed's own engine has no catalogue of functions that would tell. */
+/**
+ * Matches the built-in functions that use state. They are listed here because Seedbed's SQL engine has no catalogue of
+ * functions.
+ */
 const STATEFUL = /^(?:pg_|(?:next|set|curr|last)val$|set_config$)/;
 const CONTROL: { readonly [kind: string]: Statement } = {
   TRANS_STMT_BEGIN: { ...EMPTY, role: "begin" },
@@ -61,7 +71,8 @@ function statementOf(node: Node): Statement {
   if ("VariableSetStmt" in node) {
     const { is_local: isLocal, name = "" } = node.VariableSetStmt;
     if (isLocal || name === "TRANSACTION") return EMPTY;
-    // These belong to a request, and a pool passes them on to the next.
+    // Custom settings and the role are per-request state that a connection pool can leak into the next request, so
+    // their effects are unknown.
     return name.includes(".") || name === "role" ? UNKNOWN : HOUSEKEEPING;
   }
   const [type = ""] = Object.keys(node);
@@ -91,14 +102,14 @@ function usesOf(root: Node): Statement {
       if (typeof value !== "object" || value === null) continue;
       locks ||= key === "lockingClause";
       isUnknown ||= key === "intoClause" || key === "CurrentOfExpr";
-      // The names after FOR UPDATE OF are aliases.
+      // Do not descend into FOR UPDATE OF, whose names are aliases rather than tables.
       if (key !== "lockingClause") pending.push(value);
       if (key === "RangeVar") relations.push((value as RangeVar).relname!);
       if (key === "CommonTableExpr") queries.push((value as CommonTableExpr).ctename!);
       if (key === "FuncCall") names.push(...lastOf((value as FuncCall).funcname));
       if (key === "A_Expr") names.push(...lastOf((value as A_Expr).name));
       if (key === "operName" || key === "indirection") names.push(...lastOf(value));
-      // `t.f` may call the function `f(t)`.
+      // Count the last part of a qualified column as a name, because `t.f` may call the function `f(t)`.
       if (key === "ColumnRef") names.push(...lastOf((value as ColumnRef).fields!.slice(1)));
       if (!WRITES.has(key)) continue;
       const { relation, onConflictClause } = value as InsertStmt;
@@ -110,7 +121,7 @@ function usesOf(root: Node): Statement {
     role: "data",
     reads: distinct([...relations.filter((name) => !queries.includes(name)), ...changed]),
     writes: distinct(writes),
-    // A WITH query may have the name of a table that the statement reads too.
+    // Include the names of WITH queries, because one may hide a table of the same name that the statement also reads.
     names: distinct([...names, ...queries]),
     locks,
     wrappable: { hasQuery: "MergeStmt" in root || relations.some((name) => !queries.includes(name)) },

@@ -1,4 +1,4 @@
-/** All databases of a Postgres server. Only the installed engine has more than one. */
+/** Reads and restores all databases of a Postgres server. Only the installed server can have more than one. */
 import { uniquelyNamed } from "../../checkers/states/state.ts";
 import type { ServerNode } from "../kind.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
@@ -8,7 +8,7 @@ import { CREATED_AT_LOGIN, OWN_DATABASE } from "./real/catalog.ts";
 import { CATALOG_QUERY, ENGINE_CATALOG_QUERY } from "./statement.ts";
 
 type Listed = { readonly name: string; readonly isImplicit: boolean; readonly isCurrent: boolean };
-/** By object id, since the first login of a program renames a database. */
+/** A snapshot of all databases. They are keyed by object id, because a program's first login renames a database. */
 type Databases = Snapshot & { readonly databases: ReadonlyMap<string, Listed & { readonly tables: Tables }> };
 
 const DATABASES = `SELECT oid, datname, shobj_description(oid, 'pg_database'), datname = current_database()
@@ -21,7 +21,7 @@ export class PostgresStore implements Store<Databases> {
   readonly #context: StoreContext;
   readonly #node: ServerNode;
   readonly #isInstalled: boolean;
-  /** The database of a login that names none. */
+  /** The server's default database, to which a login without a database name connects. */
   readonly #current: Database;
   readonly #others: Map<string, Database> = new Map();
   readonly #owners: Map<string, string> = new Map();
@@ -38,7 +38,8 @@ export class PostgresStore implements Store<Databases> {
     if (!this.#isInstalled && this.#context.hasOpenTransaction()) return null;
     const databases = new Map<string, Listed & { readonly tables: Tables }>();
     const [all] = this.#isInstalled ? await this.#current.rows([DATABASES]) : [[["", "", null, "t"]]];
-    // Among several, the server may choose another one after a restart.
+    // If there are several databases, pin the current one by name, because the server's default may change after a
+    // restart.
     if (all!.length > 1) this.#current.name = all![0]![1]!;
     for (const [id, name, comment, isCurrent] of all!) {
       const listed = { name: name!, isImplicit: comment === CREATED_AT_LOGIN, isCurrent: isCurrent === "t" };
@@ -53,7 +54,10 @@ export class PostgresStore implements Store<Databases> {
     return { databases, state };
   }
 
-  /** A program may remember that it has created a table. */
+  /**
+   * True if the set of databases or schema objects has changed. The programs must then be restarted, because they may
+   * remember having created a table.
+   */
   needsBoot(wanted: Databases, now: Databases): boolean {
     const schemaOf = ({ databases }: Databases): string =>
       [...databases].flatMap(([id, { isImplicit, tables }]) => [...(isImplicit ? [] : [id]), ...tables.objects]).join();
@@ -100,7 +104,7 @@ export class PostgresStore implements Store<Databases> {
     if (isCurrent) return work(this.#current);
     if (!this.#others.has(name)) this.#others.set(name, new Database(this.#context, this.#node, name));
     const result = await work(this.#others.get(name)!);
-    // A lasting connection would keep programs from dropping or copying their database.
+    // Close the connection, because an open one would prevent programs from dropping or copying their database.
     if (name !== "postgres") await this.#others.get(name)!.close();
     return result;
   }

@@ -1,10 +1,13 @@
-/** Messages of the Postgres protocol. Text is read and written as Latin-1, which keeps the bytes of any encoding. */
+/**
+ * Parses and encodes messages of the Postgres protocol. Text is read and written as Latin-1, which preserves the bytes
+ * of any encoding.
+ */
 
 export const PROTOCOL_3_0 = 196_608;
 export const SYNC: Buffer = message("S");
 export const FLUSH: Buffer = message("H");
 
-/** Each text ends with a zero byte. A number takes four bytes. */
+/** Encodes a protocol message. Each string is NUL-terminated, and each number is written as a 32-bit integer. */
 export function message(type: string, ...parts: readonly (string | number | Buffer)[]): Buffer {
   const bytes = Buffer.concat([Buffer.from(`${type}\0\0\0\0`, "latin1"), ...parts.map(bytesOf)]);
   bytes.writeInt32BE(bytes.length - type.length, type.length);
@@ -22,7 +25,10 @@ export function typeOf(bytes: Buffer): string {
   return String.fromCharCode(bytes[0]!);
 }
 
-/** Up to `count` texts from `offset` on. The body of a typed message starts at 5. */
+/**
+ * Returns up to `count` NUL-terminated strings, starting at `offset`. The default offset is the start of a typed
+ * message's body.
+ */
 export function textsOf(bytes: Buffer, count: number = Infinity, offset: number = 5): string[] {
   const texts: string[] = [];
   for (let at = offset, end = bytes.indexOf(0, at); end >= 0 && texts.length < count; end = bytes.indexOf(0, at)) {
@@ -32,7 +38,9 @@ export function textsOf(bytes: Buffer, count: number = Infinity, offset: number 
   return texts;
 }
 
-/** A field of an error or a notice, such as "C" for the SQLSTATE. */
+/**
+ * Returns a field of an error or notice message, or "" if it is absent. For example, the code "C" selects the SQLSTATE.
+ */
 export function fieldOf(bytes: Buffer, code: string): string {
   return (
     textsOf(bytes)
@@ -55,7 +63,7 @@ export function firstValue(row: Buffer): string {
   return row.toString("latin1", 11, 11 + Math.max(0, row.readInt32BE(7)));
 }
 
-/** Text of the protocol, as a person reads it. */
+/** Converts a protocol string, which has one character per byte, to a normal string by decoding it as UTF-8. */
 export function decoded(text: string): string {
   return Buffer.from(text, "latin1").toString();
 }
@@ -64,7 +72,7 @@ export function encoded(text: string): string {
   return Buffer.from(text).toString("latin1");
 }
 
-/** Cuts a stream into messages. */
+/** Splits a byte stream into Postgres messages. */
 export class Framer {
   #chunks: Buffer[] = [];
   #size = 0;
@@ -75,7 +83,10 @@ export class Framer {
     this.#size += bytes.length;
   }
 
-  /** Null while the next one is incomplete. A startup message has no type. Throws RangeError for an invalid length. */
+  /**
+   * Returns the next message, or null while it is incomplete. Pass 0 as `typeBytes` for a startup message, which has no
+   * type. Throws RangeError for an invalid length.
+   */
   next(typeBytes: 0 | 1 = 1, lengthMax: number = 1 << 30): Buffer | null {
     if (this.#size < Math.max(this.#needed, typeBytes + 4)) return null;
     const bytes = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks);
@@ -89,7 +100,7 @@ export class Framer {
   }
 }
 
-/** The complete messages of a server's reply, each with the offsets of its body. */
+/** Yields the type of each complete message in `bytes`, with the start and end offsets of its body. */
 export function* messagesIn(bytes: Buffer): Generator<readonly [type: string, start: number, end: number]> {
   for (let at = 0; at + 5 <= bytes.length && at + 1 + bytes.readInt32BE(at + 1) <= bytes.length; ) {
     const end = at + 1 + Math.max(4, bytes.readInt32BE(at + 1));

@@ -1,4 +1,4 @@
-/** Describes the methods of AMQP 0-9-1 as "publish to jobs: j7" and "ack of tag 3 from jobs: j7". */
+/** Decodes AMQP 0-9-1 methods into texts such as "publish to jobs: j7" and "ack tag 3 from jobs: j7". */
 import { messageText } from "../../runtime/text/message-text.ts";
 import type { Decoder, Parser, Protocol, Request, Response } from "../kit/reader.ts";
 import { ALL, HOUSEKEEPING, type Statement, UNKNOWN } from "../kit/statement.ts";
@@ -7,16 +7,16 @@ import { decoded } from "./fields.ts";
 import { FRAME, frameAt, PROTOCOL_HEADER } from "./frames.ts";
 import { decodeHeader, decodeMethod, type Method } from "./methods.ts";
 
-/** A method, with the beginning of its content. */
+/** An AMQP method, with its channel and the beginning of its message body. */
 type Command = { readonly channel: ChannelState; readonly method: Method; readonly body: string };
 
 type ChannelState = {
   readonly id: number;
-  /** By consumer tag, the queue. */
+  /** The queue name of each consumer, by consumer tag. */
   readonly consumers: Map<string, string>;
-  /** By delivery tag, the queue and the body of each open delivery. */
+  /** The description (queue and body) of each unacknowledged delivery, by delivery tag. */
   readonly deliveries: Map<number, string>;
-  /** Null without confirms. */
+  /** The number of messages published since publisher confirms were enabled, or null if they are not. */
   published: number | null;
   isClosing: boolean;
 };
@@ -37,7 +37,7 @@ function amqp(): Protocol {
       channels.set(id, { id, consumers: new Map(), deliveries: new Map(), published: null, isClosing: false });
     return channels.get(id)!;
   };
-  /** The requests without a reply. Seedbed's broker replies in their order. */
+  /** The requests that still await a reply. Seedbed's broker replies in order. */
   const awaited: Command[] = [];
   const commands = parserOf(channelOf, (command): Request => {
     const { channel, method } = command;
@@ -55,7 +55,7 @@ function amqp(): Protocol {
     const { channel, method } = command;
     const isError = method.name.endsWith(".close");
     const isReply = isError || /-ok$|-empty$|\.tune$/.test(method.name);
-    // An error replaces the reply to any request but a close.
+    // An error from the broker serves as the reply to any pending request except a close.
     const isAnswered = ({ channel: { id }, method: { name } }: Command): boolean =>
       isError ? !name.endsWith(".close") && [0, id].includes(channel.id) : id === channel.id;
     const at = isReply ? awaited.findIndex(isAnswered) : -1;
@@ -67,7 +67,10 @@ function amqp(): Protocol {
   return { name: "rabbitmq", request, response };
 }
 
-/** For one direction. The frames of several channels may alternate. */
+/**
+ * Returns a parser for one direction of a connection. It reassembles methods per channel, because the frames of
+ * different channels may interleave.
+ */
 function parserOf<T>(channelOf: (id: number) => ChannelState, describe: (command: Command) => T): Parser<T> {
   const partial = new Map<number, { readonly method: Method; body: string; missing: number }>();
   return (bytes) => {
@@ -131,7 +134,10 @@ function routeOf({ exchange, routingKey }: Method): string {
   return decoded(exchange && routingKey ? `${exchange} with key ${routingKey}` : exchange || routingKey);
 }
 
-/** Only the broker knows which queues a request reaches. */
+/**
+ * Classifies a request by its text. The effects of a data request are unknown, because only the broker knows which
+ * queues it reaches.
+ */
 function statementOf(request: string): Statement {
   return OF_DRIVER.test(request)
     ? HOUSEKEEPING

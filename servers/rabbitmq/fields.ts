@@ -1,16 +1,16 @@
 /**
- * The values of AMQP 0-9-1, with RabbitMQ's types for tables. Every string holds one byte in each character, so names
- * and bodies pass through unchanged. Readers throw RangeError for malformed bytes.
+ * Parses and encodes the values of AMQP 0-9-1, with RabbitMQ's field types for tables. Strings hold one byte per
+ * character, so names and bodies pass through unchanged. The parsers throw RangeError for malformed bytes.
  */
 
-/** `value` has the bytes of a scalar, without their length. */
+/** A typed value in an AMQP table. For a scalar, `value` holds the raw bytes without any length prefix. */
 export type Field =
   | { readonly type: "F"; readonly value: Table }
   | { readonly type: "A"; readonly value: readonly Field[] }
   | { readonly type: Scalar; readonly value: string };
 export type Table = readonly (readonly [name: string, field: Field])[];
 
-/** The size of each scalar type (null: a length precedes it), and its name in RabbitMQ's errors. */
+/** For each scalar type code: its size in bytes (null if it has a length prefix), and its name in RabbitMQ's errors. */
 export const SCALARS = {
   t: [1, "bool"],
   b: [1, "byte"],
@@ -51,12 +51,12 @@ export class Cursor {
     return taken;
   }
 
-  /** Exact up to 2^53. */
+  /** Reads a big-endian unsigned integer of `size` bytes. The result is exact up to 2^53. */
   uint(size: number): number {
     return [...this.take(size)].reduce((sum, byte) => sum * 256 + byte.charCodeAt(0), 0);
   }
 
-  /** Reads bytes that follow their length, which has `size` bytes. */
+  /** Reads a string whose length prefix is `size` bytes long. */
   sized(size: number): string {
     return this.take(this.uint(size));
   }
@@ -108,12 +108,12 @@ export function fieldIn(table: Table | undefined, name: string): Field | undefin
   return table?.find(([each]) => each === name)?.[1];
 }
 
-/** Undefined unless the field is a string. */
+/** Returns the value of a string field, or undefined for any other field. */
 export function textOf(field: Field | undefined): string | undefined {
   return field?.type === "S" ? field.value : undefined;
 }
 
-/** Undefined unless the field has one of the integer types. */
+/** Returns the value of a field of any integer type, or undefined for any other field. */
 export function integerOf(field: Field | undefined): number | undefined {
   if (field === undefined || !"bBsuIilL".includes(field.type)) return undefined;
   const bytes = Buffer.from(field.value as string, "latin1");
@@ -121,12 +121,12 @@ export function integerOf(field: Field | undefined): number | undefined {
   return "bsI".includes(field.type) ? bytes.readIntBE(0, bytes.length) : bytes.readUIntBE(0, bytes.length);
 }
 
-/** A copy in which `changes` replace the fields of the same names. */
+/** Returns a copy of the table in which `changes` replace the fields of the same names. */
 export function withFields(table: Table | undefined, changes: Table): Table {
   return [...(table ?? []).filter(([name]) => fieldIn(changes, name) === undefined), ...changes];
 }
 
-/** For display. */
+/** Decodes a string with one byte per character as UTF-8, for display. */
 export function decoded(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString();
 }

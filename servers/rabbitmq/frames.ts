@@ -6,27 +6,30 @@ export type Frame = {
   readonly type: number;
   readonly channel: number;
   readonly payload: string;
-  /** Of the whole frame. */
+  /** The size in bytes of the whole frame, including its header and end marker. */
   readonly length: number;
 };
 
-/** A client's first bytes. */
+/** The first bytes that an AMQP 0-9-1 client sends. */
 export const PROTOCOL_HEADER = "AMQP\x00\x00\x09\x01";
 export const FRAME = { method: 1, header: 2, body: 3, heartbeat: 8 } as const;
-/** What RabbitMQ offers. */
+/** The maximum frame size that RabbitMQ offers. */
 export const FRAME_BYTES_MAX = 131_072;
 
 const HEAD_BYTES = 7;
 const OVERHEAD_BYTES = 8;
 const END = 0xce;
 
-/** Undefined while the first frame is incomplete. Throws RangeError, for a frame that is too large from its head alone. */
+/**
+ * Parses the first frame, or returns undefined while it is incomplete. Throws RangeError for an invalid frame, and for
+ * an oversized one as soon as its header has arrived.
+ */
 export function frameAt(bytes: Buffer, bytesMax: number = FRAME_BYTES_MAX): Frame | undefined {
   if (bytes.length < HEAD_BYTES) return undefined;
   const type = bytes[0]!;
   const size = bytes.readUInt32BE(3);
   const length = size + OVERHEAD_BYTES;
-  // RabbitMQ tolerates clients that apply the limit to the payload.
+  // Apply the limit to the payload rather than the whole frame, because RabbitMQ tolerates clients that do so.
   if (size > bytesMax)
     throw new RangeError(`type ${type}, all octets = <<>>: {frame_too_large,${size},${bytesMax - OVERHEAD_BYTES}}`);
   if (bytes.length < length) return undefined;

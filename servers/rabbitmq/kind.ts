@@ -1,4 +1,4 @@
-/** Seedbed's RabbitMQ emulator (docs/servers/rabbitmq.md). */
+/** The server kind for Seedbed's RabbitMQ emulator (docs/servers/rabbitmq.md). */
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { ServerKind } from "../kind.ts";
 import { isAmqp } from "./decoder.ts";

@@ -1,4 +1,7 @@
-/** The methods and message properties of AMQP 0-9-1, with RabbitMQ's extensions. Their codec follows from the tables. */
+/**
+ * The methods and message properties of AMQP 0-9-1 with RabbitMQ's extensions, and a codec that is driven by their
+ * tables.
+ */
 import { Cursor, encodeTable, sized, type Table, uint } from "./fields.ts";
 
 type Types = {
@@ -9,12 +12,15 @@ type Types = {
   u64: number;
   short: string;
   long: string;
-  /** Its eight bytes. */
+  /** A timestamp, kept as its eight raw bytes. */
   time: string;
   table: Table;
 };
 
-/** A field has the same type wherever it occurs. The reserved ones are named by their type. */
+/**
+ * The field names of each wire type. A name has the same type in every method. Reserved fields are named after their
+ * type.
+ */
 const FIELDS = {
   bit: `active autoDelete durable exclusive global ifEmpty ifUnused immediate internal mandatory multiple noAck noLocal
     noWait passive redelivered requeue bit`,
@@ -29,7 +35,7 @@ const FIELDS = {
   table: "arguments headers peer",
 } as const;
 
-/** The class, the method and the fields. */
+/** For each AMQP method: its class id, its method id, and its fields in wire order. */
 export const METHODS = {
   "connection.start": [10, 10, "major minor peer mechanisms locales"],
   "connection.start-ok": [10, 11, "peer mechanism response locale"],
@@ -85,7 +91,7 @@ export const METHODS = {
   "tx.rollback": [90, 30, ""],
 } as const;
 
-/** In the order of their flags. */
+/** The message properties, in the order of their flag bits in a content header. */
 export const PROPERTIES = `contentType contentEncoding headers deliveryMode priority correlationId replyTo expiration
   messageId timestamp type userId appId clusterId` as const;
 
@@ -95,9 +101,9 @@ type Words<Text> = Text extends `${infer Word} ${infer Rest}`
 type Fields = { readonly [Type in keyof Types as Words<(typeof FIELDS)[Type]>]: Types[Type] };
 
 export type MethodName = keyof typeof METHODS;
-/** Only the fields that METHODS lists for its name are present. */
+/** A decoded AMQP method. Despite its type, it has only the fields that METHODS lists for its name. */
 export type Method = Fields & { readonly name: MethodName };
-/** A missing field is sent as zero, false or empty. */
+/** The fields of a method to send. A missing field is encoded as zero, false or empty. */
 export type Arguments = Partial<Fields>;
 export type Properties = Pick<Arguments, Words<typeof PROPERTIES>>;
 export type Content = { readonly properties: Properties; readonly body: string };
@@ -112,7 +118,7 @@ export const TYPE_OF: ReadonlyMap<string, keyof Types> = new Map(
 );
 const NAME_OF = new Map(Object.entries(METHODS).map(([name, [a, b]]) => [`${a}.${b}`, name as MethodName]));
 
-/** Throws RangeError. */
+/** Decodes the payload of a method frame. Throws RangeError if it is malformed or the method is unknown. */
 export function decodeMethod(payload: string): Method {
   const cursor = new Cursor(payload);
   const id = `${cursor.uint(2)}.${cursor.uint(2)}`;
@@ -126,7 +132,7 @@ export function encodeMethod(name: MethodName, values: Arguments): string {
   return uint(classId, 2) + uint(methodId, 2) + write(values, namesIn(fields));
 }
 
-/** Throws RangeError. */
+/** Decodes a content header into the body's size and the message properties. Throws RangeError if it is malformed. */
 export function decodeHeader(payload: string): { readonly size: number; readonly properties: Properties } {
   const cursor = new Cursor(payload);
   if (cursor.uint(4) !== BASIC_CLASS << 16) throw new RangeError("a content header is not of the class basic");
@@ -143,7 +149,7 @@ export function encodeHeader({ properties, body }: Content): string {
   return uint(BASIC_CLASS << 16, 4) + uint(body.length, 8) + uint(flags, 2) + write(properties, all.filter(isPresent));
 }
 
-/** The bits of a method are adjacent, and share one byte. */
+/** Reads the named fields in order. It relies on all bit fields of a method being adjacent and packed into one byte. */
 function read(cursor: Cursor, names: readonly string[]): Arguments {
   let bits: number | undefined;
   const next = (type: keyof Types): Types[keyof Types] => {

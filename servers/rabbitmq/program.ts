@@ -14,7 +14,10 @@ export const AMQPS_PORT = 5671;
 export type RabbitmqOptions = {
   /** The broker closes a channel whose delivery is not acknowledged within this time. Default: 1,800,000. */
   readonly consumerTimeoutMs?: number;
-  /** If true, settling an unknown delivery tag only closes the channel, and does not fail the run. Default: false. */
+  /**
+   * If true, acknowledging or rejecting an unknown delivery tag only closes the channel, and does not fail the run.
+   * Default: false.
+   */
   readonly allowsUnknownTags?: boolean;
 };
 
@@ -29,7 +32,7 @@ export function rabbitmq(options: RabbitmqOptions = {}): Program {
   const refuse = (what: string): never => {
     throw new UsageError(`rabbitmq(): ${what}.`);
   };
-  // A workload calls a server's function with a host.
+  // Detect a user who passed `rabbitmq` itself as a server: the workload then calls it with a host as its options.
   if ("timers" in options) refuse("call it, as in servers: { rabbit: rabbitmq() }");
   requireKnown(options, ["consumerTimeoutMs", "allowsUnknownTags"], "rabbitmq()");
   if (!Number.isSafeInteger(consumerTimeoutMs) || consumerTimeoutMs < 1)

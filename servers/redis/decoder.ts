@@ -1,4 +1,4 @@
-/** Describes the messages of Redis as "SET lock 1 PX 500" and "OK". */
+/** Decodes Redis's protocol into texts such as "SET lock 1 PX 500" and "OK". */
 import { messageText } from "../../runtime/text/message-text.ts";
 import type { Advice } from "../kit/advice.ts";
 import {
@@ -14,10 +14,12 @@ import { type RespLeaves, type RespValue, respAt } from "./resp.ts";
 import { withScript } from "./scripts.ts";
 import { redisStatement } from "./statement.ts";
 
-/** Begins a message from the server that answers no command. */
+/** The prefix of the decoded text of a server message that is not a reply to any command. */
 export const PUSHED = "(pushed)";
 
-/** Awaited for each channel of a subscription after its first. */
+/**
+ * A placeholder in the list of awaited replies, for the confirmation of each channel after the first in a SUBSCRIBE.
+ */
 const FURTHER = "(further channel)";
 const DEPTH_MAX = 32;
 const ADVICE: Advice = {
@@ -42,9 +44,12 @@ export function isRedis(bytes: Buffer): boolean {
 }
 
 export function redis(): Protocol {
-  /** The commands without a reply. */
+  /** The names of the commands that still await a reply. */
   const awaited: string[] = [];
-  /** Only then can a plain array be pushed. RESP3 has a type for that. */
+  /**
+   * True while a RESP2 connection is subscribed. Only then can a plain array be a pushed message; RESP3 has a separate
+   * push type.
+   */
   let isSubscribed = false;
   const request: Parser<Request> = (bytes) => {
     const found = respAt(bytes, 0, LEAVES, DEPTH_MAX);
@@ -66,23 +71,27 @@ export function redis(): Protocol {
     const isEvent = Array.isArray(value) && (isPush || isSubscribed || /SUBSCRIBE$/.test(awaited[0] ?? ""));
     const kind = isEvent ? String(value[0]).toUpperCase() : "";
     if (kind.endsWith("SUBSCRIBE")) isSubscribed = !isPush && value?.[2] !== "0";
-    // A command for several channels is confirmed once for each.
+    // A command with several channels gets one confirmation per channel. Only the first counts as its reply, and the
+    // rest as pushed.
     const isPushed = /MESSAGE$|SUBSCRIBE$|INVALIDATE/.test(kind) && kind !== awaited[0];
     if (awaited[0] === FURTHER && kind.endsWith("SUBSCRIBE")) awaited.shift();
     const traced = (): string => `${isPushed ? `${PUSHED} ` : ""}${textOf(withWords(bytes))}`;
     if (isPushed) return { length: end, value: { text: `${PUSHED} ${textOf(value)}`, traced, isPushed } };
     const name = awaited.shift();
-    // One error answers for all channels.
+    // If a SUBSCRIBE fails, the single error is the reply for all of its channels.
     while (kind === "" && awaited[0] === FURTHER) awaited.shift();
     const isInTransaction = name === "MULTI" ? true : name === "EXEC" || name === "DISCARD" ? false : undefined;
-    // A watched key has changed.
+    // A null reply to EXEC means that a watched key has changed.
     const contended = name === "EXEC" && value === null && { isContended: true };
     return { length: end, value: { text: textOf(value), traced, isInTransaction, ...contended } };
   };
   return { name: "redis", request, response, advice: ADVICE };
 }
 
-/** The complete value at the start of `bytes`, with the words in its binary parts. */
+/**
+ * Parses the complete RESP value at the start of `bytes`. Binary strings are shown by the readable words in them, not
+ * only by their size.
+ */
 function withWords(bytes: Buffer): RespValue<string> {
   return respAt(bytes, 0, { ...LEAVES, bulk: messageText }, DEPTH_MAX)!.value;
 }
@@ -90,7 +99,7 @@ function withWords(bytes: Buffer): RespValue<string> {
 function commandText([given = "", ...args]: readonly string[]): string {
   const name = given.toUpperCase();
   if (name === "AUTH" || name === "HELLO") return name;
-  // The keys and arguments of a script say more than its text or its hash.
+  // Show a script's keys and arguments, which are more informative than its source or its hash.
   return [name, ...(/^EVAL/.test(name) ? ["<script>", ...args.slice(2)] : args)].join(" ");
 }
 
@@ -103,7 +112,7 @@ export const DECODER: Decoder = {
   shown: {
     statement: (text) => {
       const statement = redisStatement(text.split(" ", 1));
-      // The results of a transaction are in the reply to EXEC.
+      // Report MULTI and EXEC as data commands, because the reply to EXEC holds the transaction's results.
       return statement.role === "housekeeping" ? statement : { ...statement, role: "data" };
     },
   },

@@ -1,4 +1,4 @@
-/** Seedbed's Redis emulator (docs/servers/guests-redis.md). */
+/** The server kind for Seedbed's Redis emulator (docs/servers/guests-redis.md). */
 import { redisServer } from "../../runtime/guests/emulators.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 import type { ServerKind, Variables } from "../kind.ts";
@@ -7,7 +7,10 @@ import { askRedis } from "./query.ts";
 import { STANDALONE } from "./standalone.ts";
 import { RedisStore } from "./store.ts";
 
-/** Acknowledged writes survive a crash, so that a failure is the application's and not its configuration's. */
+/**
+ * The emulator's default flags. They make acknowledged writes survive a crash, so that a failure is due to the
+ * application and not to the configuration of Redis.
+ */
 const FLAGS = Object.entries({
   appendonly: "yes",
   appendfsync: "always",
@@ -16,10 +19,13 @@ const FLAGS = Object.entries({
   "log-expiries": "yes",
 }).flatMap(([name, value]) => [`--${name}`, value]);
 
-/** With these flags, it has a replica and a Sentinel. */
+/** The flags that give the Redis server a replica and a Sentinel. */
 export const REPLICATED: readonly string[] = ["--replicated", "yes"];
 const NODE_PORTS = [6380, 6381];
-/** Sentinel listens on the first. Applications on one machine often name all three. */
+/**
+ * The usual ports of three Sentinels on one machine. The emulator listens on the first, and the others are routed to
+ * it.
+ */
 export const SENTINEL_PORTS: readonly number[] = [26_379, 26_380, 26_381];
 
 export const REDIS: ServerKind = {
@@ -50,7 +56,10 @@ export const REDIS: ServerKind = {
   example: '{ name: "queue is empty", redis: ["LLEN", "queue"], holds: ({ reply }) => reply === 0 }',
 };
 
-/** The number in the path, or else the `db` parameter, of the first Redis URL among the programs' variables. */
+/**
+ * Returns the database number in the first Redis URL of the programs' environments: from its path, else from its `db`
+ * parameter, else 0.
+ */
 function databaseOf(environments: readonly Variables[]): number {
   const url = environments.flatMap((env) => Object.values(env)).find((value) => /^rediss?:\/\//.test(value)) ?? "";
   return Number((/\/\/[^/]*\/(\d+)(?:\?|$)/.exec(url) ?? /[?&]db=(\d+)/.exec(url))?.[1] ?? 0);

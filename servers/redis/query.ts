@@ -24,7 +24,7 @@ export function askRedis(
   });
 }
 
-/** Undefined while the reply is incomplete. */
+/** Parses one Redis reply. Returns undefined while it is incomplete. */
 export function parseRedisAnswer(bytes: Buffer): RedisAnswer | undefined {
   return redisAnswerAt(bytes, 0, "utf8")?.answer;
 }

@@ -1,10 +1,13 @@
-/** The encoding of RESP2 and RESP3, the protocol of Redis. */
+/** Parses and encodes RESP2 and RESP3, the protocol of Redis. */
 
 export type RespValue<Leaf> = Leaf | null | RespValue<Leaf>[];
 
-/** Converts the values that contain no others. */
+/** The functions that convert the scalar values of a RESP message. */
 export type RespLeaves<Leaf> = {
-  /** Also receives a line of an unknown type, with an invalid length, or nested too deeply. */
+  /**
+   * Converts a single-line value. It also receives a line with an unknown type or an invalid length, or one that is
+   * nested too deeply.
+   */
   readonly line: (type: string, text: string) => Leaf;
   readonly bulk: (bytes: Buffer) => Leaf;
 };
@@ -13,7 +16,10 @@ export function commandOf(words: readonly string[], encoding: BufferEncoding = "
   return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word, encoding)}\r\n${word}\r\n`).join("")}`;
 }
 
-/** Returns the value at `start` and its end, or undefined while it is incomplete. A map becomes a flat list. */
+/**
+ * Parses the RESP value at `start`, and returns it with its end offset, or undefined while it is incomplete. A map
+ * becomes a flat list.
+ */
 export function respAt<Leaf>(
   bytes: Buffer,
   start: number,
@@ -42,7 +48,7 @@ export function respAt<Leaf>(
   return { value: items, end };
 }
 
-/** Converts integers to numbers, and all other values to strings. */
+/** Returns RESP converters that turn integers into numbers, and all other scalars into strings. */
 export function plainLeaves(encoding: BufferEncoding): RespLeaves<string | number> {
   return { line: (type, text) => (type === ":" ? Number(text) : text), bulk: (bytes) => bytes.toString(encoding) };
 }

@@ -1,4 +1,4 @@
-/** Names a Lua script in a trace by what it does, since neither its text nor its hash fits a line. */
+/** Labels a Redis Lua script in a trace by what it does, since its source and its hash are too long for one line. */
 import { createHash } from "node:crypto";
 import { oneLine, type Scripts } from "../kit/reader.ts";
 
@@ -8,7 +8,10 @@ const KEYS_PLAIN_MAX = 3;
 const KEYS_MAX = 6;
 const CODE_MAX = 360;
 
-/** The command `shown` with its script named, and many keys abbreviated. `whole` has its words uncut. */
+/**
+ * Returns the words `shown` of a command with its script replaced by a label, and a long list of keys abbreviated.
+ * `whole` has the same words untruncated.
+ */
 export function withScript(shown: readonly string[], whole: readonly string[], scripts: Scripts): readonly string[] {
   const [name = "", script = "", count, ...rest] = shown;
   const isLoad = /^script load$/i.test(`${name} ${script}`);
@@ -17,7 +20,7 @@ export function withScript(shown: readonly string[], whole: readonly string[], s
   const hash = source === undefined ? script.toLowerCase() : createHash("sha1").update(source).digest("hex");
   if (source !== undefined && !scripts.has(hash)) {
     const code = oneLine(source.replace(/--\[\[.*?\]\]|--[^\n]*/gs, ""));
-    // Two scripts may have the same commands.
+    // Number the labels of different scripts that would otherwise get the same label.
     const twins = [...scripts.values()].filter(({ label }) => label.replace(/ #\d+>$/, ">") === labelOf(source)).length;
     const label = twins === 0 ? labelOf(source) : labelOf(source).replace(/>$/, ` #${twins + 1}>`);
     scripts.set(hash, { label, code: code.length <= CODE_MAX ? code : null });
@@ -27,7 +30,7 @@ export function withScript(shown: readonly string[], whole: readonly string[], s
   return isLoad ? [name, script, label] : [name, label, ...abbreviated(keys), ...rest.slice(keys.length)];
 }
 
-/** A short script is known by its commands, and a long one by its first comment. */
+/** Returns a script's label: the commands that it calls, or its leading comment if it calls many. */
 function labelOf(source: string): string {
   const calls = [...source.matchAll(/call\(\s*["'](\w+)/g)].map(([, command]) => command!.toUpperCase());
   const commands = [...new Set(calls)];
@@ -38,7 +41,7 @@ function labelOf(source: string): string {
   return commands.length === 0 ? "<script>" : `<script: ${commands.slice(0, COMMANDS_MAX).join(" ")}${more}>`;
 }
 
-/** "bull:q:{wait,active,…}" */
+/** Abbreviates many keys with a common prefix, as in "bull:q:{wait,active,…}". */
 function abbreviated(keys: readonly string[]): readonly string[] {
   let prefix = keys.length > KEYS_PLAIN_MAX ? keys[0]!.replace(/[^:]*$/, "") : "";
   while (!keys.every((key) => key.startsWith(prefix) || key === '""')) prefix = prefix.replace(/[^:]*:$/, "");

@@ -1,4 +1,4 @@
-/** The installed Redis or Valkey, for real processes. */
+/** Describes how to run the installed Redis or Valkey in real time, for applications that run as real processes. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../runtime/packages/installed.ts";
@@ -40,7 +40,7 @@ export const STANDALONE: Standalone = {
   logIn: async (wires) => {
     const first = await wires.fromClient((bytes) => commandEnd(bytes, 0));
     const words = [respAt(first, 0, LEAVES, 1)?.value].flat().map(String);
-    // The default user has no password, and so accepts any.
+    // Rewrite any login to the default user, which has no password and therefore accepts any.
     const at = /^hello$/i.test(words[0]!) ? 2 : 0;
     const login = commandOf(words.toSpliced(at + 1, 2, "default", "any"), "latin1");
     wires.toServer(/^auth$/i.test(words[at] ?? "") ? Buffer.from(login, "latin1") : first);
@@ -48,7 +48,10 @@ export const STANDALONE: Standalone = {
   },
 };
 
-/** Undefined while it is incomplete. What is no array, such as an inline command, is left to the server as it is. */
+/**
+ * Returns the end offset of the command at `at`, or undefined while it is incomplete. Input that is not a RESP array,
+ * such as an inline command, counts as complete and is left to the server.
+ */
 function commandEnd(bytes: Buffer, at: number): number | undefined {
   const isArray = at === bytes.length || /^\*\d*(?:\r\n|\r?$)/.test(bytes.toString("latin1", at, at + 16));
   return isArray ? respAt(bytes, at, LEAVES, 1)?.end : bytes.length;

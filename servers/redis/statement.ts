@@ -1,4 +1,7 @@
-/** What a command of Redis uses. A command that is not listed here, such as a script, is unknown. */
+/**
+ * Determines what a Redis command reads and writes. A command that is not listed here, such as a script, has unknown
+ * effects.
+ */
 import { ALL, EMPTY, HOUSEKEEPING, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
 
 const OF_DRIVER = wordsOf("AUTH HELLO CLIENT INFO PING QUIT SELECT");
@@ -10,13 +13,14 @@ const WRITES =
   wordsOf(`SET SETNX SETEX PSETEX GETSET GETDEL GETEX DEL UNLINK INCR INCRBY DECR DECRBY EXPIRE PEXPIRE HSET HSETNX
   HMSET HDEL HINCRBY LPUSH RPUSH LPOP RPOP LREM LTRIM SADD SREM SPOP ZADD ZREM ZINCRBY XADD`);
 const APPENDS = wordsOf("LPUSH RPUSH XADD");
-/** Each of their arguments is a key. Of the others only the first is. */
+/** The commands whose arguments are all keys. For other commands, only the first argument is treated as a key. */
 const OF_MANY = wordsOf("MGET EXISTS WATCH DEL UNLINK");
 const ROLES: { readonly [name: string]: Statement["role"] } = { MULTI: "begin", EXEC: "commit", DISCARD: "rollback" };
 
 export function redisStatement([given = "", ...args]: readonly string[]): Statement {
   const name = given.toUpperCase();
-  // An idle worker of Bull or BullMQ polls its queue, whatever the requests do.
+  // Blocking pops on Bull or BullMQ queues count as housekeeping, because an idle worker polls regardless of the
+  // requests under test.
   if (OF_DRIVER.has(name) || (BLOCKING.has(name) && args[0]?.includes("bull"))) return HOUSEKEEPING;
   if (Object.hasOwn(ROLES, name)) return { ...EMPTY, role: ROLES[name]! };
   const keys = name.startsWith("EVAL")

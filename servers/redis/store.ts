@@ -1,4 +1,7 @@
-/** The keys of a Redis server, as one collection for each prefix. Texts hold a byte in each character. */
+/**
+ * Reads and restores the keys of a Redis server. Keys are grouped into one collection per prefix. Strings hold one byte
+ * per character.
+ */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import { current } from "../../runtime/guards/kit.ts";
@@ -20,7 +23,9 @@ type Key = {
 type Keys = Snapshot & { readonly keys: ReadonlyMap<string, Key> };
 
 const KEYS_MAX = 20_000;
-/** For each type, the command that reads it, with what follows the key, and the one that writes it. */
+/**
+ * For each Redis type: the command that reads a key (with the arguments after the key), and the command that writes it.
+ */
 const TYPES: { readonly [type: string]: readonly [read: readonly string[], write: string] } = {
   string: [["GET"], "SET"],
   hash: [["HGETALL"], "HSET"],
@@ -29,7 +34,10 @@ const TYPES: { readonly [type: string]: readonly [read: readonly string[], write
   zset: [["ZRANGE", "0", "-1", "WITHSCORES"], "ZADD"],
   stream: [["XRANGE", "-", "+"], "XADD"],
 };
-/** Of Bull and BullMQ only the unfinished jobs count. The rest is their own bookkeeping. */
+/**
+ * Matches the key prefix of a Bull or BullMQ queue. Of such keys, only the number of unfinished jobs is compared,
+ * because the rest is the library's bookkeeping.
+ */
 const QUEUE = /^\{?bull(?:mq)?\}?:[^:]+:/;
 const OF_EACH_QUEUE = ["id", "meta", "stalled-check"];
 const UNFINISHED = /:(?:wait|paused|active|prioritized)$/;
@@ -67,7 +75,8 @@ export class RedisStore implements Store<Keys> {
       for (const [i, name] of names.entries()) {
         const value = replies[2 * i]!;
         const ttlMs = replies[2 * i + 1] as number;
-        // It may have gone meanwhile, and a poller may have created it again.
+        // Skip a key that was missing at TYPE or at PTTL. It may be deleted during the read, and a polling worker may
+        // recreate it.
         if (ttlMs !== -2 && types[i] !== "none")
           keys.set(`${db} ${name}`, { db: db!, name, type: types[i]!, ttlMs, value });
       }
@@ -131,7 +140,7 @@ function restoring(was: Key | undefined, is: Key | undefined): string[][] {
     const entries = value as [string, string[]][];
     if (is?.type !== type)
       return [["DEL", name], ...entries.map(([id, fields]) => ["XADD", name, id, ...fields]), ...expiry];
-    // Deleting a stream would delete its consumer groups.
+    // Delete only the added entries, because deleting the stream would also delete its consumer groups.
     const added = (is.value as [string][]).filter(([id]) => !entries.some(([old]) => old === id));
     return added.map(([id]) => ["XDEL", name, id]);
   }

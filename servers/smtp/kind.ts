@@ -1,4 +1,4 @@
-/** A mail server that delivers nothing. */
+/** The server kind for SMTP: a mail server that accepts messages and delivers none. */
 import type { ServerKind } from "../kind.ts";
 import { SMTP_COMPARE, SMTP_PORT, SMTP_TLS, smtpServer } from "./server.ts";
 

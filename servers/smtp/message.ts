@@ -1,11 +1,13 @@
-/** Reads the subject and the text parts of a message (RFC 2045 to 2047). Any input gives a result. */
+/**
+ * Extracts the subject and the text parts of an email (RFC 2045 to 2047). It never throws, even for malformed input.
+ */
 
-/** `text` has all plain and HTML parts. */
+/** A received email. `text` is the concatenation of all its plain-text and HTML parts. */
 export type Mail = { readonly to: string; readonly subject: string; readonly text: string };
 
 const DEPTH_MAX = 8;
 
-/** `raw` has one character for each byte. */
+/** Returns the subject and the text of an email. `raw` has one character per byte. */
 export function parseMessage(raw: string, depth = 0): Omit<Mail, "to"> {
   const [head = "", body = ""] = raw.split(/(?:^|\r\n)\r\n(.*)/s);
   const header = (name: string): string =>
@@ -34,9 +36,9 @@ function decoded(text: string, encoding: string, charset = "utf-8"): string {
   const bytes = /quoted/i.test(encoding) ? text.replace(/=(?:\r\n|([\da-f]{2}))/gi, byteOf) : text;
   const buffer = Buffer.from(bytes, /base64/i.test(encoding) ? "base64" : "latin1");
   try {
-    // Mail that declares ASCII is often UTF-8.
+    // Decode ASCII as UTF-8, because mail that declares ASCII often contains UTF-8.
     return /ascii|utf-?8/i.test(charset) ? buffer.toString() : new TextDecoder(charset).decode(buffer);
   } catch {
-    return buffer.toString(); // an unknown charset
+    return buffer.toString(); // The charset is unknown, so assume UTF-8.
   }
 }

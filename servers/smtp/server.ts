@@ -5,10 +5,10 @@ import { type Mail, parseMessage } from "./message.ts";
 
 export const SMTP_PORT = 25;
 
-/** Its clients begin with a TLS handshake, as on port 465. */
+/** The flag that makes the SMTP server expect a TLS handshake first, as on port 465. */
 export const SMTP_TLS = "--tls";
 
-/** Episodes compare the mails that it receives. */
+/** The flag that makes episodes compare the emails which the SMTP server receives. */
 export const SMTP_COMPARE = "--compare";
 
 const GREETING = "220 localhost ESMTP";
@@ -19,7 +19,8 @@ export function smtpServer(argv: readonly string[], onMail?: (mail: Mail) => voi
   return (host) =>
     void host.net.listen(SMTP_PORT, (connection) => {
       const greet = (): unknown => host.timers.after(0, () => say(connection, GREETING));
-      // The server speaks first, but not before it has answered a client's TLS hello.
+      // In SMTP the server sends the greeting first. With implicit TLS, it must wait until it has replied to the
+      // client's TLS hello.
       const write = (hello: Uint8Array): boolean => {
         if (isTls) greet();
         return connection.write(hello);
@@ -35,7 +36,7 @@ export function smtpServer(argv: readonly string[], onMail?: (mail: Mail) => voi
     });
 }
 
-/** `startTls` is null if the connection has TLS already. */
+/** Returns the handlers for an SMTP conversation. `startTls` is null if the connection already uses TLS. */
 function converse(
   connection: Connection,
   startTls: (() => void) | null,
@@ -45,7 +46,7 @@ function converse(
   let isInMessage = false;
   let recipients = [] as string[];
   let message = "";
-  /** The replies to the remaining lines of a login. */
+  /** The replies to send to the remaining lines of an AUTH exchange. */
   let login: string[] = [];
   const replyTo = (line: string): string | undefined => {
     if (isInMessage) {
@@ -64,7 +65,7 @@ function converse(
     if (verb === "RCPT") recipients.push(/<([^<>]*)>/.exec(line)?.[1] ?? "");
     isInMessage = verb === "DATA";
     if (isInMessage) return "354 Go ahead";
-    // It does not offer AUTH: a client with an empty password would give up.
+    // Do not advertise AUTH, because a client with an empty password would then abort.
     if (verb === "EHLO") return startTls === null ? "250 localhost" : "250-localhost\r\n250 STARTTLS";
     if (verb === "STARTTLS" && startTls !== null) {
       startTls();

@@ -1,4 +1,4 @@
-/** The SQLite database of a program, for the .sql files of the setup, invariants and the SQL of flows. */
+/** Runs SQL directly on a program's SQLite database, for setup scripts, invariants and flows. */
 import * as path from "node:path";
 import type { PlainJson } from "../../checkers/history.ts";
 import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
@@ -11,7 +11,7 @@ import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Executed, type Parameter, ROWS_MAX, type Row, type Selected } from "../query.ts";
 
-/** Runs a script on the database of this host, at once and durably. */
+/** Runs a script on a host's SQLite database. It takes no virtual time, and its changes are durable at once. */
 export function executeOnSqlite(host: Host, database: string, sql: string): { readonly error?: string } {
   const { fileSystem } = systemCallsOf(host.disk);
   const file = path.posix.resolve(GUEST_ROOT, database);
@@ -25,7 +25,10 @@ export function executeOnSqlite(host: Host, database: string, sql: string): { re
   });
 }
 
-/** Runs one statement while the program runs, at once and durably. Throws if the program holds a lock. */
+/**
+ * Runs one statement on a running program's SQLite database. It takes no virtual time, and its changes are durable at
+ * once. Throws if the program holds a lock.
+ */
 export function runOnSqlite(
   host: Host,
   system: FileSystem,
@@ -52,7 +55,10 @@ export function runOnSqlite(
   });
 }
 
-/** Queries a copy of the committed data. `seen` counts the rows of the tables that the query names. */
+/**
+ * Runs a query on a copy of the committed data. In the result, `seen` counts the returned rows and those of the tables
+ * that the query names.
+ */
 export function selectOnSqlite(host: Host, system: FileSystem, database: string, sql: string): Selected {
   const file = path.posix.resolve(GUEST_ROOT, database);
   const image = imageOf(system, file);
@@ -76,7 +82,10 @@ export function quotedName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** A blob becomes hexadecimal text, and a number that JSON cannot hold becomes text. */
+/**
+ * Converts a SQLite value to JSON. A blob becomes a hexadecimal string, and a number that JSON cannot represent becomes
+ * a string.
+ */
 export function plainValue(value: Value): PlainJson {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("hex");
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);

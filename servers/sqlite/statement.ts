@@ -1,10 +1,14 @@
-/** What a statement of SQLite uses, and the query for the catalogue that completes it. */
+/** Determines what a SQLite statement reads and writes, and defines the catalogue query that refines the result. */
 import { type Advice, SQL_ADVICE } from "../kit/advice.ts";
 import { type Dialect, sqlStatement } from "../kit/sql.ts";
 import { HOUSEKEEPING, type Statement, UNKNOWN } from "../kit/statement.ts";
 
 const KEYS = "FROM sqlite_schema s, pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND s.rootpage > 0";
-/** Gives rows of CatalogEntry. Views and virtual tables have no root page. ON CONFLICT REPLACE makes an insert delete. */
+/**
+ * A query that describes the schema as rows of type CatalogEntry. Views and virtual tables are recognized by having no
+ * root page. A table with a conflict clause counts as having a trigger, because ON CONFLICT REPLACE makes an insert
+ * delete rows.
+ */
 export const CATALOG_QUERY: string = `SELECT iif(type = 'trigger', type, iif(rootpage > 0, 'table', 'opaque')), tbl_name, ''
   FROM sqlite_schema WHERE type <> 'index'
   UNION SELECT 'trigger', tbl_name, '' FROM sqlite_schema WHERE sql LIKE '%conflict%'
@@ -18,7 +22,8 @@ const DIALECT: Dialect = {
   token: /(--[^\n]*|\/\*.*?(?:\*\/|$))|((?:"[^"]*")+|(?:`[^`]*`)+|\[[^\]]*\])|([\w$\x80-\uffff]+)|(?:'[^']*')+|\S/gs,
   special: (codes) => {
     if (codes[0] === "pragma") return HOUSEKEEPING;
-    // A transaction locks the whole database, and takes in the statements of all requests that share its connection.
+    // BEGIN has unknown effects: a SQLite transaction locks the whole database, and includes the statements of all
+    // requests that share its connection.
     if (codes[0] === "begin") return { ...UNKNOWN, role: "begin" };
     const usesSession = codes.some(
       (code, i) => codes[i + 1] === "(" && /^(?:last_insert_rowid|(?:total_)?changes)$/.test(code),

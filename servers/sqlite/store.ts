@@ -1,4 +1,7 @@
-/** The SQLite databases on a program's disk. Their rows are compared, and their bytes are restored. */
+/**
+ * Reads and restores the SQLite databases on a program's disk. They are compared by their rows, and restored by
+ * rewriting their files.
+ */
 import type { Collection } from "../../checkers/states/state.ts";
 import { sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { SqliteFailure } from "../../runtime/guests/sqlite/failure.ts";
@@ -20,7 +23,7 @@ type Database = { readonly image: Image; readonly state: readonly Collection[] }
 type Databases = Snapshot & { readonly databases: ReadonlyMap<string, Database> };
 
 const NO_IMAGE: Image = new Map();
-/** Without the tables in which a full-text index keeps its own data. */
+/** A query that lists the program's tables, without the shadow tables in which a full-text index stores its data. */
 const TABLES = `SELECT name, type FROM pragma_table_list WHERE schema = 'main' AND type IN ('table', 'virtual')
   AND name NOT LIKE 'sqlite!_%' ESCAPE '!' ORDER BY name`;
 
@@ -29,11 +32,11 @@ export class SqliteStore implements Store<Databases> {
   readonly #system: FileSystem;
   readonly #suffix: string;
   readonly #latest: Map<string, Database> = new Map();
-  /** The tables that were too large when they were first seen. */
+  /** For each table, whether it had too many rows to compare when it was first seen. */
   readonly #isLarge: Map<string, boolean> = new Map();
   #reader: ImageReader | undefined;
 
-  /** `suffix` ends the names of its collections. */
+  /** `suffix` is appended to the name of each of this store's collections. */
   constructor(context: StoreContext, system: FileSystem, suffix: string) {
     this.#context = context;
     this.#system = system;
@@ -91,7 +94,8 @@ export class SqliteStore implements Store<Databases> {
         this.#context.onGap(name, `the table has more than ${ROWS_MAX} rows, and is not compared`);
         return [];
       }
-      // A generated column may call a function that only the program has.
+      // `table_info` omits generated columns, which is intended: they may call a function that only the program
+      // defines.
       const columns = select(`PRAGMA table_info(${quoted})`).rows.map(([, field, type, , , place]) => ({
         field: String(field),
         isInteger: /^integer$/i.test(String(type)),
@@ -122,7 +126,7 @@ export class SqliteStore implements Store<Databases> {
   }
 }
 
-/** Its module or tokenizer may exist only in the program. */
+/** True if a virtual table can be queried. That fails if its module or tokenizer exists only in the program. */
 function isReadable(select: Select, quoted: string): boolean {
   try {
     select(`SELECT * FROM ${quoted}`, 1);
@@ -133,7 +137,7 @@ function isReadable(select: Select, quoted: string): boolean {
   }
 }
 
-/** Each file that differs, with the image that it should have and the one that it has. */
+/** Returns each database file that differs between two snapshots, with its wanted and its current contents. */
 function stale(wanted: Databases, now: Databases): [string, Image, Image][] {
   return [...now.databases]
     .map(([file, { image }]): [string, Image, Image] => [file, wanted.databases.get(file)?.image ?? NO_IMAGE, image])

@@ -1,4 +1,4 @@
-/** The guest that holds the objects and queues of `aws()`. Only servers/aws/fauxqs.ts talks to it. */
+/** Entry point of the guest that stores the objects and queues of `aws()`. Its only client is servers/aws/fauxqs.ts. */
 import { startFauxqs } from "fauxqs";
 
 await startFauxqs({ port: 4566, logger: false });

@@ -1,15 +1,16 @@
-/** All the data of a private mongod: reads it, loads it again, and finds what has expired. */
+/** Operates on all the data of Seedbed's mongod process: dumps it, loads a dump, and finds expired documents. */
 import { at, type Document, date, document, numberOf, type Value } from "../bson.ts";
 import { batchesOf } from "../wire.ts";
 import type { Mongod } from "./mongod.ts";
 
-/** A reply, its cursor, the batch, and each document's own fields. */
+/** Decoding depth of a reply to `find`: the reply, its cursor, the batch, and each document's top-level fields. */
 const DOCUMENT_LEVELS = 4;
 const BATCH = 100_000;
 
 /**
- * For each collection or view: `database`, `name`, `options`, `indexes`, and `documents` in their natural order. It reads
- * at most `limit` of them unless that is 0, and none of the collections in `except`.
+ * Returns a description of each collection or view, with `database`, `name`, `options`, `indexes`, and `documents` in
+ * their natural order. It reads at most `limit` documents per collection (0 means all), and none from the collections
+ * in `except`.
  */
 export function dump(mongod: Mongod, limit = 0, except: readonly Value[] = []): Document[] {
   return catalog(mongod).map((each) => {
@@ -23,7 +24,10 @@ export function dump(mongod: Mongod, limit = 0, except: readonly Value[] = []): 
   });
 }
 
-/** The reverse of `dump`. A collection with `removed` exists already, and first loses the documents with those ids. */
+/**
+ * Loads collections in the format of `dump`. A collection with a `removed` field already exists, and the documents with
+ * those ids are deleted from it first.
+ */
 export function load(mongod: Mongod, collections: readonly Document[]): void {
   for (const each of collections) {
     const $db = each.get("database") as string;
@@ -43,7 +47,7 @@ export function load(mongod: Mongod, collections: readonly Document[]): void {
   }
 }
 
-/** The commands that delete what TTL indexes let expire by this time. */
+/** Returns the commands that delete the documents which have expired by `nowMs` under TTL indexes. */
 export function expiries(mongod: Mongod, nowMs: number): Document[] {
   return catalog(mongod).flatMap((each) =>
     (each.get("indexes") as Document[]).flatMap((index) => {
@@ -57,7 +61,7 @@ export function expiries(mongod: Mongod, nowMs: number): Document[] {
   );
 }
 
-/** The order in which the server lists collections follows their random UUIDs. */
+/** Compares collections by name. They need sorting because the server lists them in the order of their random UUIDs. */
 export function byName(x: Document, y: Document): number {
   return (x.get("name") as string) < (y.get("name") as string) ? -1 : 1;
 }

@@ -1,4 +1,7 @@
-/** The handshake and the login of one connection. They never reach the real server, whose nonces and times are its own. */
+/**
+ * Emulates the handshake and the login of one MongoDB connection. They never reach the real server, whose nonces and
+ * timestamps would differ between runs.
+ */
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 import type { Host } from "../../../sim/host.ts";
 import { binary, type Document, dataOf, date, document } from "../bson.ts";
@@ -19,14 +22,14 @@ const HASHES = new Map([
   ["SCRAM-SHA-256", "sha256"],
 ]);
 const SALT = Buffer.from("seedbed");
-/** The fewest that drivers accept. */
+/** The lowest SCRAM iteration count that drivers accept. */
 const ITERATIONS = 4_096;
 
 export class Login {
   readonly #host: Host;
   readonly #flags: Flags;
   readonly #id: number;
-  /** The SCRAM conversation so far (RFC 5802). */
+  /** The state of the SCRAM login in progress (RFC 5802), or null before it starts. */
   #scram: { readonly hash: string; readonly user: string; readonly messages: string } | null = null;
 
   constructor(host: Host, flags: Flags, id: number) {
@@ -35,7 +38,10 @@ export class Login {
     this.#id = id;
   }
 
-  /** Undefined for a command that is no part of a login. `real` is the real server's hello. */
+  /**
+   * Returns the reply to a handshake or login command, or undefined for any other command. `real` is the real server's
+   * reply to `hello`.
+   */
   reply(command: Document, real: Document): Document | undefined {
     const name = nameOf(command);
     if (/^(?:hello|ismaster)$/i.test(name)) return this.#hello(command, real);
@@ -44,7 +50,10 @@ export class Login {
     return name === "saslContinue" ? this.#finish(payload) : undefined;
   }
 
-  /** Without a `topologyVersion` drivers poll, so no reply has to wait for a change. */
+  /**
+   * Builds the reply to `hello`. It omits `topologyVersion`, so that drivers poll instead of sending a `hello` that
+   * waits for a change.
+   */
   #hello(command: Document, real: Document): Document {
     const me = `${this.#host.name}:${PORT}`;
     return document({
@@ -67,7 +76,10 @@ export class Login {
     return step(challenge, false);
   }
 
-  /** The server must prove that it knows the password too, so it cannot accept just any. */
+  /**
+   * Completes a SCRAM login. In SCRAM the server must prove that it knows the password too, so only the configured
+   * passwords can be accepted.
+   */
   #finish(final: string): Document {
     const [rest, proof] = final.split(",p=");
     if (this.#scram === null || proof === undefined)

@@ -1,6 +1,6 @@
 /**
- * A private mongod on a Unix socket, as a replica set of one member, since transactions need that. It takes a second to
- * start, so runs share the process: each drops the databases of the last, and gets session ids of its own.
+ * Runs a mongod process on a Unix socket, as a one-member replica set because transactions require one. It takes a
+ * second to start, so runs reuse the process: each run drops the previous run's databases and gets new session ids.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -12,7 +12,7 @@ import { isAlive } from "../../kit/image.ts";
 import { Keeper } from "../../kit/keeper.ts";
 
 export const SYSTEM_DATABASES: readonly string[] = ["admin", "config", "local"];
-/** The field of each write command that holds its statements. */
+/** For each write command, the name of the field that holds its statements. */
 export const STATEMENTS: ReadonlyMap<string, string> = new Map([
   ["insert", "documents"],
   ["update", "updates"],
@@ -22,16 +22,16 @@ export const STATEMENTS: ReadonlyMap<string, string> = new Map([
 const RUN_AGAIN = "Run the command again.";
 const NEVER = 2_000_000_000;
 const PARAMETERS = {
-  // Nothing may happen because real time has passed.
+  // Disable everything that is triggered by the passing of real time.
   ttlMonitorEnabled: false,
   disableLogicalSessionCacheRefresh: true,
   transactionLifetimeLimitSeconds: NEVER,
   cursorTimeoutMillis: NEVER,
   maxTransactionLockRequestTimeoutMillis: -1,
-  // A plan must not depend on the queries before it.
+  // A query's plan must not depend on earlier queries.
   internalQueryDisablePlanCache: true,
   internalQueryFrameworkControl: "forceClassicEngine",
-  // The files of dropped collections are kept for this long.
+  // Keep the snapshot history short, because the files of dropped collections are retained for this long.
   minSnapshotHistoryWindowInSeconds: 1,
   diagnosticDataCollectionEnabled: false,
   enableFlowControl: false,
@@ -42,21 +42,23 @@ const FLAGS = [
   ...Object.entries(PARAMETERS).map(([name, value]) => `--setParameter=${name}=${value}`),
 ];
 const START_MS_MAX = 60_000;
-/** Far beyond what a command of a test takes, also on a busy machine. */
+/** Real-time limit for one reply. It is far above what a test's command takes, even on a busy machine. */
 const REPLY_MS_MAX = 120_000;
-/** Sessions and the log only grow. */
+/** Number of runs after which mongod is restarted, because its sessions and its log only grow. */
 const RUNS_MAX = 500;
 const UUID = 4;
 
 export class Mongod {
   readonly installed: Installed;
-  /** The first database that the present run has used. */
+  /** The first database that the current run has used, or null if there is none yet. */
   mainDatabase: string | null = null;
   readonly #keeper: Keeper = new Keeper("mongodb", "KILL");
   #channel: Channel | null = null;
   #hello: Document = new Map();
   #runs = 0;
-  /** The real ids of the sessions of the present run. */
+  /**
+   * The session ids (`lsid`) used on the real server in the current run, by the key that the run uses for each session.
+   */
   readonly #sessions: Map<string, Document> = new Map();
   #sessionCount = 0;
   #probes = 0;
@@ -65,12 +67,12 @@ export class Mongod {
     this.installed = installed;
   }
 
-  /** The server's own reply. */
+  /** The real server's reply to the `hello` command. */
   get hello(): Document {
     return this.#hello;
   }
 
-  /** Begins a run without any data. */
+  /** Prepares the server for a new run: launches it if necessary, and drops all user databases. */
   start(): void {
     if (++this.#runs % RUNS_MAX === 0) this.#kill();
     if (this.#channel === null) this.#launch();
@@ -83,24 +85,30 @@ export class Mongod {
     this.#sessions.clear();
   }
 
-  /** Aborts their transactions and closes their cursors. The record of their retryable writes stays. */
+  /**
+   * Kills the run's sessions, which aborts their transactions and closes their cursors. The record of their retryable
+   * writes is kept.
+   */
   killSessions(): void {
     if (this.#sessions.size > 0) this.demand({ killSessions: [...this.#sessions.values()] });
   }
 
-  /** The `lsid` for the session that the run knows by this key. With the same seed, a driver makes the same ids again. */
+  /**
+   * Returns the server-side `lsid` for a client's session key. Ids must be mapped because a driver generates the same
+   * ones in every run with the same seed, and runs share the server.
+   */
   session(key: string): Document {
     if (!this.#sessions.has(key))
       this.#sessions.set(key, document({ id: binary(Buffer.concat([long(++this.#sessionCount).bytes], 16), UUID) }));
     return this.#sessions.get(key)!;
   }
 
-  /** The fields of a new transaction of Seedbed's own. */
+  /** Returns the command fields for a new transaction in Seedbed's own session. */
   ownTransaction(): Document {
     return document({ lsid: this.session("seedbed"), txnNumber: long(++this.#probes), autocommit: false });
   }
 
-  /** Those of programs, sorted. */
+  /** Returns the sorted names of all databases except the system databases. */
   databases(): string[] {
     const all = this.demand({ listDatabases: 1, nameOnly: true }).get("databases") as Document[];
     return all
@@ -109,7 +117,7 @@ export class Mongod {
       .sort();
   }
 
-  /** Returns the reply, decoded as deep as `levels`. */
+  /** Sends a command and blocks until the reply arrives. The reply is decoded `levels` deep. */
   send(command: Document, levels?: number): Document {
     const channel = this.#channel!;
     const framer = new Framer();
@@ -126,7 +134,7 @@ export class Mongod {
     });
   }
 
-  /** For Seedbed's own commands. Throws ServerError for any error. */
+  /** Runs one of Seedbed's own commands, and returns the reply. Throws ServerError if the reply reports any error. */
   demand(fields: { readonly [name: string]: Value | undefined } | Document, levels?: number): Document {
     const command = fields instanceof Map ? fields : document({ ...fields, $db: fields["$db"] ?? "admin" });
     const reply = this.send(command, levels);
@@ -162,7 +170,8 @@ export class Mongod {
         throw error;
       });
     const log: string[] = [];
-    // The keeper does not collect a server that has exited, so its id may still be in use.
+    // Detect failure from the log: the supervising shell does not reap a server that has exited, so its process id may
+    // still seem alive.
     const hasFailed = (): boolean => log.some((line) => !line.startsWith("{") || /"s":"F"|"exitCode"/.test(line));
     awaitStart(
       () => log.push(...keeper.newLines()) > 0 && log.some((line) => line.includes("Waiting for connections")),
@@ -173,7 +182,8 @@ export class Mongod {
     awaitStart(() => this.demand({ hello: 1 }).get("isWritablePrimary") === true);
     this.#hello = this.demand({ hello: 1 });
     this.demand({ setDefaultRWConcern: 1, defaultWriteConcern: document({ w: 1 }) });
-    // Only the versions whose planner takes random samples know this parameter.
+    // Make the planner's sampling deterministic. An error is ignored, because only versions that sample at random have
+    // this parameter.
     this.send(document({ setParameter: 1, internalQuerySamplingBySequentialScan: true, $db: "admin" }));
   }
 }

@@ -1,4 +1,4 @@
-/** The program of a host that the machine's own MongoDB serves. */
+/** Creates the program of a simulated host that is backed by the locally installed MongoDB. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { parseArgs } from "node:util";
@@ -27,7 +27,7 @@ const SEARCH: Search = {
   usual: homebrew("mongodb-community"),
 };
 const FLAGS = { replSet: { type: "string", default: "rs0" }, password: { type: "string", multiple: true } } as const;
-/** An image is a directory with this file: the result of `dump`. */
+/** The file in an image (a directory of saved data) that holds the result of `dump`. */
 const IMAGE_FILE = "collections.bson";
 const IMAGE_FORMAT = 1;
 
@@ -43,7 +43,10 @@ export const mongodbServer: RealServer = {
   },
 };
 
-/** Null if there is none. Throws UsageError if the variable names a directory without one. */
+/**
+ * Returns the MongoDB installation, or null if there is none. Throws UsageError if SEEDBED_MONGODB_BIN names a
+ * directory without one.
+ */
 export function installedMongodb(): Installed | null {
   return runAs(null, () => findInstalled(SEARCH));
 }

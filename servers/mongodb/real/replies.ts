@@ -1,17 +1,22 @@
-/** Takes out of a reply what differs between executions: cluster times, UUIDs, sizes on disk and the ids of cursors. */
+/**
+ * Removes from MongoDB's replies what differs between executions: cluster times, UUIDs, sizes on disk and cursor ids.
+ */
 import { at, binary, type Document, document, documentsIn, isRaw, long, type Value } from "../bson.ts";
 import { byName } from "./data.ts";
 
-/** Drivers need none of these with one member. */
+/** The fields removed from every reply. Drivers do not need them with a one-member replica set. */
 const DROPPED = ["$clusterTime", "operationTime", "opTime", "electionId", "topologyVersion", "collectionUUID"];
 const SIZES = ["totalSize", "totalSizeMb"];
 const KILLED = ["cursorsKilled", "cursorsNotFound", "cursorsAlive", "cursorsUnknown"];
 const UUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g;
 const NO_UUID = "00000000-0000-0000-0000-000000000000";
-/** Above any count of a run, so that the cursors of an earlier boot stay unknown. */
+/**
+ * The size of each boot's range of cursor ids. No run uses this many, so an id from an earlier boot is never valid
+ * again.
+ */
 const CURSORS_PER_BOOT = 1_000_000_000n;
 
-/** The cursors of one boot. Clients see numbers in a row in place of the server's random ids. */
+/** Translates the cursor ids of one boot. Clients see consecutive numbers instead of the server's random ids. */
 export class Cursors {
   readonly #real: Map<bigint, bigint> = new Map();
   readonly #shown: Map<bigint, bigint> = new Map();
@@ -21,7 +26,7 @@ export class Cursors {
     this.#last = BigInt(incarnation) * CURSORS_PER_BOOT;
   }
 
-  /** Changes the ids in a `getMore` or a `killCursors`. */
+  /** Replaces the client's cursor ids in a `getMore` or `killCursors` command with the server's ids. */
   toServer(command: Document): void {
     const real = (id: Value): Value => mapped(id, this.#real);
     const cursors = command.get("cursors");
@@ -48,12 +53,12 @@ export class Cursors {
   }
 }
 
-/** Changes `reply`, which answers the command `name`. */
+/** Removes or replaces the nondeterministic fields of `reply`, in place. `name` is the command that it responds to. */
 export function scrub(name: string, reply: Document): void {
   for (const field of DROPPED) reply.delete(field);
   for (const each of [reply, ...documentsIn(reply.get("writeErrors"))]) {
     const text = each.get("errmsg");
-    // The message of a duplicate key ends with the program's own values.
+    // Replace UUIDs only before "dup key:", because the rest of that message quotes the program's own values.
     if (typeof text === "string")
       each.set(
         "errmsg",

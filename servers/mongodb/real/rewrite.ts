@@ -1,15 +1,21 @@
-/** Rewrites a command so that its result depends only on the data and on the simulation. Refuses what cannot. */
+/**
+ * Rewrites a MongoDB command so that its result depends only on the data and the simulation. Refuses commands that
+ * cannot be made deterministic.
+ */
 import { at, type Document, document, documentsIn, isRaw, type Raw, TYPE, type Value } from "../bson.ts";
 import { nameOf } from "../wire.ts";
 import { ServerError } from "../../kit/channel.ts";
 import { SYSTEM_DATABASES } from "./mongod.ts";
 
-/** What the server would take from the machine. `now` is null in a definition, which would keep that time forever. */
+/**
+ * The simulated time and ObjectIds that replace those of the real server. `now` is null in a view or validator
+ * definition, which would otherwise keep that time forever.
+ */
 export type Simulated = { readonly now: Raw | null; readonly newId: () => Raw };
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
 
-/** These change the catalogue, so they wait for transactions. */
+/** The commands that change the catalogue. They must wait for open transactions on their collections. */
 export const DEFINITIONS: ReadonlySet<string> = words(
   "create createIndexes collMod drop dropIndexes deleteIndexes dropDatabase renameCollection",
 );
@@ -23,7 +29,10 @@ const STAGES =
   $limit $lookup $match $project $redact $replaceRoot $replaceWith $set $setWindowFields $skip $sort $sortByCount
   $unionWith $unset $unwind`);
 const OPERATORS_REFUSED = words("$rand $sampleRate $where $function $accumulator $createUUID $createObjectId");
-/** Their results come out of hash tables, in an order that differs between processes. */
+/**
+ * The operators whose results come from hash tables, in an order that differs between processes. Their results are
+ * sorted.
+ */
 const SET_OPERATORS = words("$setUnion $setIntersection");
 const OPTIONS_REFUSED = {
   tailable: "a tailable cursor",
@@ -31,12 +40,16 @@ const OPTIONS_REFUSED = {
   clusteredIndex: "a clustered collection",
 };
 
-/** Changes `command`. Throws ServerError for what Seedbed refuses. What is invalid stays, for the server to reject. */
+/**
+ * Makes `command` deterministic, in place. Throws ServerError for unsupported features. Invalid parts are left for the
+ * server to reject.
+ */
 export function rewrite(command: Document, simulated: Simulated): void {
   const name = nameOf(command);
   requireSupported(name, command);
   const context = DEFINITIONS.has(name) ? { ...simulated, now: null } : simulated;
-  // With one member, every write is on a majority at once. The real wait for that would take real time.
+  // Drop the write concern: with one member, every write reaches a majority at once, and waiting for that would cost
+  // real time.
   command.delete("writeConcern");
   command.delete("maxTimeMS");
   if (command.has("readConcern")) command.set("readConcern", new Map());
@@ -128,27 +141,30 @@ function stage(given: Document, context: Simulated): Value[] {
   return [given, ...orderAfter(name, body)];
 }
 
-/** The stages that put into one order what MongoDB returns in any. */
+/** Returns the stages to add after a pipeline stage, to sort results that MongoDB returns in arbitrary order. */
 function orderAfter(name: string, body: Value): Document[] {
   const output = name === "$group" ? body : at(body, "output");
   const sets = output instanceof Map ? [...output].filter(([, each]) => at(each, "$addToSet") !== undefined) : [];
   const fields = name === "$graphLookup" ? [String(at(body, "as"))] : sets.map(([field]) => field);
   return [
     ...(fields.length === 0 ? [] : [document({ $set: new Map(fields.map((field) => [field, sorted(`$${field}`)])) })]),
-    // The optimizer would drop this sort in favour of a later one.
+    // Inhibit optimization after the added sort, which the optimizer would otherwise drop in favour of a later sort.
     ...(name === "$group" || (name === "$match" && searchesText(body))
       ? [document({ $sort: document({ _id: 1 }) }), document({ $_internalInhibitOptimization: new Map() })]
       : []),
   ];
 }
 
-/** The matches of a text search come out of a hash table too. */
+/** True if the filter contains a `$text` search, whose matches come from a hash table in arbitrary order. */
 function searchesText(filter: Value | undefined): boolean {
   const parts = ["$and", "$or"].flatMap((name) => documentsIn(at(filter, name)));
   return at(filter, "$text") !== undefined || parts.some(searchesText);
 }
 
-/** `upserted`: the filter of an upsert. The server would make the new document's id from its own clock. */
+/**
+ * Rewrites an update to use simulated time, and to give an upserted document a simulated `_id`, which the server would
+ * derive from the real clock. `upserted` is the filter of an upsert, and otherwise undefined.
+ */
 function update(given: Value, upserted: Value | undefined, context: Simulated): Value {
   const needsId = upserted instanceof Map && !fixesId(upserted);
   const withId = (): Document => document({ _id: document({ $ifNull: ["$_id", context.newId()] }) });
@@ -175,7 +191,7 @@ function update(given: Value, upserted: Value | undefined, context: Simulated): 
   return given;
 }
 
-/** Whether an upsert takes the id from this filter. */
+/** True if an upsert with this filter takes the new document's `_id` from the filter. */
 function fixesId(filter: Document): boolean {
   const isOnly = (list: Value | undefined): boolean => Array.isArray(list) && list.length === 1 && isEquality(list[0]!);
   const isEquality = (value: Value): boolean => {

@@ -1,4 +1,7 @@
-/** One boot of a simulated host whose MongoDB is real. It runs one command at a time, while virtual time stands still. */
+/**
+ * Serves one boot of a simulated host from a real MongoDB. It runs one command at a time, and no virtual time passes
+ * while a command runs.
+ */
 import type { Connection, ConnectionHandlers, Host, Timer } from "../../../sim/host.ts";
 import {
   at,
@@ -39,20 +42,24 @@ import { Transactions } from "./transactions.ts";
 type Client = {
   readonly connection: Connection;
   readonly login: Login;
-  /** The first one is in progress. */
+  /** The client's unanswered requests. The first is in progress. */
   readonly requests: Message[];
   isGone: boolean;
   failsNext: boolean;
 };
 
-/** A command that waits for a transaction, or whose reply is kept back until `wake`. */
+/** The timers of a command that waits for a transaction to end, or whose reply is delayed until `wake` fires. */
 type Wait = { readonly timeout: Timer | null; wake: Timer | null };
 
-/** MongoDB's default `ttlMonitorSleepSecs`. */
+/** The interval between passes of the TTL monitor: MongoDB's default `ttlMonitorSleepSecs`. */
 const EXPIRY_PERIOD_US = 60_000_000;
-/** How long a command takes to notice that a transaction has ended. Less than a round trip to a client. */
+/**
+ * The delay before a waiting command notices that a transaction has ended. It is shorter than a round trip to a client.
+ */
 const WAKE_US = { min: 5, max: 100 };
-/** A reply, its cursor and the batch. The documents in that pass as they are. */
+/**
+ * Decoding depth of a reply: the reply, its cursor and the batch. The documents in the batch are forwarded undecoded.
+ */
 const REPLY_LEVELS = 3;
 const EXPIRED = failure(50, "MaxTimeMSExpired", "operation exceeded time limit");
 
@@ -63,7 +70,7 @@ export class Server {
   readonly #cursors: Cursors;
   readonly #transactions: Transactions;
   readonly #waits: Map<Client, Wait> = new Map();
-  /** The middle of this boot's ObjectIds. */
+  /** A random value that forms the middle four bytes of this boot's ObjectIds. */
   readonly #machine: number;
   #ids = 0;
   #connections = 0;
@@ -86,7 +93,7 @@ export class Server {
     this.#after(EXPIRY_PERIOD_US, () => this.#expire());
   }
 
-  /** The host has crashed. */
+  /** Aborts all transactions and closes all cursors. Called after the host has crashed. */
   release(): void {
     this.#mongod.killSessions();
   }
@@ -95,7 +102,7 @@ export class Server {
     const framer = new Framer();
     const login = new Login(this.#host, flags, ++this.#connections);
     const client: Client = { connection, login, requests: [], isGone: false, failsNext: false };
-    // As in MongoDB, a write that waits goes on without its client, and a transaction outlives its connections.
+    // As in MongoDB, a disconnect neither cancels a waiting write nor aborts a transaction.
     const onGone = (): void => {
       client.isGone = true;
       connection.close();
@@ -136,7 +143,8 @@ export class Server {
       return document({ collections, ok: 1 });
     }
     if (name === RESTORE) {
-      // What killed programs have begun must not reach the restored data.
+      // Cancel the waiting commands of disconnected clients, so that work begun by killed programs cannot change the
+      // restored data.
       for (const client of this.#waits.keys()) if (client.isGone) this.#endWait(client, EXPIRED);
       this.#transactions.abortAll();
       load(this.#mongod, documentsIn(command.get(name)));
@@ -146,7 +154,7 @@ export class Server {
     return document({ ok: 1 });
   }
 
-  /** Null if the command has to wait. */
+  /** Starts a command, and returns its reply, or null if the command or its reply has to wait. */
   #begin(client: Client, command: Document): Document | null {
     const mongod = this.#mongod;
     const database = command.get("$db");
@@ -161,7 +169,7 @@ export class Server {
         ? new ServerError(`${error.message} (in: ${brief(command)})`, error.remedy)
         : error;
     }
-    // A cursor without a session would survive the run.
+    // Run every command in a session, because a cursor without a session would outlive the run.
     command.set("lsid", this.#sessionOf(command.get("lsid")));
     if (client.failsNext) {
       client.failsNext = false;
@@ -220,7 +228,9 @@ export class Server {
     if (request.wantsReply && !isGone) connection.write(bytes);
   }
 
-  /** One pass of the TTL monitor. What a transaction holds is left for the next. */
+  /**
+   * Runs one pass of the emulated TTL monitor. A deletion that conflicts with a transaction is left for the next pass.
+   */
   #expire(): void {
     for (const command of expiries(this.#mongod, this.#host.clock.wallUs() / 1000))
       if (this.#transactions.blocking(command).length === 0) this.#mongod.send(command);

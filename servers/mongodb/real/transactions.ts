@@ -1,7 +1,7 @@
 /**
- * The open transactions of one boot, and the commands that must wait for them. Between transactions a conflict is an
- * error at once. A write outside of one would block in the real server, so it is first tried in a transaction that is
- * aborted, and sent only when that finds no conflict.
+ * Tracks the open MongoDB transactions of one boot, and decides which commands must wait for them. A conflict between
+ * transactions fails at once. A conflicting write outside a transaction would block the real server, so it is first
+ * tried in a transaction that is then aborted, and is sent only if that finds no conflict.
  */
 import type { Timer } from "../../../sim/host.ts";
 import { at, type Document, document, documentsIn, numberOf, type Value } from "../bson.ts";
@@ -10,16 +10,16 @@ import { type Mongod, STATEMENTS } from "./mongod.ts";
 import { DEFINITIONS } from "./rewrite.ts";
 
 export type Transaction = {
-  /** `lsid`, `txnNumber` and `autocommit`. */
+  /** The command fields that identify the transaction: `lsid`, `txnNumber` and `autocommit`. */
   readonly fields: Document;
-  /** The collections that it has used, as "database.collection". */
+  /** The collections that the transaction has used, as "database.collection". */
   readonly used: Set<string>;
-  /** The client's end of the connection of its last command. */
+  /** The client's address ("host:port") on the connection that sent the transaction's latest command. */
   client: string;
   readonly timeout: Timer;
 };
 
-/** MongoDB's default `transactionLifetimeLimitSeconds`. */
+/** The time after which an open transaction is aborted: MongoDB's default `transactionLifetimeLimitSeconds`. */
 const LIFETIME_US = 60_000_000;
 const WRITE_CONFLICT = 112;
 const CONFLICT_US = 1_000;
@@ -27,9 +27,12 @@ const DOUBLINGS_MAX = 10;
 const FIELDS = ["lsid", "txnNumber", "autocommit"];
 
 export class Transactions {
-  /** By their real `lsid`. One that an error has aborted stays until the client ends it too. */
+  /**
+   * The open transactions, by their server-side `lsid`. A transaction aborted by an error stays here until the client
+   * ends it too.
+   */
   readonly #open: Map<Value | undefined, Transaction> = new Map();
-  /** For each session, its conflicts since its last commit. */
+  /** For each session, the number of write conflicts since its last commit. */
   readonly #conflictCounts: Map<Value | undefined, number> = new Map();
   readonly #mongod: Mongod;
   readonly #after: (delayUs: number, act: () => void) => Timer;
@@ -42,7 +45,7 @@ export class Transactions {
     this.#onEnd = onEnd;
   }
 
-  /** The transactions that the command may have to wait for; none if it can run now. */
+  /** Returns the transactions that the command may have to wait for, or an empty list if it can run now. */
   blocking(command: Document): Transaction[] {
     const name = nameOf(command);
     const lsid = command.get("lsid");
@@ -57,7 +60,7 @@ export class Transactions {
     return (STATEMENTS.has(name) || /^findandmodify$/i.test(name)) && this.#conflicts(command) ? users : [];
   }
 
-  /** Follows a command that the server has executed. */
+  /** Updates the set of open transactions after the server has executed a command. */
   record(command: Document, hasFailed: boolean, client: string): void {
     if (!command.has("autocommit")) return;
     const name = nameOf(command);
@@ -93,8 +96,9 @@ export class Transactions {
   }
 
   /**
-   * How long to keep back the reply to a command. Drivers retry a conflict without any pause, and a transaction of a dead
-   * program stays for a minute: at full speed, that would be most of the events of a run.
+   * Returns how long to delay the reply to a command: write conflicts get an exponential backoff. Drivers retry a
+   * conflict immediately, and a dead program's transaction stays open for a minute, so the retries would otherwise be
+   * most of a run's events.
    */
   delayUsOf(command: Document, reply: Document): number {
     const lsid = command.get("lsid");
@@ -123,14 +127,18 @@ export class Transactions {
       this.#abort(fields);
       const error = documentsIn(reply.get("writeErrors"))[0] ?? reply;
       if (error.get("code") === WRITE_CONFLICT) return true;
-      // A transaction ends at its first error, but an unordered write goes on.
+      // The trial transaction stops at its first error, but an unordered write would continue, so try the remaining
+      // statements too.
       const rest = documentsIn(trial.get(field)).slice(numberOf(error.get("index")) + 1);
       if (error === reply || command.get("ordered") !== false || rest.length === 0) return false;
       trial = trial.set(field, rest);
     }
   }
 
-  /** Whether it would create only what exists, as a program's start does. That needs no exclusive lock. */
+  /**
+   * True if the command would only create a collection or indexes that already exist, as programs do at startup. Such a
+   * command needs no exclusive lock.
+   */
   #exists(command: Document): boolean {
     const name = nameOf(command);
     if (name !== "create" && name !== "createIndexes") return false;
@@ -142,7 +150,7 @@ export class Transactions {
   }
 }
 
-/** The other collections that a pipeline reads. */
+/** Returns the names of the other collections that an aggregation pipeline reads. */
 function joinedIn(value: Value | undefined): (Value | undefined)[] {
   if (Array.isArray(value)) return value.flatMap(joinedIn);
   if (!(value instanceof Map)) return [];

@@ -1,22 +1,25 @@
-/** One connection to the real server. */
+/** A synchronous connection to the real MySQL server. */
 import { Reply, type Result, valuesIn } from "../reply.ts";
 import { CAPABILITY, COMMAND, command, framed, type Login, loginPayload, Packets } from "../wire.ts";
 import { Channel, poll, ServerError } from "../../kit/channel.ts";
 
 export const RUN_AGAIN = "Run the command again.";
 
-/** Far beyond what a statement of a test takes, also on a busy machine. */
+/** Real-time limit for one reply. It is far above what a test's statement takes, even on a busy machine. */
 const REPLY_MS_MAX = 120_000;
 const UTF8MB4 = 45;
 
 export class Backend {
-  /** The server's first packet. */
+  /** The handshake packet that the server sent when the connection opened. */
   readonly greeting: Buffer;
-  /** Connections are made in the order of the simulation, so their ids repeat. */
+  /**
+   * The server's id for this connection. Ids are deterministic, because the simulation determines the order of
+   * connections.
+   */
   readonly id: number;
   readonly #channel: Channel;
   readonly #packets: Packets = new Packets();
-  /** The replies that are still to come. */
+  /** The parsers of the outstanding replies, oldest first. */
   readonly #awaited: Reply[] = [];
 
   constructor(socket: string) {
@@ -27,12 +30,12 @@ export class Backend {
     this.id = this.greeting.readUInt32LE(this.greeting.indexOf(0) + 1);
   }
 
-  /** As root, with a client's capabilities. Returns the server's OK packet. */
+  /** Logs in as root, with the given client capabilities. Returns the server's OK packet. */
   logIn({ flags = 0, mariadbFlags = 0, collation = UTF8MB4 }: Partial<Login> = {}): Buffer {
     const login = { flags: flags | CAPABILITY.plugin, mariadbFlags, collation, user: "root", database: "" };
     this.#channel.write(framed([loginPayload(login)], 1));
     let reply = this.#next();
-    // The server asks for another method, in which the empty password is empty too.
+    // The server requests another authentication method. With an empty password, the response is empty for any method.
     if (reply[0] === 0xfe) {
       this.#channel.write(framed([Buffer.alloc(0)], 3));
       reply = this.#next();
@@ -45,14 +48,17 @@ export class Backend {
     return reply;
   }
 
-  /** Each command that has a reply needs a call of `receive`. */
+  /** Sends commands without waiting. Call `receive` once for each command that has a reply. */
   send(payloads: readonly Buffer[]): void {
     for (const [code] of payloads)
       if (code !== COMMAND.close && code !== COMMAND.longData) this.#awaited.push(new Reply(code!));
     this.#channel.write(Buffer.concat(payloads.map((payload) => framed([payload], 0))));
   }
 
-  /** While nothing arrives, a result of `blocked` ends the call, and the reply is still to come. */
+  /**
+   * Blocks until the next reply arrives. Meanwhile it polls `blocked`: if that returns a value, `receive` returns the
+   * value, and the reply stays outstanding.
+   */
   receive<T = never>(blocked?: (elapsedMs: number) => T | undefined): Result[] | T {
     const reply = this.#awaited[0]!;
     return poll<Result[] | T>((elapsedMs) => {
@@ -62,13 +68,13 @@ export class Backend {
     });
   }
 
-  /** For a command that waits for no lock. */
+  /** Sends a command and returns its result. Use it only for commands that cannot wait for a lock. */
   ask(payload: Buffer): Result {
     this.send([payload]);
     return this.receive()[0]!;
   }
 
-  /** The same, with the values as text. Throws ServerError for any error. */
+  /** Runs SQL that cannot wait for a lock, and returns its rows as text. Throws ServerError for any error. */
   query(sql: string): (string | null)[][] {
     const { error, rows } = this.ask(command(COMMAND.query, sql));
     if (error !== null) throw new ServerError(`MySQL reported: ${error.message}`, RUN_AGAIN);

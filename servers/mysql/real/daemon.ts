@@ -1,4 +1,6 @@
-/** A private MySQL or MariaDB server on a Unix socket. It restarts from an image for each run. */
+/**
+ * Runs a MySQL or MariaDB process on a Unix socket. For each run, it restarts from a saved data directory (an image).
+ */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -9,24 +11,28 @@ import { Backend } from "./backend.ts";
 import type { InstalledMysql } from "./installed.ts";
 import { flagsFor } from "./settings.ts";
 
-/** What a statement waits for. */
+/** Describes the lock that a statement waits for. */
 export type Wait = {
   readonly on: "row" | "table";
-  /** Equal for two waits for the same lock. */
+  /** Identifies the lock: two waits for the same lock have the same value. */
   readonly place: string;
-  /** Whether its transaction may hold row locks itself. */
+  /** True if the waiting transaction may hold row locks itself. */
   readonly hasLocks: boolean;
 };
 
 const SLOW_START_MS = 3_000;
 const START_MS_MAX = 60_000;
-/** MariaDB reads its locks again only if nothing has asked for them this long. */
+/**
+ * Minimum interval between queries for lock waits. MariaDB refreshes its cached lock tables only after they have gone
+ * unread for this long.
+ */
 export const LOCKS_CACHED_MS = 105;
 export const WAITS: { readonly mariadb: string; readonly mysql: string } = {
   mariadb: `SELECT waiter.trx_mysql_thread_id, holder.trx_mysql_thread_id FROM information_schema.innodb_lock_waits
     JOIN information_schema.innodb_trx waiter ON waiter.trx_id = requesting_trx_id
     JOIN information_schema.innodb_trx holder ON holder.trx_id = blocking_trx_id`,
-  // The thread that a lock names is the one that made it explicit, which need not be its holder.
+  // Find the holder through its table lock: the thread named in a row lock is the one that made the lock explicit,
+  // which need not be its holder.
   mysql: `SELECT waiter.processlist_id, holder.processlist_id FROM performance_schema.data_lock_waits
     JOIN performance_schema.threads waiter ON waiter.thread_id = requesting_thread_id
     JOIN performance_schema.data_locks held ON held.engine_transaction_id = blocking_engine_transaction_id
@@ -34,7 +40,7 @@ export const WAITS: { readonly mariadb: string; readonly mysql: string } = {
     JOIN performance_schema.threads holder ON holder.thread_id = held.thread_id`,
 };
 
-/** It changes with all that the empty image depends on. */
+/** Returns the cache key of the empty data directory. It depends on the server's version, path and flags. */
 export function imageName(installed: InstalledMysql): string {
   const recipe = JSON.stringify([installed.server, flagsFor(installed)]);
   return `mysql-${installed.version}-${createHash("sha256").update(recipe).digest("hex").slice(0, 16)}`;
@@ -62,7 +68,10 @@ export class Daemon {
     this.#data = new DataDirectory(path.join(this.#keeper.directory, "data"), (file) => this.#keeper.give(file));
   }
 
-  /** The image without any user's data. It is made once for all processes that share `cache`. */
+  /**
+   * Returns the path of an initialized data directory without user data. It is created once for all processes that
+   * share `cache`.
+   */
   emptyImage(cache: string): string {
     const home = path.join(cache, imageName(this.installed));
     const image = path.join(home, "data");
@@ -76,11 +85,13 @@ export class Daemon {
   }
 
   start(image: string, flags: readonly string[]): void {
-    // MariaDB may write it through a mapping, which does not show in the time of the file.
+    // Always restore the redo log: MariaDB may write it through a memory mapping, which does not update its
+    // modification time.
     fs.rmSync(path.join(this.#data.path, "ib_logfile0"), { force: true });
     this.#data.restore(image);
     this.#launch(flags);
-    // This keeps InnoDB from purging deleted rows in the background, which would change what later statements lock.
+    // Hold a snapshot open, so that InnoDB cannot purge deleted rows in the background. Purging would change which rows
+    // later statements lock.
     this.#own!.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
     this.#own!.query("START TRANSACTION WITH CONSISTENT SNAPSHOT");
   }
@@ -91,7 +102,7 @@ export class Daemon {
     [this.#isRunning, this.#own, this.mainDatabase] = [false, null, undefined];
   }
 
-  /** Shuts the server down, and makes an image. */
+  /** Shuts the server down cleanly, and copies its data directory to `image`. */
   save(image: string): void {
     this.stop("TERM");
     fs.cpSync(this.#data.path, image, { recursive: true });
@@ -107,7 +118,7 @@ export class Daemon {
     if (this.#backends.delete(backend)) backend.close();
   }
 
-  /** Undefined unless its statement waits for a lock now. */
+  /** Returns the lock that the connection's statement is waiting for, or undefined if it is not waiting. */
   waitOf({ id }: Backend): Wait | undefined {
     const status = this.#own!.query("SHOW ENGINE INNODB STATUS")[0]![2]!;
     const transaction = status.split("\n---TRANSACTION ").find((each) => each.includes(` thread id ${id}, OS thread`));
@@ -120,7 +131,7 @@ export class Daemon {
     return /^Waiting for .* lock$/.test(state) ? { on: "table", place: state, hasLocks: false } : undefined;
   }
 
-  /** For each connection that waits for a row lock now, those that it waits for, in the order of their ids. */
+  /** Maps the id of each connection that waits for a row lock to the sorted ids of the connections that block it. */
   holders(): Map<number, number[]> {
     const isMariadb = this.installed.installer !== null;
     if (isMariadb) poll(() => (performance.now() - this.#locksReadMs > LOCKS_CACHED_MS ? true : undefined));
@@ -132,7 +143,7 @@ export class Daemon {
     return holders;
   }
 
-  /** Makes its statement fail. The transaction goes on, and keeps its locks. */
+  /** Makes the connection's running statement fail. Its transaction stays open, and keeps its locks. */
   interrupt({ id }: Backend): void {
     this.#own!.query(`KILL QUERY ${id}`);
   }
@@ -160,7 +171,7 @@ export class Daemon {
       `--socket=${keeper.directory}/socket`,
       `--pid-file=${keeper.directory}/pid`,
     ];
-    // MySQL does not start if the process in this file exists.
+    // Remove the socket's lock file, because MySQL refuses to start if the process id in it is in use.
     fs.rmSync(`${keeper.directory}/socket.lock`, { force: true });
     const flags = [...this.#places(), ...listening, ...flagsFor(this.installed, given)];
     const pid = keeper.start([this.installed.server, "--no-defaults", ...flags]);
@@ -170,7 +181,8 @@ export class Daemon {
       const lines = keeper.newLines();
       errors.push(...lines.flatMap((line) => /\[ERROR\](?: \[\S+\])* (.*)/.exec(line)?.[1] ?? []));
       if (lines.some((line) => line.includes("ready for connections"))) return true;
-      // A server that has exited counts as alive until the keeper has waited for any program.
+      // Make the supervising shell run a program, which reaps the server if it has exited. Until then, `isAlive` would
+      // still report it as alive.
       if (errors.length > 0 || elapsedMs > SLOW_START_MS) keeper.run(["sleep", "0.05"]);
       return elapsedMs > START_MS_MAX || !isAlive(pid) ? false : undefined;
     });

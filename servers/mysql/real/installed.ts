@@ -5,7 +5,10 @@ import { UsageError } from "../../../runtime/command/errors.ts";
 import { runAs } from "../../../runtime/guards/guards.ts";
 import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../../runtime/packages/installed.ts";
 
-/** `installer`: MariaDB's program that makes a data directory. Null for MySQL, whose server does that. */
+/**
+ * An installation of MySQL or MariaDB. `installer` is MariaDB's program for creating a data directory. It is null for
+ * MySQL, whose server does that itself.
+ */
 export type InstalledMysql = Installed & { readonly server: string; readonly installer: string | null };
 
 const NEEDS = "MySQL 8.0 or MariaDB 10.6 or later";
@@ -17,12 +20,12 @@ const SEARCH: Search<InstalledMysql> = {
   usual: [...homebrew("mysql"), ...homebrew("mariadb"), ["/usr/local", "mysql"]],
 };
 
-/** Null if there is none. */
+/** Returns the MySQL or MariaDB installation, or null if there is none. */
 export function installedMysql(): InstalledMysql | null {
   return runAs(null, () => findInstalled(SEARCH));
 }
 
-/** Throws UsageError if there is none. */
+/** Returns the MySQL or MariaDB installation. Throws UsageError if there is none. */
 export function requireMysql(): InstalledMysql {
   const installed = installedMysql();
   if (installed !== null) return installed;

@@ -1,4 +1,4 @@
-/** The program of a host that the machine's own MySQL or MariaDB serves. */
+/** Creates the program of a simulated host that is backed by the locally installed MySQL or MariaDB. */
 import { writableCacheOf } from "../../../runtime/guests/project/cache.ts";
 import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { Instances, LockStep, type RealServer } from "../../kit/real-server.ts";

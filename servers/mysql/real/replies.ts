@@ -1,4 +1,7 @@
-/** The packets that a client gets: the real server's, without what would differ between runs, and Seedbed's own. */
+/**
+ * Builds the packets sent to MySQL clients: Seedbed's own errors, and the real server's packets with nondeterministic
+ * values removed.
+ */
 import { type Result, TYPE, withNulls } from "../reply.ts";
 import { CAPABILITY, errorPayload, Fields } from "../wire.ts";
 import { originalName, type Statement } from "./statement.ts";
@@ -14,16 +17,19 @@ export const ERRORS: {
 };
 
 /**
- * The capabilities that pass between a client and the real server. Among the others are compression, local files,
- * connection and query attributes, and replies without EOF packets.
+ * The capability flags that are forwarded between a client and the real server. The mask excludes, among others,
+ * compression, local files, connection and query attributes, and replies without EOF packets.
  */
 export const PASSED_FLAGS = 0x8f_a74f;
-/** Tells JSON from text. */
+/** The only MariaDB capability that is forwarded: extended metadata, which distinguishes JSON columns from text. */
 export const PASSED_MARIADB_FLAGS = 8;
-/** The catalogue has these from the real clock or the file system. */
+/** Matches the catalogue columns whose values come from the real clock or the file system. */
 const REAL_TIMES = /^(?:(?:create|update|check)_time|created|modified|last_altered)$/i;
 
-/** The server's greeting with a fixed challenge, since any password is accepted. */
+/**
+ * Returns the real server's greeting with only the forwarded capabilities, and with a fixed challenge, since any
+ * password is accepted.
+ */
 export function greetingOf(real: Buffer, offersTls: boolean = true): Buffer {
   const greeting = Buffer.from(real);
   const at = greeting.indexOf(0) + 5;
@@ -37,7 +43,10 @@ export function greetingOf(real: Buffer, offersTls: boolean = true): Buffer {
   return Buffer.concat([greeting.subarray(0, at + 27), Buffer.from(`${"s".repeat(12)}\0mysql_native_password\0`)]);
 }
 
-/** `isBinary`: it is the result of a prepared statement. */
+/**
+ * Returns a result's packets as the client should see them: with the column names of the original statement, and with
+ * NULL for real timestamps from the catalogue. `isBinary` is true for the result of a prepared statement.
+ */
 export function shown({ payloads, columns, rows }: Result, statement: Statement, isBinary: boolean): Buffer[] {
   const isOfCatalogue = /information_schema/i.test(statement.text) || /^\s*show\b/.test(statement.code);
   const chosen = columns.map(

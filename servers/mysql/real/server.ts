@@ -1,6 +1,6 @@
 /**
- * One boot of a simulated host whose MySQL is real. It runs in lock-step: one statement at a time, while virtual time
- * stands still.
+ * Serves one boot of a simulated host from a real MySQL, in lock-step: it runs one statement at a time, and no virtual
+ * time passes while a statement runs.
  */
 import type { Connection, ConnectionHandlers, Host, Timer } from "../../../sim/host.ts";
 import { COMMAND, command, Fields, framed, identifier, loginIn, type Packet, Packets, STATUS } from "../wire.ts";
@@ -13,17 +13,23 @@ import { Session } from "./session.ts";
 import type { Settings } from "./settings.ts";
 import type { Statement } from "./statement.ts";
 
-/** The user of invariants, stores and `.sql` files. It gets the application's database, and any connection that it asks for. */
+/**
+ * The user name with which invariants, stores and `.sql` files log in. This user defaults to the application's
+ * database, and is exempt from the connection limit.
+ */
 export const OWN_USER = "(seedbed)";
-/** A statement of Seedbed's own: it lists the locks of GET_LOCK that are held. */
+/** A statement that Seedbed adds to MySQL. It lists the named locks (GET_LOCK) that are currently held. */
 export const NAMED_LOCKS = "SHOW SEEDBED LOCKS";
 export const SYSTEM_DATABASES: readonly string[] = ["mysql", "sys", "information_schema", "performance_schema"];
 
 const PORT = 3306;
 const UNKNOWN_DATABASE = 1049;
-/** How long a statement takes to notice that a lock is free. Less than a round trip to a client. */
+/** The delay before a waiting statement notices that a lock is free. It is shorter than a round trip to a client. */
 const WAKE_US = { min: 5, max: 100 };
-/** Most waits end within this, and need no search for a deadlock, which can take 0.1 s of real time. */
+/**
+ * How long a statement waits for a lock before deadlock detection runs. Most waits end sooner, and detection can take
+ * 0.1 s of real time.
+ */
 const DEADLOCK_US = 10_000;
 
 export class Server {
@@ -32,13 +38,16 @@ export class Server {
   readonly daemon: Daemon;
   readonly settings: Settings;
   readonly sessions: Set<Session> = new Set();
-  /** Those that GET_LOCK was given, in hexadecimal. */
+  /** The lock names that have been passed to GET_LOCK, in hexadecimal. */
   readonly lockNames: Set<string> = new Set();
-  /** The connections that have not logged in. */
+  /** The connections that have received the greeting, but have not logged in yet. */
   readonly #greeted: Set<Backend> = new Set();
-  /** The parked sessions that will soon attempt their work again. */
+  /** The sessions that wait for a lock and are scheduled to retry their statement. */
   readonly #waking: Set<Session> = new Set();
-  /** Those that have begun to wait for a lock since the last search, while they hold others. The latest comes last. */
+  /**
+   * The sessions that, since the last deadlock detection, began to wait for a lock while holding others. The most
+   * recent is last.
+   */
   readonly #suspects: Set<Session> = new Set();
 
   constructor(host: Host, lockStep: LockStep, daemon: Daemon, settings: Settings) {
@@ -59,13 +68,17 @@ export class Server {
     });
   }
 
-  /** The host has crashed. Open transactions are rolled back. */
+  /**
+   * Closes all connections to the real server, which rolls back open transactions. Called after the host has crashed.
+   */
   release(): void {
     for (const session of this.sessions) session.release();
     for (const backend of this.#greeted) this.daemon.disconnect(backend);
   }
 
-  /** Unless the session has ended by then. Its next commands follow. */
+  /**
+   * Calls `act` after a delay, unless the session has ended by then. Afterwards it runs the session's queued commands.
+   */
   after(delayUs: number, session: Session, act: () => void): Timer {
     const work = (): void => {
       if (this.sessions.has(session)) act();
@@ -74,7 +87,10 @@ export class Server {
     return this.host.timers.after(delayUs, () => this.lockStep.act(work), { sync: true });
   }
 
-  /** A session may have released locks. The seed decides in which order the parked ones try again. */
+  /**
+   * Called when `session` may have released locks. Schedules a retry for every other waiting session, in an order that
+   * the seed determines.
+   */
   wakeOthers(session: Session): void {
     for (const each of this.sessions) {
       if (each === session || !each.isParked || this.#waking.has(each)) continue;
@@ -98,7 +114,10 @@ export class Server {
     this.after(DEADLOCK_US, session, check);
   }
 
-  /** For explanations, which find the statements by the clients' ends of their connections. Only a trace needs `holders`. */
+  /**
+   * Traces a lock wait for `explain`, which identifies statements by their client's address. `holders` is called only
+   * if the run is traced.
+   */
   logWait(session: Session, lock: string, holders: () => readonly number[]): void {
     const endOf = ({ connection: { remote } }: Session): string => `${remote.host}:${remote.port}`;
     this.host.mark(LOCK_WAIT);
@@ -109,7 +128,10 @@ export class Server {
     });
   }
 
-  /** What the real server gets in the place of a statement that is about sessions; undefined for any other. */
+  /**
+   * Handles KILL and Seedbed's own NAMED_LOCKS statement, and returns the SQL to send to the real server instead.
+   * Returns undefined for any other statement.
+   */
   intercept({ code, text }: Statement): string | undefined {
     if (text === NAMED_LOCKS) {
       const names = [...this.lockNames].map((hex) => ` UNION SELECT _utf8mb4 x'${hex}'`);
@@ -127,7 +149,7 @@ export class Server {
     return "DO 0";
   }
 
-  /** As in a login, any password is accepted. */
+  /** Handles COM_CHANGE_USER by resetting the connection. As in a login, any password is accepted. */
   changeUser(session: Session, payload: Buffer): void {
     const { backend } = session;
     const fields = new Fields(payload, 1);
@@ -144,7 +166,10 @@ export class Server {
     this.wakeOthers(session);
   }
 
-  /** Lets the parked statements wait in the real server together, and asks it whom they wait for. */
+  /**
+   * Detects deadlocks: makes all waiting statements block in the real server at once, queries the wait-for graph, and
+   * fails a statement on each cycle.
+   */
   #breakDeadlocks(): void {
     const suspects = [...this.#suspects].reverse();
     this.#suspects.clear();
@@ -154,7 +179,8 @@ export class Server {
     if (parked.length < 2) return;
     for (const { work } of parked) work!.attempt(true);
     const holders = this.daemon.holders();
-    // No statement waits for one that was attempted after it, so none is woken.
+    // Interrupt the statements in reverse order. None waits for a statement that was attempted after it, so no
+    // interruption wakes another.
     for (const { work } of parked.toReversed()) if (work!.wait !== null) work!.interrupt();
     for (const each of parked) if (each.work!.wait === null) each.finish(each.work!);
     for (const each of [...suspects, ...parked]) {
@@ -200,7 +226,7 @@ export class Server {
     return { onData, onEnd: onGone, onClose: onGone, sync: true };
   }
 
-  /** Returns an error packet if the login fails. */
+  /** Handles a login packet. Returns the new session, or an error packet if the login fails. */
   #open(connection: Connection, backend: Backend, { payload, sequence }: Packet): Session | Buffer {
     let login: ReturnType<typeof loginIn>;
     try {
@@ -230,7 +256,7 @@ export class Server {
     return session;
   }
 
-  /** Creates the database if there is none. Returns the server's reply. */
+  /** Selects a database, first creating it if it does not exist. Returns the server's reply. */
   #use(backend: Backend, database: string): Buffer {
     const use = command(COMMAND.initDatabase, database);
     const { error, payloads } = backend.ask(use);

@@ -1,4 +1,7 @@
-/** One client's session: runs its commands one at a time, parks those that wait, and keeps timeouts in virtual time. */
+/**
+ * One MySQL client's session. It runs the client's commands one at a time, parks a command that waits for a lock until
+ * it can be retried, and enforces timeouts in virtual time.
+ */
 import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, Timer } from "../../../sim/host.ts";
 import { COMMAND, command, framed, type Packet, STATUS } from "../wire.ts";
@@ -13,10 +16,10 @@ import { Work } from "./work.ts";
 
 const NO_STATEMENT = statementOf("", true);
 const KNOWN: readonly number[] = Object.values(COMMAND);
-/** Within a transaction, these release no lock unless they fail. */
+/** Matches the statements that release no locks inside a transaction, unless they fail. */
 const KEEPS_LOCKS =
   /^(?![\s\S]*\brelease_)\s*(?:select|with|insert|replace|update|delete|savepoint)\b[^;]*(?:;[\s;]*)?$/;
-/** These take locks that outlast transactions. */
+/** Matches the statements that take locks which outlast a transaction. */
 const TAKES_LOCKS = /\bget_lock\b|(?:^|;)\s*(?:lock|flush|handler|backup)\b/;
 const RAND_SEED_MAX = 0x3fff_fffe;
 const WAIT_US_MAX = 1e14;
@@ -25,18 +28,20 @@ export class Session {
   readonly daemon: Daemon;
   readonly backend: Backend;
   readonly connection: Connection;
-  /** The server's flags after the last statement that succeeded. */
+  /** The server's status flags after the last successful statement. */
   status: number = STATUS.autocommit;
-  /** The command that has begun and has no reply yet. */
+  /** The command in progress, or null if the session is idle. */
   work: Work | null = null;
-  /** Whether its work is attempted again when another session may have released a lock. */
+  /**
+   * True while the session's command waits for a lock. It is retried whenever another session may have released a lock.
+   */
   isParked = false;
   readonly #server: Server;
   readonly #queue: Packet[] = [];
   readonly #prepared: Map<number, { readonly statement: Statement; readonly longData: Buffer[] }> = new Map();
   #sequence = 0;
   #idleSeconds: number;
-  /** The end of a wait, or of an idle session. */
+  /** The timer that ends the current wait, or that closes the session when it is idle. */
   #timer: Timer | null = null;
   #place: string | null = null;
   #hasTakenLocks = false;
@@ -51,7 +56,10 @@ export class Session {
     this.#idleSeconds = server.settings.idleSeconds;
   }
 
-  /** Without autocommit, a statement that fails may have begun one. */
+  /**
+   * True if a transaction may be open. Without autocommit this is always true, because even a failed statement may have
+   * begun a transaction.
+   */
   get mayBeInTransaction(): boolean {
     return (this.status & STATUS.inTransaction) !== 0 || !(this.status & STATUS.autocommit);
   }
@@ -64,27 +72,30 @@ export class Session {
     this.#queue.push(packet);
   }
 
-  /** What it has sent still runs, and a statement that waits does not notice. */
+  /**
+   * Called when the client disconnects. Commands that it has already sent still run, and a waiting statement keeps
+   * waiting.
+   */
   onClientGone(): void {
     this.#isClientGone = true;
     this.advance();
   }
 
-  /** Runs the commands that have arrived, until one waits. */
+  /** Runs the queued commands until one of them has to wait. */
   advance(): void {
     while (this.work === null && !this.#isEnded) {
       const next = this.#queue.shift();
       if (next === undefined ? this.#isClientGone : next.payload[0] === COMMAND.quit) this.end();
       else if (next !== undefined) this.#begin(next);
       else {
-        // No run lasts as long as the default.
+        // Set no timer for the default idle timeout of eight hours, which no run reaches.
         if (this.#idleSeconds !== IDLE_SECONDS) this.#after(this.#idleSeconds, () => this.end());
         return;
       }
     }
   }
 
-  /** Attempts its work. */
+  /** Runs or retries the current command, and wakes the other sessions if it may have released locks. */
   attempt(): void {
     const work = this.work!;
     const mayRelease = this.mayHoldLocks;
@@ -95,12 +106,16 @@ export class Session {
     if (work.wait !== null) this.#park(work);
     else this.finish(work);
     const isOngoing = work.wait !== null || (this.status & STATUS.inTransaction && work.result?.error === null);
-    // Even a statement that waits may have committed first.
+    // A statement that now waits may still have released locks, by committing first. Only a retry without progress
+    // cannot have.
     const hasMoved = !isRepeated || !this.isParked || work.statement.code !== code;
     if (mayRelease && hasMoved && !(isOngoing && KEEPS_LOCKS.test(code))) this.#server.wakeOthers(this);
   }
 
-  /** The real server has replied. The client may have to wait for SLEEP or GET_LOCK. */
+  /**
+   * Handles the real server's reply to a command. If the command calls SLEEP or GET_LOCK, the client's reply may be
+   * delayed in virtual time.
+   */
   finish(work: Work): void {
     const { statement, result } = work;
     const { error, prepared } = result!;
@@ -128,14 +143,14 @@ export class Session {
     this.#reply(work.payloads);
   }
 
-  /** Ends its parked work with an error. */
+  /** Fails the waiting command with an error. A deadlock also rolls back the transaction. */
   fail(why: "interrupted" | "timeout" | "deadlock"): void {
     if (why === "deadlock") this.status = this.backend.ask(command(COMMAND.query, "ROLLBACK")).status!;
     this.#reply([...this.work!.payloads, ERRORS[why]]);
     if (why === "deadlock") this.#server.wakeOthers(this);
   }
 
-  /** Closes the connection, and rolls its transaction back. */
+  /** Closes the client's connection, and rolls back its transaction. */
   end(): void {
     if (this.#isEnded) return;
     this.#timer?.cancel();
@@ -144,10 +159,11 @@ export class Session {
     if (this.mayHoldLocks) this.#server.wakeOthers(this);
   }
 
-  /** The same without a word to the client, as after a crash of the host. */
+  /** Ends the session and rolls back its transaction without notifying the client, as after a crash of the host. */
   release(): void {
     [this.#isEnded, this.work, this.isParked] = [true, null, false];
-    // Unlike the end of a connection, this has a reply, which follows the release of all locks.
+    // Reset the connection before closing it: unlike a close, a reset has a reply, which confirms that all locks are
+    // released.
     if (this.mayHoldLocks) this.backend.ask(command(COMMAND.resetConnection));
     this.daemon.disconnect(this.backend);
     this.#server.sessions.delete(this);
@@ -193,14 +209,18 @@ export class Session {
     const { clock, random } = this.#server.host;
     const wallUs = fineWallUs(clock);
     const seeds = [1, 2].map((n) => `rand_seed${n} = ${random.between(1, RAND_SEED_MAX)}`);
-    // The server reads the time as a float, and rounds it down.
+    // Append a seventh decimal digit, because the server parses the timestamp as a float and rounds it down to
+    // microseconds.
     const prelude = `SET timestamp = ${Math.floor(wallUs / 1e6)}.${String(wallUs % 1e6).padStart(6, "0")}3, ${seeds}`;
     const own = payloads[0]![0] === COMMAND.query ? this.#server.intercept(statement) : undefined;
     this.work = new Work(this, payloads, own === undefined ? statement : { ...statement, rewritten: own }, prelude);
     this.attempt();
   }
 
-  /** A timeout counts from the first wait for one lock. */
+  /**
+   * Interrupts a command that waits for a lock, so that it can be retried later. The lock timeout counts from the first
+   * wait for that lock, not from each retry.
+   */
   #park(work: Work): void {
     const { on, place } = work.wait!;
     const isNew = place !== this.#place;

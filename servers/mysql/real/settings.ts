@@ -1,20 +1,26 @@
-/** The flags of a private MySQL server: those that make it small and repeatable, and those that a scenario may give. */
+/**
+ * The flags of Seedbed's MySQL server: the defaults that make it small and deterministic, and the flags that a scenario
+ * may set.
+ */
 import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import type { InstalledMysql } from "./installed.ts";
 
 export type Settings = {
-  /** For the real server. */
+  /** The scenario's flags that are passed on to the real server. */
   readonly flags: readonly string[];
-  /** That of `.sql` files and invariants. */
+  /** The default database for `.sql` files and invariants. */
   readonly database: string | undefined;
   readonly connectionsMax: number;
   readonly idleSeconds: number;
 };
 
-/** The real server's `wait_timeout`. */
+/** The real server's `wait_timeout`, which is MySQL's default. Other values are enforced in virtual time instead. */
 export const IDLE_SECONDS = 28_800;
 const CONNECTIONS_MAX = 500;
-/** Makes MariaDB lose updates as MySQL does. Since 11.6, it rejects them with error 1020. */
+/**
+ * The flag that makes MariaDB allow lost updates, as MySQL does. By default, MariaDB 11.6 and later reject them with
+ * error 1020.
+ */
 export const MYSQL_ISOLATION = "--loose-innodb-snapshot-isolation=0";
 
 const COMMON = [
@@ -29,14 +35,14 @@ const COMMON = [
   "--innodb-buffer-pool-load-at-startup=0",
   "--innodb-buffer-pool-dump-at-shutdown=0",
   "--key-buffer-size=1M",
-  // An image has nothing left to purge.
+  // Purge everything at shutdown, so that a saved data directory has no purge work left.
   "--innodb-fast-shutdown=0",
-  // A background thread would change plans at a moment of its own.
+  // Recalculating statistics in a background thread would change query plans at unpredictable times.
   "--innodb-stats-auto-recalc=0",
   "--innodb-deadlock-detect=0",
   "--event-scheduler=0",
   "--sysdate-is-now",
-  // A reused thread goes on counting the ids of prepared statements.
+  // Do not reuse threads, because a reused thread continues its numbering of prepared statements.
   "--thread-cache-size=0",
   "--local-infile=0",
   "--connect-timeout=86400",
@@ -71,7 +77,7 @@ const PASSED = [
 ];
 const SIMULATED = ["database", "max-connections", "wait-timeout"];
 
-/** A flag that is given replaces the default. */
+/** Returns all flags for the real server. The flags in `given` override the defaults. */
 export function flagsFor({ installer }: InstalledMysql, given: readonly string[] = []): string[] {
   const collation = `--collation-server=utf8mb4_${installer === null ? "0900_ai" : "general"}_ci`;
   const hasOwn = given.some((flag) => flag.startsWith("--character-set-server="));
@@ -79,7 +85,7 @@ export function flagsFor({ installer }: InstalledMysql, given: readonly string[]
   return [...COMMON, ...(installer === null ? MYSQL : MARIADB), ...text, ...given];
 }
 
-/** Throws UsageError for an invalid flag. */
+/** Parses a scenario's flags for the MySQL server. Throws UsageError for an invalid flag. */
 export function settingsOf(argv: readonly string[]): Settings {
   const given = new Map<string, string>();
   for (const flag of argv) {

@@ -1,17 +1,20 @@
 /**
- * What Seedbed reads in the text of a command, and how it rewrites it. The text is decoded as Latin-1, so that every
- * byte survives.
+ * Analyzes the SQL of a MySQL command, and rewrites it to be deterministic. The text is decoded as Latin-1, so that
+ * every byte is preserved.
  */
 import { ServerError } from "../../kit/channel.ts";
 
 export type Statement = {
-  /** As the client sent it. */
+  /** The SQL as the client sent it. */
   readonly text: string;
-  /** In lower case, with spaces in the place of strings, quoted names and comments. */
+  /** The SQL in lower case, with strings, quoted names and comments replaced by spaces. */
   readonly code: string;
-  /** What the server gets. */
+  /** The SQL that is sent to the real server. */
   readonly rewritten: string;
-  /** The function in it that may take time. It returns at once, and leaves its arguments in variables. */
+  /**
+   * The blocking function that the statement calls, if any. The rewritten call returns at once and stores its arguments
+   * in variables, so that the wait can take place in virtual time.
+   */
   readonly waitsIn: "sleep" | "get_lock" | null;
 };
 
@@ -29,7 +32,9 @@ const NOT_CODE = {
   plain: new RegExp(`'[^']*'?|"[^"]*"?|\`[^\`]*\`?|${COMMENT}`, "g"),
 };
 const START = String.raw`(?:^|;)\s*`;
-/** Begins the call of a function, and not a table or an index of that name. */
+/**
+ * A pattern for the start of a function call. It excludes a table or an index that has the same name as the function.
+ */
 const CALL = String.raw`\b(?=\w+\s*\()(?<![$.@]|\b(?:into|table|exists|references|key|index|unique|insert|call)\s+)`;
 const SETTING = String.raw`(?:${START}set\s|\/\*\+)[^;]*\b`;
 const REFUSED: readonly (readonly [RegExp, string])[] = [
@@ -59,13 +64,16 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 const REWRITTEN = RegExp(`${CALL}(?:uuid\\s*\\(\\s*\\)|(sleep|get_lock)\\s*\\()`, "g");
-/** The server undoes all that such a statement has done when it fails. */
+/** Matches the statements whose effects the server undoes completely if they fail. */
 const ATOMIC = /^[\s(]*(?:select|with|insert|replace|update|delete|do|set|lock|alter|create|drop|truncate|rename)\b/;
-/** These have semicolons within, or several results. */
+/** Matches the statements that contain semicolons, or that return several results. */
 const COMPOUND = /^\s*(?:call|execute|begin\s+not|if|for|while|create\b[^(]*\b(?:procedure|function|trigger))\b/;
 const BRIEF_MAX = 200;
 
-/** Throws ServerError for what cannot be simulated. `escapes`: whether a backslash escapes a quote. */
+/**
+ * Analyzes and rewrites SQL. Throws ServerError for a feature that cannot be simulated. `escapes` is true if a
+ * backslash escapes a quote.
+ */
 export function statementOf(text: string, escapes: boolean): Statement {
   const code = codeOf(text, escapes);
   const refuse = (what: string): never => {
@@ -95,7 +103,10 @@ export function statementOf(text: string, escapes: boolean): Statement {
   return { text, code, rewritten, waitsIn };
 }
 
-/** What is left to run after `done` statements of a query, if the next one was interrupted. Throws ServerError. */
+/**
+ * Returns the rest of a multi-statement query that was interrupted after `done` statements. Throws ServerError if the
+ * interrupted statement cannot safely be retried.
+ */
 export function remainderOf(statement: Statement, done: number, escapes: boolean): Statement {
   const parts = statement.code.split(";", done + 1);
   const next = parts[done] ?? "";
@@ -107,7 +118,7 @@ export function remainderOf(statement: Statement, done: number, escapes: boolean
   return done === 0 ? statement : statementOf(statement.text.slice(parts.join(";").length - next.length), escapes);
 }
 
-/** The server names a column after the text of its expression. */
+/** Undoes Seedbed's rewriting in a column's name, which the server derives from the text of the column's expression. */
 export function originalName(name: string, { text, code }: Statement): string {
   const { index = 0, 0: call = "" } = /\buuid\s*\(\s*\)/.exec(code) ?? {};
   const restored = name.replaceAll(UUID, text.slice(index, index + call.length));
@@ -119,14 +130,14 @@ export function brief(text: string): string {
   return flat.length > BRIEF_MAX ? `${flat.slice(0, BRIEF_MAX - 1)}…` : flat;
 }
 
-/** Has the length of `text`. */
+/** Returns SQL in lower case, with strings, quoted names and comments replaced by spaces. All offsets stay the same. */
 export function codeOf(text: string, escapes: boolean = true): string {
   return text
     .replace(NOT_CODE[escapes ? "escaped" : "plain"], (found) => " ".repeat(found.length))
     .replace(/[A-Z]+/g, (word) => word.toLowerCase());
 }
 
-/** Where the argument after the one at `from` begins; -1 if there is none. */
+/** Returns the offset of the function argument that follows the one at `from`, or -1 if there is none. */
 function nextArgument(code: string, from: number): number {
   for (let [at, depth] = [from, 0]; at < code.length && depth >= 0; at++) {
     if (code[at] === "," && depth === 0) return at + 1;

@@ -1,6 +1,6 @@
 /**
- * One command of a client. Threads cannot be stopped one by one, so a statement never stays waiting in the real server:
- * it is interrupted, which undoes it, and attempted again later.
+ * Executes one command of a MySQL client. The server's threads cannot be suspended individually, so a statement is
+ * never left waiting for a lock in the real server: it is interrupted, which undoes it, and retried later.
  */
 import type { Result } from "../reply.ts";
 import { COMMAND, command, STATUS } from "../wire.ts";
@@ -10,33 +10,47 @@ import type { Daemon, Wait } from "./daemon.ts";
 import { shown } from "./replies.ts";
 import { brief, remainderOf, type Statement } from "./statement.ts";
 
-/** What a session knows of its connection to the real server. */
+/**
+ * The part of a session that a command needs: the server process, the connection to it, and the latest status flags.
+ */
 export type Link = { readonly daemon: Daemon; readonly backend: Backend; status: number };
 
-/** These report on the statement before, which must not be one of Seedbed's. */
+/**
+ * Matches the statements that report on the previous statement, such as SHOW WARNINGS. Seedbed must not insert a
+ * statement of its own before them.
+ */
 const DIAGNOSTIC =
   /\b(?:row_count|found_rows)\s*\(|^\s*(?:show\b.*\b(?:warnings|errors)|get\b.*\bdiagnostics)\b|@@\S*(?:warning|error)_count/;
 const LOCK_TIMEOUT = 1205;
-/** A lock timeout after less real time is that of NOWAIT, or of a timeout of 0. */
+/**
+ * A lock timeout error that arrives in less real time than this is due to NOWAIT or a timeout of 0, not to an actual
+ * wait.
+ */
 const TIMEOUT_MS_MIN = 900;
-/** When the server is first asked whether the statement waits. */
+/**
+ * The real time after which Seedbed first checks whether a statement waits for a lock. `contended` applies if another
+ * session may hold locks.
+ */
 const WATCH_MS = { contended: 0.5, alone: 2_000 };
 
 export class Work {
-  /** The reply so far. */
+  /** The packets of the reply collected so far. */
   readonly payloads: Buffer[] = [];
-  /** What is left of it. */
+  /** The part of the SQL that has not completed yet. */
   statement: Statement;
-  /** Of the last attempt; null if that has ended. */
+  /** The lock for which the latest attempt waited, or null if that attempt completed. */
   wait: Wait | null = null;
-  /** The last result, once there is one. */
+  /** The result of the latest completed statement, or null if there is none yet. */
   result: Result | null = null;
   readonly #link: Link;
   readonly #prelude: string;
   readonly #sent: readonly Buffer[];
   #startMs = 0;
 
-  /** `sent`: its packets, with the command last. `prelude`: a SET that each attempt begins with. */
+  /**
+   * `sent` holds the client's packets, ending with the command itself. `prelude` is a SET statement that is run before
+   * each attempt.
+   */
   constructor(link: Link, sent: readonly Buffer[], statement: Statement, prelude: string) {
     this.#link = link;
     this.#sent = sent;
@@ -44,7 +58,10 @@ export class Work {
     this.#prelude = prelude;
   }
 
-  /** Runs until it has ended or waits. In that case `interrupt` must follow before anything releases a lock. */
+  /**
+   * Runs the command until it completes or waits for a lock. If it waits, the caller must call `interrupt` before any
+   * lock is released.
+   */
   attempt(isContended: boolean): void {
     const { daemon, backend } = this.#link;
     const { code, rewritten, waitsIn, text } = this.statement;
@@ -73,7 +90,8 @@ export class Work {
       const outcome = backend.receive(watch);
       this.wait = Array.isArray(outcome) ? null : outcome;
       if (!Array.isArray(outcome)) return;
-      // On a very busy machine, the server's own timeout may come before the wait is seen.
+      // On a very busy machine, the server's own lock timeout may expire before Seedbed notices the wait. The statement
+      // is then retried.
       const isMissed =
         outcome.at(-1)!.error?.code === LOCK_TIMEOUT && performance.now() - this.#startMs > TIMEOUT_MS_MIN;
       if (!isMissed) this.#keep(outcome);
@@ -86,7 +104,7 @@ export class Work {
     this.attempt(true);
   }
 
-  /** Undoes the statement that waits. */
+  /** Interrupts the waiting statement, which undoes its effects. */
   interrupt(): void {
     const { daemon, backend } = this.#link;
     daemon.interrupt(backend);

@@ -1,15 +1,18 @@
 /**
- * Advisory locks that exclude other connections. The backend holds a connection's session locks only while that
- * connection has it; in between they are recorded here. When a second connection first runs while one is held, the
- * functions that take a lock are replaced with wrappers that check the recorded locks first. Transaction locks need no
- * record, since transactions never overlap.
+ * Emulates advisory locks between connections that share PGlite's single backend. The backend holds a connection's
+ * session locks only while that connection uses it; in between, they are recorded here. When a second connection first
+ * runs while a lock is held, the locking functions are replaced with wrappers that check the recorded locks.
+ * Transaction-level locks need no record, since transactions never overlap.
  */
 import type { Backend } from "./backend.ts";
 
-/** `key` is a bigint, or two integers with a comma. A lock can be taken several times. */
+/**
+ * A held advisory lock. `key` is a bigint, or two integers separated by a comma. `count` is how many times it has been
+ * taken.
+ */
 type Lock = { readonly key: string; readonly isShared: boolean; readonly count: number };
 
-/** The error of a call that would have to wait. */
+/** The error message of an advisory lock call that would have to wait for another connection. */
 export const LOCK_IS_HELD =
   "another connection holds this advisory lock, and this server cannot wait for it any longer";
 
@@ -35,7 +38,7 @@ export class AdvisoryLocks {
   readonly #backend: Backend;
   readonly #held: Map<object, readonly Lock[]> = new Map();
   readonly #waiters: Set<() => void> = new Set();
-  /** False until some SQL has mentioned advisory locks: other programs do not pay for them. */
+  /** False until some SQL has mentioned advisory locks, so that programs without them incur no extra queries. */
   #isUsed = false;
   #hasWrappers = false;
 
@@ -51,7 +54,10 @@ export class AdvisoryLocks {
     return this.#held.size > Number(this.#held.has(owner));
   }
 
-  /** Gives the backend the locks of `owner`, and passes those of the others to the wrappers. */
+  /**
+   * Acquires the recorded locks of `owner` in the backend, and publishes the other connections' locks to the wrapper
+   * functions.
+   */
   async apply(owner: object): Promise<void> {
     if (this.isHeldByOthers(owner) && !this.#hasWrappers) await this.#installWrappers();
     if (this.#hasWrappers) {
@@ -66,14 +72,14 @@ export class AdvisoryLocks {
       await this.#backend.query(`SELECT ${callOf("lock", lock)} FROM generate_series(1, ${lock.count})`);
   }
 
-  /** Moves the locks in the backend to the record of `owner`. */
+  /** Releases the backend's advisory locks, and records them as held by `owner`. */
   async save(owner: object): Promise<void> {
     if (!this.#isUsed) return;
     const locks: Lock[] = [];
     for (const row of await this.#backend.query(HELD)) {
       const [key, mode] = row.split(" ") as [string, string];
       const lock = { key, isShared: mode === "ShareLock", count: 0 };
-      // pg_locks does not show how often a lock was taken.
+      // Unlock repeatedly to count the acquisitions, because pg_locks does not show how often a lock was taken.
       const unlock = `SET LOCAL log_min_messages = error; SELECT ${callOf("unlock", lock)}`;
       while ((await this.#backend.query(unlock))[0] === "t") lock.count++;
       locks.push(lock);
@@ -81,7 +87,7 @@ export class AdvisoryLocks {
     this.#record(owner, locks);
   }
 
-  /** Drops the locks in the backend, and keeps the record as it was at `apply`. */
+  /** Releases the backend's advisory locks without recording them, so the record stays as it was at `apply`. */
   async discard(): Promise<void> {
     await this.#backend.query("SELECT pg_advisory_unlock_all()");
   }
@@ -113,13 +119,13 @@ export class AdvisoryLocks {
   }
 
   async #installWrappers(): Promise<void> {
-    // They are stored in the database, so an earlier start may have installed them.
+    // The wrappers are stored in the database, so an earlier boot may already have installed them.
     const found = await this.#backend.query("SELECT 1 FROM pg_proc WHERE proname = 'seedbed_pg_advisory_lock'");
     const names = ["pg", "pg_try"].flatMap((start) =>
       ["lock", "lock_shared", "xact_lock", "xact_lock_shared"].map((end) => `${start}_advisory_${end}`),
     );
     const wrappers = names.flatMap((name) => [wrapper(name, "bigint"), wrapper(name, "integer, integer")]);
-    // Cached plans still call the original functions.
+    // Discard cached plans too, because they would still call the original functions.
     if (found.length === 0) await this.#backend.query(`${wrappers.join("\n")} DISCARD PLANS`);
     this.#hasWrappers = true;
   }

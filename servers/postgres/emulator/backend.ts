@@ -1,4 +1,4 @@
-/** PGlite's one backend: exclusive access to it, and the queries that the server runs for its own bookkeeping. */
+/** Manages exclusive access to PGlite's single backend, and runs the server's own bookkeeping queries on it. */
 import type { PGlite } from "@electric-sql/pglite";
 import { encoded, message, messagesIn, SYNC, typeOf } from "../wire.ts";
 import { errorOf } from "./protocol.ts";
@@ -6,7 +6,10 @@ import { errorOf } from "./protocol.ts";
 const ROLLBACK = message("Q", "ROLLBACK");
 
 export class Backend {
-  /** Who prepared each statement that the backend may have. Null: it has to be prepared again. */
+  /**
+   * The connection that prepared each statement which the backend may hold, by name. Null means that the statement must
+   * be prepared again.
+   */
   readonly statementOwners: Map<string, object | null> = new Map();
   readonly #database: PGlite;
   #last: Promise<void> = Promise.resolve();
@@ -15,14 +18,14 @@ export class Backend {
     this.#database = database;
   }
 
-  /** Waits in order of arrival. Resolves to the function that passes the backend on. */
+  /** Waits for exclusive access to the backend, in order of arrival. Resolves to the function that releases it. */
   acquire(): Promise<() => void> {
     return new Promise((acquired) => {
       this.#last = this.#last.then(() => new Promise((release) => acquired(release)));
     });
   }
 
-  /** Returns the messages of the reply. */
+  /** Sends a protocol message to the backend, and returns the messages of its reply. */
   async execute(message: Buffer): Promise<Buffer[]> {
     // A simple query destroys the unnamed statement.
     if (typeOf(message) === "Q") this.statementOwners.delete("");
@@ -31,7 +34,10 @@ export class Backend {
     return framesOf(Buffer.concat(parts));
   }
 
-  /** Only outside of a client's transaction. Returns the first column of each row; throws PostgresError. */
+  /**
+   * Runs SQL, and returns the first column of each row. Throws PostgresError on failure. Call it only outside a
+   * client's transaction.
+   */
   async query(sql: string): Promise<string[]> {
     const frames = await this.execute(message("Q", encoded(sql)));
     const error = errorOf(frames);
@@ -41,7 +47,8 @@ export class Backend {
   }
 
   async rollBack(): Promise<void> {
-    // The first aborts what has had no Sync yet. After an error it is skipped up to a Sync, and the second one counts.
+    // The first ROLLBACK aborts work that has had no Sync yet. After an error, the backend skips messages up to a Sync,
+    // so the second ROLLBACK takes effect instead.
     for (const message of [ROLLBACK, SYNC, ROLLBACK]) await this.execute(message);
   }
 }

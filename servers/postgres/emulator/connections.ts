@@ -1,7 +1,7 @@
 /**
- * Many connections on PGlite's one backend, as a pooler in transaction mode has them: a connection keeps the backend
- * until it is idle outside of a transaction. (pglite-socket passes it on after any message outside of one, so that a
- * Bind can meet the Parse of another client when a network delays it.)
+ * Multiplexes many connections onto PGlite's single backend, like a pooler in transaction mode: a connection keeps the
+ * backend until it is idle outside a transaction. The package pglite-socket switches after any message outside a
+ * transaction, so under network delay a Bind could follow another client's Parse.
  */
 import type { Socket } from "node:net";
 import type { PGlite } from "@electric-sql/pglite";
@@ -12,8 +12,8 @@ import { Session, type SharedState } from "./session.ts";
 import { settingsAfter, startupSettings } from "./settings.ts";
 
 /**
- * Returns what serves one connection. One that holds the backend and is silent for `idleMsMax` is closed. `setupSql`
- * has already run; the settings that it made are the defaults of every connection.
+ * Returns the handler for client connections. A connection that holds the backend and sends nothing for `idleMsMax` is
+ * closed. `setupSql` must already have run; the settings that it made become the defaults of every connection.
  */
 export async function makeService(
   database: PGlite,
@@ -37,7 +37,8 @@ async function serve(socket: Socket, shared: SharedState, idleMsMax: number): Pr
   let session: Session | null = null;
   const ownIdleMs = (): number => session?.settings.timeoutMs("idle_in_transaction_session_timeout") ?? Infinity;
   socket.setNoDelay().on("timeout", () => {
-    // It is waiting for an advisory lock.
+    // Ignore the timeout if the session does not hold the backend: it is then waiting for an advisory lock, and is not
+    // idle.
     if (!session?.hasBackend) return;
     if (socket.timeout === ownIdleMs())
       return terminate(new PostgresError("25P03", "terminating connection due to idle-in-transaction timeout"));

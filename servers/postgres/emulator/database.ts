@@ -1,8 +1,11 @@
-/** PGlite on a folder, made durable: by itself it turns fsync off, and its file system has none. */
+/**
+ * Opens a PGlite database in a folder, and makes it durable. By default PGlite turns fsync off, and its file system
+ * does not implement fsync.
+ */
 import * as fs from "node:fs";
 import type { PGlite } from "@electric-sql/pglite";
 
-/** Emscripten's file system over node:fs. */
+/** The used part of NODEFS, Emscripten's file system that is backed by node:fs. */
 type NodeFs = { readonly stream_ops: object; realPath(node: unknown): string };
 type Emscripten = { readonly preRun: readonly unknown[] };
 type MainLoop = { _PostgresMainLoopOnce(): void; stackRestore(pointer: number): void };
@@ -10,7 +13,7 @@ type MainLoop = { _PostgresMainLoopOnce(): void; stackRestore(pointer: number): 
 /** The exit status with which PGlite leaves the main loop after an ordinary SQL error. */
 const SQL_ERROR_STATUS = 100;
 
-/** Every simulated host pays for its memory and its files at each boot, so both are small. */
+/** Postgres settings. Memory and files are kept small, because a simulated host pays their cost at every boot. */
 const SETTINGS = ["wal_sync_method=fsync", "shared_buffers=4MB"];
 
 export function sync(path: string): void {
@@ -48,17 +51,21 @@ function exitOnFailure(module: MainLoop): void {
       throw error;
     }
   };
-  // In a simulation process.exit throws. PGlite's catch block calls this first, so from here it leaves PGlite's loop.
+  // Exit from `stackRestore`, which PGlite's catch block calls first. In a simulation process.exit throws, and only
+  // from here does the exception escape PGlite's loop.
   module.stackRestore = (pointer) => (hasFailed ? process.exit(1) : stackRestore(pointer));
 }
 
-/** The process that writes the image is no guest, so it is given the URL of the project's PGlite. */
+/**
+ * Imports PGlite. The process that writes the initial database image is not a guest, so it receives the URL of the
+ * project's PGlite in SEEDBED_PGLITE.
+ */
 function loadPglite(): Promise<typeof import("@electric-sql/pglite")> {
   const url = process.env["SEEDBED_PGLITE"];
   return url === undefined ? import("@electric-sql/pglite") : import(url);
 }
 
-/** One of the extensions that come with PGlite. Its module has it as the only export. */
+/** Imports one of the extensions bundled with PGlite. The extension is its module's only export. */
 async function loadExtension(name: string): Promise<[string, unknown]> {
   const module: object = await import(`@electric-sql/pglite/contrib/${name.replace("-", "_")}`).catch((cause) => {
     throw new Error(`--extension: PGlite has no extension ${JSON.stringify(name)}.`, { cause });
@@ -66,7 +73,10 @@ async function loadExtension(name: string): Promise<[string, unknown]> {
   return [name, Object.values(module)[0]];
 }
 
-/** Runs initdb where the folder has no database. `settings` are those of postgresql.conf, as "name=value". */
+/**
+ * Opens the database in `folder`, first running initdb if there is none. `settings` are postgresql.conf parameters, as
+ * "name=value".
+ */
 export async function openDatabase(
   folder: string,
   settings: readonly string[],

@@ -1,13 +1,21 @@
-/** What initdb leaves, as one file: running it takes seconds, unpacking its result does not. */
+/**
+ * Packs the data directory that initdb creates into one image file, and unpacks it. Running initdb takes seconds,
+ * whereas unpacking is fast.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { openDatabase, sync } from "./database.ts";
 
-/** Relative paths, parents first; null is a folder. */
+/**
+ * The entries of a data directory: each relative path with its contents, parents first. Null contents mean a folder.
+ */
 type Image = readonly (readonly [string, Uint8Array | null])[];
 
-/** Several processes may do this at once: the last one wins. */
+/**
+ * Runs initdb, and writes the result to `file`. Concurrent processes are safe: the file is replaced atomically, and the
+ * last writer wins.
+ */
 export async function writeImage(file: string): Promise<void> {
   fs.mkdirSync(path.dirname(file), { recursive: true });
   const folder = fs.mkdtempSync(`${file}.`);
@@ -15,7 +23,8 @@ export async function writeImage(file: string): Promise<void> {
   await database.close();
   const image: Image = fs
     .readdirSync(folder, { recursive: true, encoding: "utf8" })
-    // The two templates are two thirds of the files, and the one backend could not connect to a copy of them anyway.
+    // Omit the two template databases. They are two thirds of the files, and the single backend could not connect to a
+    // copy of them anyway.
     .filter((name) => !/^base\/[14]\//.test(name))
     .sort((a, b) => (a < b ? -1 : 1))
     .map((name) => [name, fs.statSync(`${folder}/${name}`).isFile() ? fs.readFileSync(`${folder}/${name}`) : null]);
@@ -24,7 +33,10 @@ export async function writeImage(file: string): Promise<void> {
   fs.rmSync(folder, { recursive: true });
 }
 
-/** After a crash at any moment the folder is whole or absent. */
+/**
+ * Unpacks the image into `folder`, unless that exists. After a crash at any moment, the folder is either complete or
+ * absent.
+ */
 export function unpackImage(file: string, folder: string): void {
   if (!fs.existsSync(folder)) {
     const part = `${folder}.part`;

@@ -1,4 +1,7 @@
-/** LISTEN for each connection. The backend listens on the channels of all of them, and notifications are routed. */
+/**
+ * Emulates LISTEN separately for each connection. The shared backend listens on the channels of all connections, and
+ * this code routes each notification to its listeners.
+ */
 import type { Backend } from "./backend.ts";
 import { isIdle, stringsOf } from "./protocol.ts";
 import { typeOf } from "../wire.ts";
@@ -7,7 +10,7 @@ import { statementPattern } from "./sql-text.ts";
 const COMMAND = statementPattern(/(?:un)?listen\b\s*(?:"((?:[^"]|"")+)"|(\*|[\w$\u0080-\uffff]+))/);
 const NAME_BYTES_MAX = 63;
 
-/** A null channel is all of them. */
+/** The effect of a LISTEN or UNLISTEN command. A null channel means all channels. */
 type Change = { readonly isListening: boolean; readonly channel: string | null };
 /** The listeners of each channel that any connection has listened on. */
 export type Channels = Map<string, Set<Subscriptions>>;
@@ -16,9 +19,12 @@ export class Subscriptions {
   readonly #backend: Backend;
   readonly #channels: Channels;
   readonly #send: (message: Buffer) => void;
-  /** The channels of the LISTEN and UNLISTEN commands in the running SQL that have not completed yet. */
+  /**
+   * The channels named by the LISTEN and UNLISTEN commands in the running SQL that have not completed yet. Null stands
+   * for `*`.
+   */
   #named: (string | null)[] = [];
-  /** They take effect at the commit. */
+  /** The subscription changes of the open transaction, which take effect when it commits. */
   #pending: Change[] = [];
   #hasUnlistened = false;
 
@@ -38,7 +44,10 @@ export class Subscriptions {
     });
   }
 
-  /** Sends the notifications in a reply to the other listeners, and returns what is for this connection. */
+  /**
+   * Forwards the notifications in a reply to the other listening connections, and returns the messages meant for this
+   * connection.
+   */
   route(reply: readonly Buffer[]): Buffer[] {
     const own = reply.filter((message) => {
       const type = typeOf(message);
@@ -48,14 +57,17 @@ export class Subscriptions {
       this.#commit();
       const listeners = this.#channels.get(stringsOf(message, 1, 9)[0]!);
       for (const listener of listeners ?? []) if (listener !== this) listener.#send(message);
-      // An unknown channel was subscribed to inside a function.
+      // Keep a notification for an unknown channel, because its LISTEN must have run inside a function.
       return listeners?.has(this) ?? true;
     });
     if (isIdle(reply)) this.#commit();
     return own;
   }
 
-  /** Subscribes the backend again to what this connection's UNLISTEN has taken from the others. */
+  /**
+   * After an UNLISTEN by this connection, subscribes the shared backend again to the channels that still have
+   * listeners.
+   */
   async restore(): Promise<void> {
     if (!this.#hasUnlistened) return;
     this.#hasUnlistened = false;

@@ -1,23 +1,29 @@
-/** The messages of the Postgres wire protocol, as far as the server has to read or write them. */
+/** Reads and writes the Postgres wire protocol, as far as the PGlite server needs it. */
 import type { Socket } from "node:net";
 import { decoded, encoded, fatal, fieldOf, Framer, message as frame, textsOf, typeOf } from "../wire.ts";
 
-/** The codes of first messages (https://www.postgresql.org/docs/current/protocol-message-formats.html). */
+/**
+ * The request codes of a connection's first message
+ * (https://www.postgresql.org/docs/current/protocol-message-formats.html).
+ */
 const CANCEL_REQUEST = 80_877_102;
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
-/** Any other message is fatal for a backend, and here there is only one. */
+/**
+ * The message types that are forwarded to the backend. Any other type would terminate the backend, which all
+ * connections share.
+ */
 const TYPES = "BCDEFHPQS";
 const STARTUP_BYTES_MAX = 10_000;
 const STARTUP = /^(?=(?:[^\0]+\0[^\0]*\0)*user\0[^\0])(?:[^\0]+\0[^\0]*\0)+\0$/s;
 /**
- * PGlite cannot wait for input inside a statement: COPY FROM STDIN would end it. So each Query and Execute is followed
- * by a CopyFail, which Postgres ignores at any other time. The rows that the client then sends are dropped.
+ * A CopyFail message, appended to each Query and Execute. PGlite cannot wait for input inside a statement, so COPY FROM
+ * STDIN would terminate it. Postgres ignores CopyFail outside a COPY. The rows that the client then sends are dropped.
  */
 const COPY_FAIL = frame("f", "this server does not support it: use INSERT");
 const COPY_TYPES = "cdf";
 
 export class PostgresError extends Error {
-  /** The SQLSTATE. */
+  /** The error's five-character SQLSTATE code. */
   readonly code: string;
 
   constructor(code: string, message: string) {
@@ -26,10 +32,10 @@ export class PostgresError extends Error {
   }
 }
 
-/** The whole messages for the backend, until the connection ends in any way. */
+/** Yields the client's complete messages for the backend, until the connection ends for any reason. */
 export async function* messagesOf(socket: Socket): AsyncGenerator<Buffer> {
   const framer = new Framer();
-  // The messages up to the startup have no type in front of their length.
+  // The size of a message's type field: 0 up to and including the startup message, and 1 afterwards.
   let typeBytes: 0 | 1 = 0;
   const next = (): Buffer | null => {
     try {
@@ -63,7 +69,7 @@ export async function* messagesOf(socket: Socket): AsyncGenerator<Buffer> {
   }
 }
 
-/** Answers with a protocol violation, and throws. */
+/** Sends the client a fatal protocol violation error, and throws. */
 function refuse(socket: Socket, why: string): never {
   socket.write(fatalFrame(new PostgresError("08P01", why)));
   throw new Error(why);
@@ -73,7 +79,10 @@ export function fatalFrame({ code, message }: PostgresError): Buffer {
   return fatal(code, encoded(message));
 }
 
-/** Up to `count` NUL-terminated strings, from `offset` on. The body of a message starts at 5. */
+/**
+ * Returns up to `count` NUL-terminated strings, starting at `offset`. The default offset is the start of a message's
+ * body.
+ */
 export function stringsOf(message: Buffer, count: number, offset = 5): string[] {
   return textsOf(message, count, offset).map(decoded);
 }
@@ -89,7 +98,7 @@ export function errorOf(frames: readonly Buffer[]): PostgresError | null {
   return new PostgresError(fieldOf(error, "C"), decoded(fieldOf(error, "M")));
 }
 
-/** Whether the reply ends with ReadyForQuery outside of a transaction. */
+/** True if the reply ends with a ReadyForQuery that reports no open transaction. */
 export function isIdle(frames: readonly Buffer[]): boolean {
   return frames.at(-1)?.toString("latin1", 0, 6) === "Z\0\0\0\x05I";
 }

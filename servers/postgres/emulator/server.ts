@@ -1,6 +1,6 @@
 /**
- * A Postgres server: PGlite behind a socket. An ordinary program on `net` and `fs`; docs/servers/postgres.md has
- * its flags.
+ * A Postgres server that serves PGlite over a socket. It is an ordinary Node program that uses `net` and `fs`.
+ * docs/servers/postgres.md lists its flags.
  */
 import { rmSync } from "node:fs";
 import { createServer, isIP } from "node:net";
@@ -33,7 +33,8 @@ async function serve(): Promise<void> {
   const idleMsMax = integerOf("idle-ms");
   if (isIP(values.bind) === 0) throw new Error(`--bind must be an IP address, and is ${JSON.stringify(values.bind)}.`);
   if (values.image !== undefined) unpackImage(values.image, values.dir);
-  // Postgres does not start on a lock file that a power loss has torn. It locks nothing here: PGlite has no real pid.
+  // Remove the lock file, because Postgres does not start if a power loss has torn it. It protects nothing here, since
+  // PGlite has no real process id.
   rmSync(`${values.dir}/postmaster.pid`, { force: true });
   const database = await openDatabase(values.dir, values.set, values.extension);
   if (values.sql !== undefined) await database.exec(values.sql);

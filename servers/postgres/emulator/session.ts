@@ -1,6 +1,7 @@
 /**
- * One connection's use of the shared backend. A turn lasts until the connection is idle outside of a transaction. Its
- * settings and advisory locks are put into the backend when a turn starts, and taken out when it ends.
+ * One connection's use of PGlite's shared backend. The connection holds the backend for a turn, which lasts until it is
+ * idle outside a transaction. Its settings and advisory locks are loaded into the backend when a turn starts, and saved
+ * when the turn ends.
  */
 import { type AdvisoryLocks, LOCK_IS_HELD } from "./advisory-locks.ts";
 import type { Backend } from "./backend.ts";
@@ -26,9 +27,12 @@ export class Session {
   readonly #statements: Statements;
   readonly #subscriptions: Subscriptions;
   readonly #send: (bytes: Buffer) => void;
-  /** Null between turns. */
+  /** The function that releases the shared backend, or null while this connection does not hold it. */
   #release: (() => void) | null = null;
-  /** The turn so far. Null if it cannot meet a held lock, or may have committed something and cannot be repeated. */
+  /**
+   * The messages and replies since the backend was acquired, kept for replay after a lock wait. Null if no other
+   * connection holds an advisory lock, or if something may have been committed, which rules out a replay.
+   */
   #turn: Exchange[] | null = null;
 
   /** `send` delivers replies, and notifications from other connections. */
@@ -45,7 +49,7 @@ export class Session {
     return this.#release !== null;
   }
 
-  /** Sends the reply. Throws PostgresError when the connection has to end. */
+  /** Executes one client message, and sends the reply. Throws PostgresError if the connection must be terminated. */
   async run(message: Buffer): Promise<void> {
     if (!this.hasBackend) await this.#startTurn();
     let reply = await this.#execute(message);
@@ -62,7 +66,7 @@ export class Session {
     if (isIdle(reply)) await this.#endTurn(() => this.#locks.save(this));
   }
 
-  /** Rolls back an open transaction, and releases all that the connection has. */
+  /** Rolls back any open transaction, and releases the connection's locks, subscriptions and prepared statements. */
   async close(): Promise<void> {
     this.#subscriptions.unlistenAll();
     try {
@@ -82,15 +86,16 @@ export class Session {
     const sql = this.#statements.sqlOf(message);
     if (sql !== null) for (const part of [this.settings, this.#locks, this.#subscriptions]) part.note(sql);
     const reply = await this.#statements.execute(message);
-    // Procedures and DO blocks can commit without a tag.
+    // Procedures and DO blocks can commit without returning a COMMIT command tag.
     const mayCommit = /^\s*(?:call\b|do\b.*\bcommit\b)/is;
     if (this.#turn !== null && (tagsOf(reply).includes("COMMIT") || mayCommit.test(sql ?? ""))) this.#turn = null;
     return reply;
   }
 
   /**
-   * The backend cannot wait for a lock, since its holder needs the backend to release it. So the turn is rolled back
-   * and run again later. The client cannot tell, provided that the replies which it already has are still the same.
+   * Waits for an advisory lock by rolling back, releasing the backend, and later replaying the messages in `turn`. The
+   * backend itself cannot wait, because the lock's holder needs it to release the lock. This is invisible to the client
+   * if the replayed replies are unchanged; otherwise it throws.
    */
   async #repeatAfterRelease(turn: readonly Exchange[], timeoutMs: number): Promise<void> {
     const released = this.#locks.released(timeoutMs);
@@ -99,7 +104,8 @@ export class Session {
     await this.#endTurn(() => this.#locks.discard());
     await released;
     await this.#startTurn();
-    // Notices and parameter reports depend on what the backend has sent to other connections.
+    // Ignore notices and parameter reports in the comparison, because they depend on what the backend has sent to other
+    // connections.
     const results = (reply: readonly Buffer[]): Buffer =>
       Buffer.concat(reply.filter((each) => !"NS".includes(typeOf(each))));
     for (const exchange of turn) {

@@ -1,7 +1,7 @@
 /**
- * The settings of one connection: its startup parameters and what it has SET. They are in force only while it has the
- * backend. Postgres does not list custom settings such as `app.tenant`, so the names come from the text of the SQL; the
- * values come from the backend.
+ * Tracks the settings of one connection: its startup parameters and those changed with SET. They are applied only while
+ * the connection holds the shared backend. Postgres does not list custom settings such as `app.tenant`, so the names
+ * are taken from the SQL text, and the values from the backend.
  */
 import type { Backend } from "./backend.ts";
 import { PostgresError, stringsOf } from "./protocol.ts";
@@ -22,9 +22,12 @@ const KEYWORDS: ReadonlyMap<string, readonly string[]> = new Map([
   ["xml", ["xmloption"]],
   ["authorization", ["session_authorization"]],
 ] as (readonly [string, readonly string[]])[]);
-/** These are applied last, since they take privileges away, and they are read and reset first. */
+/**
+ * The settings that change the session's user. They reduce privileges, so they are applied last, and are read and reset
+ * first.
+ */
 const IDENTITY = ["session_authorization", "role"];
-/** When one of these expires it ends the backend, so they are recorded and not applied. */
+/** The timeouts whose expiry would terminate the shared backend. They are recorded, but never applied to it. */
 const FATAL_TIMEOUTS = ["idle_in_transaction_session_timeout", "idle_session_timeout", "transaction_timeout"];
 const UNIT_MS: { readonly [unit: string]: number } = { us: 0.001, s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -33,7 +36,7 @@ export class Settings {
   readonly #defaults: SettingValues;
   readonly #startup: SettingValues;
   readonly #values: Map<string, string>;
-  /** What the SQL has named since `apply`. */
+  /** The names of the settings that the connection's SQL has mentioned since the last `save`. */
   readonly #named: Set<string> = new Set();
 
   constructor(backend: Backend, defaults: SettingValues, startup: SettingValues) {
@@ -47,25 +50,25 @@ export class Settings {
     for (const name of settingNamesIn(sql)) this.#named.add(name);
   }
 
-  /** The value of a timeout; Infinity when it is off. */
+  /** Returns the value of a timeout setting, or Infinity if it is disabled. */
   timeoutMs(name: string): number {
     const [, count, unit = ""] = /^([\d.]+)\s*(\w*)$/.exec(this.#values.get(name) ?? "") ?? [];
     return Number(count) * (UNIT_MS[unit] ?? 1) || Infinity;
   }
 
-  /** Throws PostgresError for a name or a value that Postgres rejects. */
+  /** Applies the connection's settings to the backend. Throws PostgresError if Postgres rejects a name or a value. */
   async apply(): Promise<void> {
     for (const name of this.#appliedNames().sort((a, b) => IDENTITY.indexOf(a) - IDENTITY.indexOf(b)))
       await this.#backend.query(`SELECT ${setConfig(name, this.#values.get(name))}`);
   }
 
-  /** Records the present values, and gives the backend its defaults again. */
+  /** Records the connection's current settings, and resets the backend to its defaults. */
   async save(): Promise<void> {
     const names = new Set([...this.#appliedNames(), ...this.#named]);
-    // Resetting the session's user also resets its role.
+    // Handle the role first, because resetting the session's user also resets the role.
     const identity = IDENTITY.filter((name) => names.delete(name)).reverse();
     for (const name of [...identity, ...names]) {
-      // RESET goes back to the startup parameter.
+      // A setting that is back at its default, as after RESET, reverts to its startup parameter.
       const kept = (await this.#reset(name)) ?? this.#startup.get(name);
       if (kept === undefined) this.#values.delete(name);
       else this.#values.set(name, kept);
@@ -77,11 +80,14 @@ export class Settings {
     return [...this.#values.keys()].filter((name) => !FATAL_TIMEOUTS.includes(name));
   }
 
-  /** Returns the value before. Undefined: it was the default, it cannot be set, or it does not exist. */
+  /**
+   * Resets a setting, and returns its previous value. Returns undefined if it had its default value, cannot be set, or
+   * does not exist.
+   */
   async #reset(name: string): Promise<string | undefined> {
     const before = await readSetting(this.#backend, name);
     if (before === undefined) return undefined;
-    // PGlite has no reset value for the session's user.
+    // Reset the session's user explicitly to "postgres", because PGlite has no reset value for it.
     const fallback = name === "session_authorization" ? "postgres" : undefined;
     try {
       await this.#backend.query(`SELECT ${setConfig(name, this.#defaults.get(name) ?? fallback)}`);
@@ -94,7 +100,7 @@ export class Settings {
   }
 }
 
-/** The settings that `sql` has left in the backend. */
+/** Returns the backend's current values of the settings that `sql` sets. */
 export async function settingsAfter(backend: Backend, sql: string): Promise<SettingValues> {
   const values = new Map<string, string>();
   for (const name of settingNamesIn(sql)) {
@@ -104,7 +110,7 @@ export async function settingsAfter(backend: Backend, sql: string): Promise<Sett
   return values;
 }
 
-/** The settings in a startup message. Throws PostgresError for what the server cannot obey. */
+/** Returns the settings in a startup message. Throws PostgresError for options that this server does not support. */
 export function startupSettings(message: Buffer): SettingValues {
   const strings = stringsOf(message, Infinity, 8);
   const given = new Map<string, string>();
@@ -114,12 +120,15 @@ export function startupSettings(message: Buffer): SettingValues {
   const values = new Map([...optionsOf(given.get("options") ?? ""), ...given]);
   for (const name of values.keys())
     if (/^(?:user|database|options|replication|_pq_\..*)$/.test(name)) values.delete(name);
-  // Most clients send the default, which is not worth a query in every transaction.
+  // Skip the default encoding, which most clients send, to save a query in every transaction.
   if (/^'?utf-?8'?$/i.test(values.get("client_encoding") ?? "")) values.delete("client_encoding");
   return values;
 }
 
-/** `-c name=value`, `-cname=value` and `--name=value`. A backslash escapes a space. */
+/**
+ * Parses the startup parameter `options`, in the forms `-c name=value`, `-cname=value` and `--name=value`. A backslash
+ * escapes a space.
+ */
 function optionsOf(options: string): [string, string][] {
   const words = (options.match(/(?:\\.|[^\s\\])+/gs) ?? []).map((word) => word.replace(/\\(.)/gs, "$1"));
   const values: [string, string][] = [];
@@ -133,7 +142,10 @@ function optionsOf(options: string): [string, string][] {
   return values;
 }
 
-/** May have too many: a name that is not a setting has no value. */
+/**
+ * Returns the names of the settings that `sql` may change. False matches are harmless, because a name that is not a
+ * setting has no value.
+ */
 function settingNamesIn(sql: string): string[] {
   return [...sql.matchAll(SET), ...sql.matchAll(SET_CONFIG)].flatMap(([, word]) => {
     const name = word!.toLowerCase().replaceAll('"', "").replace(/\s+/, " ");
@@ -148,12 +160,12 @@ async function readSetting(backend: Backend, name: string): Promise<string | und
   return hex === undefined ? undefined : Buffer.from(hex, "hex").toString();
 }
 
-/** Without a value it resets the setting. */
+/** Returns a SQL call that sets a setting, or resets it if `value` is undefined. */
 function setConfig(name: string, value: string | undefined): string {
   return `set_config(${text(name)}, ${value === undefined ? "NULL" : text(value)}, false)`;
 }
 
-/** A text expression that means the same under every client encoding and every quoting rule. */
+/** Returns a SQL expression for a string that is valid under every client encoding and quoting rule. */
 function text(value: string): string {
   return `convert_from(decode('${Buffer.from(value).toString("hex")}', 'hex'), 'UTF8')`;
 }

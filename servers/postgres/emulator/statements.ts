@@ -1,6 +1,6 @@
 /**
- * The prepared statements of one connection. The backend has one statement of each name, so a connection whose
- * statement was replaced by that of another connection prepares it again when it next uses it.
+ * Tracks the prepared statements of one connection. The shared backend holds only one statement per name, so a
+ * statement that another connection has replaced is prepared again at its next use.
  */
 import type { Backend } from "./backend.ts";
 import { errorOf, stringsOf, tagsOf } from "./protocol.ts";
@@ -8,7 +8,7 @@ import { encoded, message as frame, typeOf } from "../wire.ts";
 
 export class Statements {
   readonly #backend: Backend;
-  /** The Parse messages, by name. */
+  /** The Parse message of each prepared statement, by the statement's name. */
   readonly #parses: Map<string, Buffer> = new Map();
 
   constructor(backend: Backend) {
@@ -22,7 +22,7 @@ export class Statements {
     return parse === undefined ? null : (stringsOf(parse, 2)[1] ?? null);
   }
 
-  /** Runs any message of the connection, and returns the reply. */
+  /** Executes a client message, first preparing its statement again if necessary, and returns the reply. */
   async execute(message: Buffer): Promise<Buffer[]> {
     const owners = this.#backend.statementOwners;
     const type = typeOf(message);
@@ -53,7 +53,7 @@ export class Statements {
     for (const name of owners.keys()) owners.set(name, null);
   }
 
-  /** Whether `closeAll` has anything to do. */
+  /** True if the connection has any named prepared statements, which `closeAll` must close. */
   get hasNamed(): boolean {
     return [...this.#parses.keys()].some((name) => name !== "");
   }
@@ -75,13 +75,17 @@ export class Statements {
   }
 
   async #close(name: string): Promise<void> {
-    // After an error the backend skips messages up to the next Sync.
+    // Forget the statement only if the Close is confirmed: after an error, the backend skips messages up to the next
+    // Sync.
     if (hasType(await this.#backend.execute(frame("C", encoded(`S${name}`))), "3"))
       this.#backend.statementOwners.delete(name);
   }
 }
 
-/** The statement that a Parse, Bind, Describe or Close names. */
+/**
+ * Returns the name of the prepared statement that a Parse, Bind, Describe or Close message refers to, or null if there
+ * is none.
+ */
 function statementNameOf(message: Buffer): string | null {
   const type = typeOf(message);
   if (!"PBDC".includes(type)) return null;

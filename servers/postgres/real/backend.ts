@@ -1,19 +1,19 @@
-/** One connection to the real server, and the process behind it. */
+/** A synchronous connection to the real Postgres server, and to the backend process that serves it. */
 import { Channel, poll, ServerError } from "../../kit/channel.ts";
 import { decoded, Framer, fieldOf, firstValue, message, PROTOCOL_3_0, typeOf } from "../wire.ts";
 
 export const RUN_AGAIN = "Run the command again. If it fails again, use another engine for this server.";
 
-/** Far beyond what a statement of a test takes, also on a busy machine. */
+/** Real-time limit for one reply. It is far above what a test's statement takes, even on a busy machine. */
 const REPLY_MS_MAX = 120_000;
 
 export class Backend {
-  /** The real process id, once the server has sent it. */
+  /** The real process id of the backend, or 0 until the server has sent it. */
   pid = 0;
   readonly #channel: Channel;
   readonly #framer: Framer = new Framer();
 
-  /** Sends the startup message. */
+  /** Connects to the Unix socket, and sends the startup message. */
   constructor(socket: string, parameters: { readonly [name: string]: string }, version: number = PROTOCOL_3_0) {
     this.#channel = Channel.connect(socket);
     this.send(message("", version, ...Object.entries(parameters).flat(), ""));
@@ -28,8 +28,8 @@ export class Backend {
   }
 
   /**
-   * Passes messages to `isLast` until it returns true or the backend has exited; then returns null. While nothing
-   * arrives, a result of `blocked` ends the call.
+   * Passes each received message to `isLast` until that returns true or the backend exits, and then returns null. While
+   * no message arrives it polls `blocked`, and returns early with its result if there is one.
    */
   receive<T = never>(isLast: (received: Buffer) => boolean, blocked?: (elapsedMs: number) => T | undefined): T | null {
     return poll<T | null>((elapsedMs) => {
@@ -49,14 +49,16 @@ export class Backend {
     });
   }
 
-  /** The messages before the next ReadyForQuery. */
+  /** Blocks until the next ReadyForQuery, and returns the messages before it. */
   untilReady(): Buffer[] {
     const all: Buffer[] = [];
     this.receive((received) => typeOf(received) === "Z" || all.push(received) < 0);
     return all;
   }
 
-  /** For statements that wait for no lock. Returns the first column. Throws ServerError for any error. */
+  /**
+   * Runs SQL that cannot wait for a lock, and returns the first column of each row. Throws ServerError for any error.
+   */
   query(sql: string, remedy: string = RUN_AGAIN): string[] {
     this.send(message("Q", sql));
     const reply = this.untilReady();
@@ -66,9 +68,12 @@ export class Backend {
     return reply.filter((each) => typeOf(each) === "D").map(firstValue);
   }
 
-  /** Returns when the process has released its locks: Postgres leaves the socket open until it exits. */
+  /**
+   * Closes the connection, and blocks until the backend has released its locks. This works because Postgres keeps the
+   * socket open until the process exits.
+   */
   close(): void {
-    // CopyFail ends a COPY, and is ignored at any other time.
+    // Send CopyFail before Terminate to end any COPY in progress. Postgres ignores it otherwise.
     this.send(Buffer.concat([message("f", ""), message("X")]));
     this.receive(() => false);
     this.abandon();

@@ -1,30 +1,34 @@
 /**
- * Cuts the messages of a client into batches: what a backend can work off without more input, and whose end can be told
- * from its replies. Messages of the extended protocol wait until the client asks for their replies.
+ * Groups a Postgres client's messages into batches. A backend can process a batch without further input, and its
+ * replies show when the batch has ended. Messages of the extended protocol are held until the client requests their
+ * replies with Sync or Flush.
  */
 import { FLUSH, typeOf } from "../wire.ts";
 
 export type Batch = {
   readonly messages: readonly Buffer[];
-  /** How many replies end it; null if ReadyForQuery does. */
+  /** The number of replies after which the batch is complete, or null if it ends with ReadyForQuery. */
   readonly replies: number | null;
 };
 
-/** What to do next: run a batch, pass a message to the client, or end the session. */
+/** A session's next step: a batch to run on the backend, a message to send to the client, or the end of the session. */
 export type Next = Batch | Buffer | "terminate";
 
 const EXTENDED = "PBDEC";
 const COPY_DATA = "dcf";
-/** The last reply to Parse, Bind, Close, Describe or Execute. */
+/** The message types that complete the reply to a Parse, Bind, Close, Describe or Execute. */
 const FINAL_REPLIES = "123TnCIs";
 
 export class Batches {
-  /** The backend's last message was ReadyForQuery. */
+  /** True if the backend's last message was ReadyForQuery. */
   isSynced = true;
   readonly #queue: Buffer[] = [];
-  /** The protocol by which the COPY FROM STDIN in progress was started. */
+  /** The protocol that started the COPY FROM STDIN in progress, or null if there is none. */
   #copying: "simple" | "extended" | null = null;
-  /** After an error, Postgres skips messages until Sync. This is its reply to that. */
+  /**
+   * The ReadyForQuery that is withheld after an error. As in Postgres, the client's messages are skipped until its
+   * Sync, which gets this reply.
+   */
   #ready: Buffer | null = null;
   #isSimple = false;
   #replies: number | null = null;
@@ -34,7 +38,7 @@ export class Batches {
     this.#queue.push(message);
   }
 
-  /** Null if the client has to send more first. */
+  /** Returns the next step, or null if the client must send more messages first. */
   next(): Next | null {
     const queue = this.#queue;
     if (this.#ready !== null) {
@@ -52,7 +56,7 @@ export class Batches {
       if (typeOf(data.at(-1)!) === "X") return "terminate";
       return this.#copying === "simple" ? this.#begin(data, null) : this.#begin([...data, FLUSH], 1);
     }
-    // The rest of a COPY that has failed.
+    // Discard the remaining data messages of a failed COPY.
     queue.splice(0, (this.#endOf((type) => !COPY_DATA.includes(type)) || queue.length + 1) - 1);
     const end = this.#endOf((type) => !EXTENDED.includes(type));
     if (end === 0) return null;
@@ -64,8 +68,9 @@ export class Batches {
   }
 
   /**
-   * Takes the next reply to the batch. "sync": send Sync, because only its reply shows that the backend has rolled back.
-   * "withheld": that reply, which the client gets when it asks for it.
+   * Classifies the backend's next reply to the current batch. "more" and "last" say whether the batch continues. "sync"
+   * means that the caller must send Sync after an error, because only its reply confirms the rollback. "withheld" marks
+   * that reply, which is kept until the client sends its own Sync.
    */
   take(reply: Buffer): "more" | "last" | "sync" | "withheld" {
     const type = typeOf(reply);
@@ -90,7 +95,10 @@ export class Batches {
     return { messages, replies };
   }
 
-  /** The number of messages up to the first one of such a type; 0 if there is none. */
+  /**
+   * Returns the number of queued messages up to and including the first whose type satisfies `isLast`, or 0 if there is
+   * none.
+   */
   #endOf(isLast: (type: string) => boolean): number {
     return this.#queue.findIndex((each) => isLast(typeOf(each))) + 1;
   }

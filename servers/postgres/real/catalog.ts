@@ -1,26 +1,32 @@
 /**
- * The SQL that replaces Postgres's sources of time and randomness, in every database. The new functions read the file
- * TURN_FILE, which Seedbed writes before it lets a backend run.
+ * The SQL that replaces Postgres's sources of time and randomness in every database. The replacement functions read the
+ * file TURN_FILE, which Seedbed writes before each turn, that is, each time it lets a backend run.
  */
 
 export const TURN_FILE = "seedbed.turn";
-/** Holds the name of the turn whose `pg_sleep` may return. */
+/** The file to which Seedbed writes a turn's id (`Turn.name`) to end the `pg_sleep` that began in that turn. */
 export const WAKE_FILE = "seedbed.wake";
-/** Seedbed's own connection uses it, so that programs may rename, copy or drop any other. */
+/**
+ * The database of Seedbed's own connection. It is separate so that programs can rename, copy or drop any other
+ * database.
+ */
 export const OWN_DATABASE = "seedbed_own";
 /** The `application_name` with which episodes read and restore the data. */
 export const STORE_CLIENT = "seedbed-store";
-/** The comment on a database that no program has created. */
+/** The COMMENT that marks a database which Seedbed created because a login named it. */
 export const CREATED_AT_LOGIN = "created by Seedbed at a login";
 
-/** What a backend knows of the simulation while it runs. Times are in microseconds since 1970. */
+/**
+ * The simulated values that a backend reads during one turn (one period in which it runs). Times are in microseconds
+ * since 1970.
+ */
 export type Turn = {
   readonly transactionUs: number;
   readonly statementUs: number;
   readonly nowUs: number;
   readonly bootUs: number;
   readonly pid: number;
-  /** Drawn from the seed, and different in each turn. */
+  /** A random id, drawn from the run's seed, that differs each time a backend is allowed to run. */
   readonly name: number;
 };
 
@@ -40,7 +46,10 @@ const read = (field: keyof Turn): string =>
 const time = (field: keyof Turn): string => `timestamptz 'epoch' + ${read(field)}::int8 * interval '1 microsecond'`;
 const NOW = time("transactionUs");
 
-/** The keywords for the time, which statements are rewritten to call as functions, with their types. */
+/**
+ * The SQL keywords for the current time, with their result types. Statements are rewritten to call functions of the
+ * same names instead.
+ */
 export const TIME_KEYWORDS: { readonly [keyword: string]: string } = {
   current_timestamp: "timestamptz",
   localtimestamp: "timestamp",
@@ -49,10 +58,13 @@ export const TIME_KEYWORDS: { readonly [keyword: string]: string } = {
   current_date: "date",
 };
 
-/** Short enough for the planner to inline. */
+/** Returns the SQL that defines a function as a single SELECT, which the planner can inline. */
 const define = (signature: string, type: string, volatility: "STABLE" | "VOLATILE", value: string): string =>
   `CREATE FUNCTION pg_catalog.${signature} RETURNS ${type} LANGUAGE sql ${volatility} AS $$SELECT ${value}$$;`;
-/** Postgres calls its built-in functions by their ids, so one cannot be replaced in place. */
+/**
+ * Returns the SQL that renames a built-in function. It cannot be replaced in place, because Postgres calls built-in
+ * functions by their ids.
+ */
 const hide = (signature: string): string =>
   `ALTER FUNCTION pg_catalog.${signature} RENAME TO seedbed_real_${signature.split("(")[0]};`;
 const replace: typeof define = (signature, ...rest) => hide(signature) + define(signature, ...rest);
@@ -63,7 +75,10 @@ const uuid = (version: number): string =>
   `overlay(overlay(pg_catalog.seedbed_hex() PLACING '${version}' FROM 13) PLACING '8' FROM 17)::uuid`;
 const rounded = (type: string): string => `pg_catalog."${type}"((${NOW})::${type}, $1)`;
 
-/** These extensions read the operating system's random source or clock. */
+/**
+ * The body of an event trigger that replaces the functions of extensions which read the operating system's random
+ * source or clock.
+ */
 const EXTENSIONS = `
 DECLARE
   crypto text := (SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pgcrypto');
@@ -90,7 +105,10 @@ BEGIN
   END IF;
 END`;
 
-/** The backend logs what it waits for, and Seedbed ends the wait in virtual time. */
+/**
+ * The body of the replacement for `pg_sleep`. It logs the duration and then polls WAKE_FILE, so that Seedbed can end
+ * the sleep in virtual time.
+ */
 const SLEEP = `
 DECLARE turn text := ${read("name")};
 BEGIN
@@ -99,14 +117,20 @@ BEGIN
   WHILE pg_catalog.seedbed_read('${WAKE_FILE}', 0, ${WIDTH}) <> turn LOOP PERFORM pg_catalog.seedbed_real_pg_sleep(0.001); END LOOP;
 END`;
 
-/** 100 ns since 1582, then random digits. */
+/**
+ * The body of a function that returns a version 1 UUID: the simulated time in units of 100 ns since 1582, followed by
+ * random digits.
+ */
 const UUID_1 = `
 DECLARE ticks text := lpad(to_hex(${read("nowUs")}::int8 * 10 + 122192928000000000), 15, '0');
 BEGIN
   RETURN substr(ticks, 8) || substr(ticks, 4, 4) || '1' || left(ticks, 3) || '8' || left(seedbed_hex(), 15);
 END`;
 
-/** A counter follows the time, so that the values of one session ascend. */
+/**
+ * The body of a function that returns a version 7 UUID. A counter follows the timestamp, so that the UUIDs of one
+ * session are ascending.
+ */
 const UUID_7 = `
 DECLARE
   us int8 := extract(epoch FROM clock_timestamp() + shift) * 1000000;
@@ -142,7 +166,7 @@ export function catalogSql(major: number): string {
     replace("pg_sleep_until(timestamptz)", "void", "VOLATILE", "pg_sleep_for($1 - clock_timestamp())"),
     signalling("cancel", "int", "pid int"),
     signalling("terminate", "int, int8", "pid int, timeout int8 DEFAULT 0"),
-    // With the turn, so that a program's own setseed() cannot make UUIDs repeat.
+    // Mix in the turn's random id, so that a program's own setseed() cannot make UUIDs repeat.
     define("seedbed_hex()", "text", "VOLATILE", `md5(${read("name")} || float8send(random())::text)`),
     replace("gen_random_uuid()", "uuid", "VOLATILE", uuid(4)),
     procedural("seedbed_uuid1()", "uuid", UUID_1),
@@ -161,7 +185,8 @@ export function catalogSql(major: number): string {
         RETURN (SELECT substr(decode(string_agg(seedbed_hex(), ''), 'hex'), 1, $1) FROM generate_series(1, $1, 16));
       END`,
     ),
-    // What follows the algorithm and its rounds is random.
+    // Keep the salt's prefix (the algorithm and the rounds), and replace its random remainder with deterministic
+    // digits.
     procedural(
       "seedbed_salt(text)",
       "text",

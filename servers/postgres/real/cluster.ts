@@ -1,6 +1,6 @@
 /**
- * A private Postgres server on a Unix socket. It restarts from an image for each run, so that even object and
- * transaction ids repeat.
+ * Runs a Postgres server on a Unix socket. For each run, it restarts from a saved data directory (an image), so that
+ * even object ids and transaction ids are deterministic.
  */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -13,7 +13,7 @@ import { Backend } from "./backend.ts";
 import { catalogSql, OWN_DATABASE, padded, TURN_FILE, type Turn, turnText, WAKE_FILE } from "./catalog.ts";
 import { configuration } from "./settings.ts";
 
-/** Why a backend does not go on. */
+/** The reason why a backend is blocked: it waits for a lock, or it sleeps. */
 export type Block =
   | { readonly on: "lock"; readonly lock: string; readonly holders: readonly number[] }
   | { readonly on: "sleep"; readonly us: number };
@@ -21,9 +21,14 @@ export type Block =
 export type Signal = { readonly signal: "cancel" | "terminate"; readonly pid: number };
 
 const INITDB = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync", "--wal-segsize=1"];
-/** Text sorts by bytes on every machine. The first of these that exists is used as LC_CTYPE. */
+/**
+ * The candidates for LC_CTYPE; the first that exists is used. Collation is always "C", so text sorts by bytes on every
+ * machine.
+ */
 const CHARACTER_TYPES = ["C.UTF-8", "en_US.UTF-8", "C"];
-/** Every database is a copy of template1 with the replaced functions. */
+/**
+ * The SQL that recreates the initial databases as copies of template1, so that all of them have the replaced functions.
+ */
 const COPIES = [
   "ALTER DATABASE template0 IS_TEMPLATE false",
   ...["template0", "postgres"].map((name) => `DROP DATABASE ${name}`),
@@ -31,12 +36,12 @@ const COPIES = [
   ...["postgres", OWN_DATABASE].map((name) => `CREATE DATABASE ${name}`),
 ];
 const START_MS_MAX = 60_000;
-/** No backend can have announced a wait earlier. */
+/** The real time before which the log is not checked, because no backend can have logged a wait that early. */
 const ANNOUNCED_MS = 1;
-/** A backend that is silent for this long is asked about. */
+/** The real time without a reply after which Seedbed queries what a backend is waiting for. */
 const SILENT_MS = 2_000;
 const SLEEP_US_MAX = 1e14;
-/** The waits for another session that Postgres does not log. */
+/** The wait events for another session that Postgres does not log, each with its description for an error message. */
 const UNANNOUNCED: { readonly [event: string]: string } = {
   SafeSnapshot: "a deferrable transaction waits for others",
   BufferPin: "VACUUM waits for an open cursor",
@@ -44,7 +49,10 @@ const UNANNOUNCED: { readonly [event: string]: string } = {
   Lock: "a session waits for a lock after it has changed how Postgres logs that",
 };
 
-/** It changes with all that the empty image depends on. */
+/**
+ * Returns the cache key of the empty data directory. It changes with the installation and with everything used to
+ * initialize the directory.
+ */
 export function imageName({ folder, version, major }: Installed): string {
   const recipe = JSON.stringify([folder, INITDB, COPIES, catalogSql(major), configuration([], major)]);
   return `postgres-${version}-${createHash("sha256").update(recipe).digest("hex").slice(0, 16)}`;
@@ -65,7 +73,10 @@ export class Cluster {
     this.data = new DataDirectory(path.join(this.#keeper.directory, "data"), (file) => this.#keeper.give(file));
   }
 
-  /** The image without any user's data. `initdb` runs once for all processes that share `cache`. */
+  /**
+   * Returns the path of an initialized data directory without user data. `initdb` runs once for all processes that
+   * share `cache`.
+   */
   emptyImage(cache: string): string {
     const home = path.join(cache, imageName(this.installed));
     const image = path.join(home, "data");
@@ -85,7 +96,9 @@ export class Cluster {
     this.#launch(settings, OWN_DATABASE);
   }
 
-  /** Without a checkpoint, so that few files have changed. */
+  /**
+   * Stops the server. The default signal skips the checkpoint, so that few files change and the next restore is fast.
+   */
   stop(signal: "QUIT" | "INT" = "QUIT"): void {
     if (this.#isRunning) this.#keeper.stop(signal);
     for (const backend of this.#backends) backend.abandon();
@@ -94,7 +107,7 @@ export class Cluster {
     [this.#isRunning, this.#own, this.#turnFile, this.#signals] = [false, null, null, []];
   }
 
-  /** Shuts the server down, and makes an image. */
+  /** Shuts the server down cleanly, and copies its data directory to `image`. */
   save(image: string): void {
     this.stop("INT");
     fs.cpSync(this.data.path, image, { recursive: true });
@@ -110,23 +123,26 @@ export class Cluster {
     if (this.#backends.delete(backend)) backend.close();
   }
 
-  /** On Seedbed's own connection. */
+  /** Runs SQL on Seedbed's own connection, and returns the first column of each row. */
   query(sql: string): string[] {
     return this.#own!.query(sql);
   }
 
-  /** Call it before a backend runs. */
+  /** Writes the simulated times and ids that the replaced SQL functions read. Call it before letting a backend run. */
   setTurn(turn: Turn): void {
     fs.writeSync(this.#turnFile!, turnText(turn), 0);
   }
 
-  /** For each process, those that it waits for. */
+  /** For each of these backend process ids, returns the ids of the processes that block it. */
   holdersOf(pids: readonly number[]): number[][] {
     const lists = this.query(`SELECT pg_blocking_pids(pid) FROM unnest(ARRAY[${pids}]) pid`);
     return lists.map((list) => [...new Set(list.match(/\d+/g))].map(Number));
   }
 
-  /** Returns the `blocked` of `Backend.receive`. A backend that waits for a lock is stopped: only `resume` lets it go on. */
+  /**
+   * Returns the `blocked` callback for `Backend.receive`, which detects a sleep or a lock wait from the server's log. A
+   * backend that waits for a lock is suspended until `resume` is called.
+   */
   watch({ pid }: Backend): (elapsedMs: number) => Block | undefined {
     let silentMs = SILENT_MS;
     return (elapsedMs) => {
@@ -138,7 +154,8 @@ export class Cluster {
         if (seconds !== undefined)
           return { on: "sleep", us: Math.min(SLEEP_US_MAX, Math.ceil(Number(seconds) * 1e6) || 0) };
         const [holders] = this.holdersOf([pid]) as [number[]];
-        // A backend that was woken by a signal logs its wait twice, so the line may be of an earlier one.
+        // Skip a stale log line. A backend that a signal has woken logs its wait twice, so the line may describe an
+        // earlier wait.
         if (holders.length === 0) continue;
         this.#keeper.freeze(pid);
         return { on: "lock", lock: lock!, holders };
@@ -152,7 +169,10 @@ export class Cluster {
     };
   }
 
-  /** Ends a block, with a signal first if one is given. `turn` names the one in which it began. */
+  /**
+   * Lets a blocked backend continue, first sending it `signal` if that is not null. `turn` is the id of the turn in
+   * which it blocked.
+   */
   resume({ pid }: Backend, turn: number, signal: "SIGINT" | "SIGTERM" | null): void {
     this.#newLines();
     if (signal !== null) process.kill(pid, signal);
@@ -160,7 +180,7 @@ export class Cluster {
     this.#keeper.thaw(pid);
   }
 
-  /** The calls of pg_cancel_backend and pg_terminate_backend since the last time. */
+  /** Returns and clears the calls of pg_cancel_backend and pg_terminate_backend that the server has logged. */
   takeSignals(): readonly Signal[] {
     this.#newLines();
     return this.#signals.splice(0);
@@ -175,7 +195,10 @@ export class Cluster {
     return lines;
   }
 
-  /** On a busy machine, an ordinary lock wait may be seen just before it is logged. */
+  /**
+   * Describes the backend's wait if it is one that Postgres does not log. Lock waits count only with `countsLocks`,
+   * because on a busy machine an ordinary lock wait may be seen just before it is logged.
+   */
   #unannouncedWaitOf(pid: number, countsLocks: boolean): string | undefined {
     const event = `CASE wait_event_type WHEN 'Lock' THEN 'Lock' ELSE wait_event END`;
     const [found = ""] = this.query(`SELECT ${event} FROM pg_stat_get_activity(${pid})`);

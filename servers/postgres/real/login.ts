@@ -1,4 +1,6 @@
-/** Opens the backend for a client's startup message. Users and databases come into being when a program names them. */
+/**
+ * Opens a Postgres backend for a client's startup message. A user or database is created when a program first names it.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Backend } from "./backend.ts";
@@ -10,7 +12,10 @@ import { fieldOf, textsOf, typeOf } from "../wire.ts";
 
 export type Login = { readonly backend: Backend; readonly greeting: readonly Buffer[] };
 
-/** In the data directory, so that it is part of an image: the databases that programs have named, in order. */
+/**
+ * The file that lists, in order, the databases that programs have logged in to. It is in the data directory, so that
+ * images include it.
+ */
 const NAMES_FILE = "seedbed.databases";
 const MAINTENANCE = ["postgres", "template0", "template1"];
 const NO_ROLE = "28000";
@@ -36,12 +41,18 @@ export class Logins {
     this.#named = fs.existsSync(this.#file) ? JSON.parse(fs.readFileSync(this.#file, "utf8")) : [];
   }
 
-  /** For setup files and invariants, which name none: the programs' first database. */
+  /**
+   * The first database that a program has used. It is the default for setup files and invariants, which name no
+   * database.
+   */
   get main(): string {
     return this.#named.find((name) => !MAINTENANCE.includes(name)) ?? "postgres";
   }
 
-  /** The greeting ends with an error if the server refused. `endSessions` is called before a database is renamed. */
+  /**
+   * Connects a backend for a startup message. The returned greeting ends with an error if the server refused the login.
+   * `endSessions` is called before a database is renamed.
+   */
   open(startup: Buffer, endSessions: () => void): Login {
     const { major } = this.#cluster.installed;
     const given = parametersOf(startup);
@@ -70,14 +81,17 @@ export class Logins {
       const isMissing = fieldOf(refusal, "M").endsWith("does not exist") && !fixed.has(code);
       fixed.add(code);
       if (isMissing && code === NO_ROLE && !/^(?:pg_|public$|none$)/.test(user)) this.#roles.create(identifier(user));
-      // One that a program has used and dropped stays away.
+      // Do not recreate a database that a program has used and then dropped.
       else if (isMissing && code === NO_DATABASE && !this.#named.includes(database))
         this.#create(database, endSessions);
       else return { backend, greeting };
     }
   }
 
-  /** The first database that a program names is the one that setup files have filled. */
+  /**
+   * Creates a database. The first one that a program names is made by renaming `postgres`, which the setup files have
+   * filled.
+   */
   #create(database: string, endSessions: () => void): void {
     if (this.#named.length === 0) endSessions();
     const verb = this.#named.length === 0 ? "ALTER DATABASE postgres RENAME TO" : "CREATE DATABASE";

@@ -1,4 +1,7 @@
-/** `postgres({ engine: "installed" })`: the program of a host that the machine's own Postgres serves. */
+/**
+ * Creates the program of a simulated host that is backed by the locally installed Postgres: `postgres({ engine:
+ * "installed" })`.
+ */
 import { parseArgs } from "node:util";
 import type { Program } from "../../../sim/host.ts";
 import { quoted, UsageError } from "../../../runtime/command/errors.ts";
@@ -28,7 +31,10 @@ const FLAGS = {
   set: { type: "string", short: "c", multiple: true },
 } as const;
 const PORT_MAX = 65_535;
-/** These would lead the server to other files. */
+/**
+ * Matches the settings that a scenario may not change, because they would point the server at other files, sockets or
+ * commands.
+ */
 const PLACES = /^(?:include\w*|\w+_(?:file|directory|command)|unix_socket_\w+)$/;
 
 const clusters = new Instances<Cluster>();
@@ -40,14 +46,17 @@ export const installedPostgresServer: RealServer = {
   saveImage: (hostName, image) => clusters.released(hostName).save(image),
 };
 
-/** Throws UsageError if there is none. */
+/** Returns the Postgres installation. Throws UsageError if there is none. */
 export function requirePostgres(): Installed {
   const installed = runAs(null, installedPostgres);
   if (installed !== null) return installed;
   throw new UsageError(`The engine "installed" needs Postgres 14 or later on Linux or macOS. ${INSTALL_POSTGRES}`);
 }
 
-/** `image`: the data that a run starts with. Throws UsageError for an invalid option, or without Postgres. */
+/**
+ * Returns the program that serves the installed Postgres. `image` is the data directory that each run starts from.
+ * Throws UsageError for an invalid option, or if Postgres is not installed.
+ */
 export function installedEngine({ argv = [], ...others }: GuestOptions, image?: string): Program {
   const [unused] = Object.keys(others);
   if (unused !== undefined) throw new UsageError(`postgres(): ${unused} has no effect with engine "installed".`);

@@ -1,4 +1,7 @@
-/** What a client sees of a backend's replies: no real process id, and the errors of timeouts in virtual time. */
+/**
+ * Rewrites a Postgres backend's replies for the client: it replaces real process ids, and reports the timeouts that
+ * expired in virtual time.
+ */
 import { ServerError } from "../../kit/channel.ts";
 import type { Session } from "./session.ts";
 import { INERT } from "./settings.ts";
@@ -22,7 +25,10 @@ export type Interruption = keyof typeof INTERRUPTIONS;
 
 const DEADLOCK = "40P01";
 
-/** Null for a message that the client does not get. `why`: what Seedbed has interrupted the statement for. */
+/**
+ * Returns a backend's message as the client should see it, or null to drop it. `why` is the reason for which Seedbed
+ * interrupted the statement, if it did.
+ */
 export function shown(reply: Buffer, own: Session, all: Iterable<Session>, why: Interruption | null): Buffer | null {
   const type = typeOf(reply);
   if (!"KAENT".includes(type)) return reply;
@@ -42,7 +48,7 @@ export function shown(reply: Buffer, own: Session, all: Iterable<Session>, why: 
       D: fieldOf(reply, "D").replace(/(?<=rocess )\d+/g, (real) => String(pidOf(Number(real)))),
     });
   if (text === INTERRUPTIONS.cancel.text && why !== null) {
-    // In pg_sleep, the context names the line of Seedbed's function at which the signal arrived.
+    // Remove the error context inside pg_sleep, because it names the line at which the signal happened to arrive.
     const context = fieldOf(reply, "W").replace(/^[\s\S]*function pg_sleep\(.*\n?/, "");
     return withFields(reply, { C: INTERRUPTIONS[why].code, M: INTERRUPTIONS[why].text, W: context });
   }

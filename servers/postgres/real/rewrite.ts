@@ -1,17 +1,20 @@
-/** Rewrites the parts of SQL that would read the real clock, and finds the statements that would leave the simulation. */
+/**
+ * Rewrites the parts of SQL that would read the real clock, and detects statements that would have effects outside the
+ * simulation.
+ */
 import { TIME_KEYWORDS } from "./catalog.ts";
 import { ANNOUNCING, INERT, storedName, TIMEOUTS, type Timeouts, timeoutUs } from "./settings.ts";
 
 export type Statement = {
-  /** As the program sent it. */
+  /** The SQL as the program sent it. */
   readonly text: string;
   readonly rewritten: string;
-  /** What it uses that cannot be simulated. */
+  /** A description of the feature in the statement that cannot be simulated, if there is one. */
   readonly refused?: string;
-  /** Present if it may change a timeout: the values that it spells out. */
+  /** Present if the statement may change a timeout setting. It holds the values that the SQL assigns as literals. */
   readonly timeouts?: Timeouts;
   readonly listens?: boolean;
-  /** It may cancel or end another session. */
+  /** True if the statement may cancel or terminate another session. */
   readonly signals?: boolean;
 };
 
@@ -19,17 +22,23 @@ export type Token = { readonly text: string; readonly at: number };
 
 const KEYWORDS = Object.keys(TIME_KEYWORDS).join("|");
 const SETTINGS = [...TIMEOUTS, ...Object.keys(ANNOUNCING)].join("|");
-/** Most statements have none of these, and need no lexing. */
+/** Matches any word that may require rewriting or refusal. Most statements contain none, and need no tokenizing. */
 const TRIGGERS = new RegExp(
   `\\b(?:${KEYWORDS}|${SETTINGS}|listen|copy|reset|discard|extension|subscription|system|tablespace|lo_[ie][mx]port` +
     "|pg_(?:cancel|terminate)_backend|pg_backend_pid)\\b|'(?:now|today|tomorrow|yesterday)",
   "i",
 );
-/** Only the start of a comment or a string: a pattern for all of a long one would overflow the stack. */
+/**
+ * Matches one SQL token, but only the start of a comment or a string: a pattern for a whole long one would overflow the
+ * stack.
+ */
 const TOKEN =
   /--|\/\*|[eE]?'|"|\$(?:[A-Za-z_\x80-\xff][\w\x80-\xff]*)?\$|[A-Za-z_\x80-\xff][\w$\x80-\xff]*|\d+\.?\d*|::|\S/g;
 
-/** They apply to the words of one statement, in which each string is a quote. */
+/**
+ * The unsupported statements, with their descriptions. Each pattern is matched against a statement's lower-case tokens,
+ * with each string reduced to one quote.
+ */
 const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/^copy .*\b(?:from|to) (?:program )?'(?![^()]*\))/, "COPY with a file or a program"],
   [
@@ -47,23 +56,29 @@ const TIME_LITERALS: { readonly [literal: string]: string } = {
   "'yesterday'": '("current_date"() - 1)',
 };
 const TIME_TYPE = "(?:timestamp|timestamptz|date|time|timetz)";
-/** The words after a literal that is cast, and those before one that is typed. */
+/**
+ * CAST matches the tokens after a literal that is cast to a time type. TYPED matches a time type's name before a
+ * literal.
+ */
 const CAST = new RegExp(`^(?:(?::: text (?:\\) )?)?::|as) ${TIME_TYPE}\\b`);
 const TYPED = new RegExp(`(?<=^| )${TIME_TYPE}(?: \\( \\d \\))?(?: with(?:out)? time zone)?$`);
 const ROUTINE = /^(?:do|create (?:or replace )?(?:function|procedure))\b/;
-/** The words before a string that PL/pgSQL executes, or that continues one. */
+/** Matches the tokens before a string that is all or part of the argument of PL/pgSQL's EXECUTE. */
 const EXECUTED = /\bexecute(?: format \(| (?:(?!\busing\b)[^,])*\| \|)?$/;
-/** These show real process ids, with which a statement can only compare the real one. */
+/**
+ * Matches the system views and functions that show real process ids. In a statement that uses them, pg_backend_pid()
+ * must return the real id too.
+ */
 const PROCESS_VIEWS = /\bpg_(?:stat_\w+|locks|blocking_pids)\b/i;
 
-/** Without white space and comments. */
+/** Splits SQL into tokens, omitting white space and comments. */
 export function tokensOf(sql: string): Token[] {
   const tokens: Token[] = [];
   for (let next = tokenAt(sql, 0); next !== null; next = tokenAt(sql, next.at + next.text.length)) tokens.push(next);
   return tokens;
 }
 
-/** The first token from this offset on; null at the end. */
+/** Returns the first token at or after `offset`, or null if there is none. */
 export function tokenAt(sql: string, offset: number): Token | null {
   const after = (end: string, from: number): number => (sql.indexOf(end, from) + 1 || Infinity) + end.length - 1;
   TOKEN.lastIndex = offset;
@@ -106,7 +121,10 @@ export function rewrite(text: string, major: number): Statement {
   };
 }
 
-/** Adds the values that are set to `timeouts`, which is null in the body of a routine. */
+/**
+ * Returns the SQL with its time expressions and emulated settings rewritten. Timeout values that it assigns are added
+ * to `timeouts`, which is null inside the body of a routine.
+ */
 function rewriteTokens(text: string, tokens: readonly Token[], major: number, timeouts: Timeouts | null): string {
   const words = wordsOf(tokens);
   const needsRealPid = PROCESS_VIEWS.test(text);
@@ -134,7 +152,7 @@ function rewriteTokens(text: string, tokens: readonly Token[], major: number, ti
       if (type !== undefined) replace(i - type.split(" ").length, i, `${time}::${type}`);
       else if (CAST.test(words.slice(i + 1, i + 6).join(" "))) replace(i, i, time);
     } else if (word === "'" && isCode(i)) replace(i, i, inString(token, major));
-    // A keyword becomes a call of the function of the same name, so that a column keeps its heading.
+    // Replace a time keyword with a call of the function of the same name, so that the result column keeps its name.
     else if (Object.hasOwn(TIME_KEYWORDS, word) && !/^(?:\.|as|'|\d.*)$/.test(words[i - 1] ?? ""))
       replace(i, i, `"${word}"${words[i + 1] === "(" ? "" : "()"}`);
     else if (word === "pg_backend_pid" && words[i + 1] === "(" && needsRealPid) replace(i, i, `seedbed_real_${word}`);
@@ -142,7 +160,7 @@ function rewriteTokens(text: string, tokens: readonly Token[], major: number, ti
   return rewritten + text.slice(copied);
 }
 
-/** Rewrites a string that holds code. One with escapes stays as it is. */
+/** Rewrites the SQL inside a string literal, such as a function's body. An escape string (E'…') is left unchanged. */
 function inString(token: string, major: number): string {
   const quote = /^(?:'|\$[^$]*\$)/.exec(token)?.[0];
   if (quote === undefined || token.length < 2 * quote.length || !token.endsWith(quote)) return token;
@@ -160,7 +178,10 @@ function isString(token: string): boolean {
   return /^(?:[eE]?'|\$.)/s.test(token);
 }
 
-/** The token with the name under which the server keeps it; null unless it names such a setting. */
+/**
+ * If token `i` names a setting that Seedbed emulates, returns the token with the name under which the server stores it.
+ * Otherwise returns null.
+ */
 function settingAt(tokens: readonly Token[], words: readonly string[], i: number, major: number): string | null {
   const isNamed =
     words[i] === "'"
@@ -169,7 +190,7 @@ function settingAt(tokens: readonly Token[], words: readonly string[], i: number
   if (!isNamed) return null;
   const { text } = tokens[i]!;
   const renamed = text.replace(/\w+/, (name) => storedName(name, major));
-  // UPDATE has SET too, for a column that may have such a name.
+  // Skip the SET of an UPDATE, which assigns a column that may merely have a setting's name.
   if (renamed !== text && words[i] !== "'" && words.slice(words.lastIndexOf(";", i) + 1, i).includes("update"))
     return null;
   return renamed === text ? null : renamed;

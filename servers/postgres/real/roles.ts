@@ -1,15 +1,19 @@
 /**
- * The roles that are created for programs. With `--role=ordinary`, row security applies to them. A program often runs
- * its own migrations, so they are superusers during the turns that change the schema. Only one backend runs at a time.
+ * Manages the Postgres roles that are created for programs. With `--role=ordinary`, row security applies to them.
+ * Programs often run their own migrations, so these roles become superusers while a statement changes the schema. That
+ * is safe because only one backend runs at a time.
  */
 import { message, SYNC } from "../wire.ts";
 import type { Cluster } from "./cluster.ts";
 import { tokensOf } from "./rewrite.ts";
 
-/** The `application_name` of the sessions that load `.sql` files. They are privileged throughout. */
+/** The `application_name` of the sessions that load `.sql` files. These sessions always have superuser privileges. */
 export const SETUP_CLIENT = "seedbed-setup";
 
-/** Within a transaction, a backend notices a change of its role only when it takes a lock that it does not hold. */
+/**
+ * Messages that make a backend notice a change of its role's privileges. Inside a transaction, it does so only when it
+ * takes a lock that it does not yet hold.
+ */
 export const REFRESH: Buffer = Buffer.concat([
   message("P", "seedbed", "SELECT pg_catalog.pg_relation_size('pg_catalog.pg_shseclabel')", Buffer.alloc(2)),
   message("B", "seedbed", "seedbed", Buffer.alloc(6)),
@@ -18,7 +22,7 @@ export const REFRESH: Buffer = Buffer.concat([
   SYNC,
 ]);
 
-/** Its members are the ordinary roles. */
+/** The group role to which all non-superuser roles of programs belong. */
 const GROUP = "seedbed_ordinary";
 const ADMINISTRATION =
   /\b(?:create(?!\s+temp)|alter|drop|comment\s+on|grant|revoke|truncate|refresh|reindex|set\s+(?:local\s+|session\s+)?(?:role|session_replication_role))\b/i;
@@ -39,7 +43,7 @@ export function needsPrivileges(sql: string): boolean {
 export class Roles {
   readonly areOrdinary: boolean;
   readonly #cluster: Cluster;
-  /** Null while unknown. */
+  /** True if the programs' roles are currently superusers. Null if that is unknown. */
   #arePrivileged: boolean | null = null;
 
   constructor(cluster: Cluster, areOrdinary: boolean) {
@@ -54,10 +58,11 @@ export class Roles {
     this.#arePrivileged = null;
   }
 
-  /** Call it before a backend runs. */
+  /** Grants or revokes superuser status for the ordinary roles. Call it before letting a backend run. */
   setPrivileged(arePrivileged: boolean): void {
     if (!this.areOrdinary || arePrivileged === this.#arePrivileged) return;
-    // ALTER ROLE would wait for a session that has altered the role in its open transaction.
+    // Update pg_authid directly, skipping locked rows: ALTER ROLE would wait for a session that has altered the role in
+    // an open transaction.
     const members = `FROM pg_authid WHERE rolsuper <> ${arePrivileged}
       AND oid IN (SELECT member FROM pg_auth_members WHERE roleid = to_regrole('${GROUP}'))`;
     const skipped = this.#cluster.query(`UPDATE pg_authid SET rolsuper = ${arePrivileged}

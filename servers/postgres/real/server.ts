@@ -1,6 +1,6 @@
 /**
- * One boot of a simulated host whose Postgres is real. It runs in lock-step: one backend at a time has a turn, and
- * virtual time stands still until that has replied or is blocked.
+ * Serves one boot of a simulated host from a real Postgres, in lock-step: only one backend runs at a time (its turn),
+ * and no virtual time passes until it has replied or is blocked.
  */
 import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../../sim/host.ts";
@@ -16,10 +16,10 @@ import { encoded, Framer, fatal, typeOf } from "../wire.ts";
 const CANCEL_REQUEST = 80_877_102;
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
 const STARTUP_BYTES_MAX = 10_000;
-/** Above the ids of real processes, which `pg_stat_activity` shows. */
+/** The lowest simulated process id. It is above all real process ids, which `pg_stat_activity` shows. */
 const PID_MIN = 5_000_000;
 const PIDS_PER_BOOT = 100_000;
-/** How long a backend takes to notice that it has its lock. Less than a round trip to a client. */
+/** The delay before a backend notices that its lock has been granted. It is shorter than a round trip to a client. */
 const WAKE_US = { min: 5, max: 100 };
 
 export class Server {
@@ -40,7 +40,7 @@ export class Server {
     this.#bootUs = fineWallUs(host.clock);
   }
 
-  /** `sql` runs first. */
+  /** Runs `sql`, if given, and then starts accepting connections. */
   listen(port: number, sql: string | undefined): void {
     this.#logins = new Logins(this.cluster, this.roles);
     if (sql !== undefined) {
@@ -58,7 +58,10 @@ export class Server {
     });
   }
 
-  /** Tells the backend the time. Returns the name of the turn. */
+  /**
+   * Publishes the simulated times and process id for the backend that is about to run. Returns the random id of this
+   * turn.
+   */
   beginTurn(pid: number, transactionUs: number, statementUs: number): number {
     const { random, clock } = this.host;
     const name = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
@@ -66,7 +69,10 @@ export class Server {
     return name;
   }
 
-  /** Finds out what the turn of a session has done to the others. */
+  /**
+   * Propagates the effects of a session's latest work to the other sessions: notifications, granted locks, and requests
+   * to cancel or terminate.
+   */
   afterTurn(session: Session, hasSignals: boolean): void {
     const others = [...this.sessions].filter((each) => each !== session);
     for (const each of others) each.deliverNotifications();
@@ -76,7 +82,8 @@ export class Server {
       if (holders[i]!.length === 0) each.wakeAfter(this.host.random.between(WAKE_US.min, WAKE_US.max));
     if (!hasSignals) return;
     const signals = this.cluster.takeSignals();
-    // In the order of the sessions: that of `pg_stat_activity` is not the simulation's.
+    // Deliver the signals in the order of the sessions, because their logged order may follow `pg_stat_activity`, which
+    // is not deterministic.
     for (const target of this.sessions)
       for (const { signal } of signals.filter(({ pid }) => pid === target.pid || pid === target.backend.pid))
         this.host.timers.after(0, () =>
@@ -84,7 +91,7 @@ export class Server {
         );
   }
 
-  /** For explanations, which find the statements by the clients' ends of their connections. */
+  /** Traces a lock wait for `explain`, which identifies statements by their client's address. */
   logWait(session: Session, lock: string, pids: readonly number[]): void {
     const endOf = ({ connection: { remote } }: Session): string => `${remote.host}:${remote.port}`;
     this.host.mark(LOCK_WAIT);
@@ -95,7 +102,7 @@ export class Server {
     }));
   }
 
-  /** The host has crashed. Open transactions are rolled back. */
+  /** Ends all backends, which rolls back open transactions. Called after the host has crashed. */
   release(): void {
     for (const session of this.sessions) session.release();
   }
@@ -138,7 +145,9 @@ export class Server {
     return { onData, onEnd: onGone, onClose: onGone, sync: true };
   }
 
-  /** Null if the connection ends with this message. */
+  /**
+   * Handles a connection's first message. Returns the new session, or null after a cancel request or a refused login.
+   */
   #open(connection: Connection, startup: Buffer): Session | null {
     if (startup.readInt32BE(4) === CANCEL_REQUEST) {
       const pid = startup.readInt32BE(8);

@@ -1,4 +1,7 @@
-/** One client's session: runs its batches on its backend, one turn at a time, and keeps its timeouts in virtual time. */
+/**
+ * One Postgres client's session. It runs batches of the client's messages on a real backend, and enforces the session's
+ * timeouts in virtual time.
+ */
 import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, Timer } from "../../../sim/host.ts";
 import { ServerError } from "../../kit/channel.ts";
@@ -11,21 +14,21 @@ import type { Server } from "./server.ts";
 import { brief, Statements } from "./statements.ts";
 import { fatal, SYNC, textsOf, typeOf } from "../wire.ts";
 
-/** A batch that has begun. */
+/** The state of a batch of client messages that is in progress. */
 type Work = {
   readonly startUs: number;
   readonly wallUs: number;
   readonly replies: Buffer[];
   block: Block | null;
-  /** The name of its last turn. */
+  /** The id of the latest turn, that is, of the latest time that the backend was allowed to run. */
   turn: number;
 };
 
-/** When the turns of a session make the ordinary roles superusers. */
+/** When the programs' ordinary roles are made superusers for this session's statements. */
 type Privileges = "never" | "always" | "as needed";
 
 export class Session {
-  /** The process id that the client sees. */
+  /** The simulated process id, which the client sees instead of the real one. */
   readonly pid: number;
   readonly secret: number;
   readonly backend: Backend;
@@ -36,10 +39,10 @@ export class Session {
   readonly #privileges: Privileges;
   #isPrivileged = false;
   #work: Work | null = null;
-  /** That of the last ReadyForQuery: idle, in a transaction, or in a failed one. */
+  /** The transaction status of the last ReadyForQuery: "I" (idle), "T" (in a transaction) or "E" (in a failed one). */
   #status = "I";
   #transaction = { startUs: 0, wallUs: 0 };
-  /** The next timeout, or the end of the block. */
+  /** The pending timers of the session's timeouts, and of waking a blocked backend. */
   #timers: Timer[] = [];
   #isWaking = false;
   #isClientGone = false;
@@ -59,7 +62,7 @@ export class Session {
     return this.#work?.block?.on === "lock" && !this.#isWaking;
   }
 
-  /** The latest one, for messages. */
+  /** The session's latest SQL statement, shortened for messages. */
   get statement(): string {
     return brief(this.#statements.current);
   }
@@ -75,13 +78,16 @@ export class Session {
     this.#batches.add(message);
   }
 
-  /** As in Postgres, what it has sent still runs, and a backend that waits does not notice. */
+  /**
+   * Called when the client disconnects. As in Postgres, what it has already sent still runs, and a waiting backend
+   * keeps waiting.
+   */
   onClientGone(): void {
     this.#isClientGone = true;
     this.advance();
   }
 
-  /** Runs the batches that are complete, until one blocks. */
+  /** Runs the complete batches of client messages until one of them blocks. */
   advance(): void {
     while (this.#work === null && !this.#isEnded) {
       const isIdleInTransaction = this.#batches.isSynced && this.#status === "T";
@@ -93,26 +99,29 @@ export class Session {
     }
   }
 
-  /** Its lock has been granted. The backend stays stopped for a moment that the seed decides. */
+  /** Called when the backend's lock has been granted. Resumes the suspended backend after `delayUs`. */
   wakeAfter(delayUs: number): void {
     this.#cancelTimers();
     this.#isWaking = true;
     this.#after(delayUs, () => this.#resume(null));
   }
 
-  /** Only a blocked statement takes any time, so no other can be cancelled. */
+  /** Cancels the statement if it is blocked. Other statements take no virtual time, so they cannot be cancelled. */
   cancel(): void {
     if (this.#work !== null) this.#resume("cancel");
   }
 
-  /** Passes on the notifications that other sessions have committed. */
+  /** If the session is idle and listening, sends its client the notifications that other sessions have committed. */
   deliverNotifications(): void {
     if (!this.#statements.listens || this.#work !== null || this.#status !== "I" || !this.#batches.isSynced) return;
     this.backend.send(SYNC);
     this.#reply(this.backend.untilReady(), null);
   }
 
-  /** Rolls its transaction back. `why` goes to the client. */
+  /**
+   * Ends the session, and rolls back its transaction. Unless `why` is null, the client first receives the corresponding
+   * fatal error.
+   */
   end(why: Interruption | null): void {
     if (this.#isEnded) return;
     this.#cancelTimers();
@@ -122,7 +131,7 @@ export class Session {
     this.#server.afterTurn(this, false);
   }
 
-  /** Ends the backend without a word to the client, as a crash of the host does. */
+  /** Ends the backend without notifying the client, as a crash of the host does. */
   release(): void {
     this.#isEnded = true;
     const { cluster, sessions } = this.#server;
@@ -137,7 +146,7 @@ export class Session {
     const startUs = clock.monotonicUs();
     const wallUs = fineWallUs(clock);
     if (this.#status === "I") this.#transaction = { startUs, wallUs };
-    // Until the next ReadyForQuery, even statements without BEGIN share a transaction.
+    // Treat the session as in a transaction: until the next ReadyForQuery, even statements without BEGIN share one.
     this.#status = this.#status === "I" ? "T" : this.#status;
     const bytes = this.#statements.prepare(messages);
     this.#work = { startUs, wallUs, replies: [], block: null, turn: 0 };
@@ -192,7 +201,7 @@ export class Session {
     const taken = this.#batches.take(reply);
     const type = typeOf(reply);
     if (type === "Z") this.#status = String.fromCharCode(reply[5]!);
-    // The batch may go on with another transaction.
+    // After a COMMIT, the rest of the batch runs in a new transaction, which counts as starting with the batch.
     if (type === "C" && textsOf(reply, 1)[0] === "COMMIT") this.#transaction = work;
     if (taken === "sync") this.backend.send(SYNC);
     if (taken !== "withheld") work.replies.push(reply);

@@ -1,6 +1,12 @@
-/** The server's settings: those that lock-step needs, and the timeouts, which Seedbed enforces in virtual time. */
+/**
+ * The settings of the real Postgres server: those required to run it in lock-step, and the timeouts, which Seedbed
+ * enforces in virtual time.
+ */
 
-/** Postgres keeps the values of the timeouts under this prefix, where they have no effect. */
+/**
+ * The prefix that turns an emulated setting, such as a timeout, into a custom setting. Postgres then stores its value
+ * without acting on it.
+ */
 export const INERT = "seedbed.";
 
 export const TIMEOUTS = [
@@ -11,10 +17,13 @@ export const TIMEOUTS = [
   "transaction_timeout",
 ] as const;
 
-/** In microseconds; 0 is none. */
+/** The timeout settings of a session, in microseconds. 0 disables a timeout. */
 export type Timeouts = { readonly [name in (typeof TIMEOUTS)[number]]?: number };
 
-/** A backend announces a lock wait in the log, after it has checked for a deadlock. */
+/**
+ * The settings that make a backend log a lock wait almost at once, after its deadlock check. Seedbed detects waits from
+ * that log line.
+ */
 export const ANNOUNCING: { readonly [name: string]: string } = {
   deadlock_timeout: "1ms",
   log_lock_waits: "on",
@@ -23,7 +32,10 @@ export const ANNOUNCING: { readonly [name: string]: string } = {
   client_connection_check_interval: "0",
 };
 
-/** Nothing may run in the background, and nothing but the socket is open. */
+/**
+ * The settings that a scenario cannot change. They disable all background activity, and every listener except the Unix
+ * socket.
+ */
 export const FIXED: { readonly [name: string]: string } = {
   ...ANNOUNCING,
   listen_addresses: "",
@@ -70,28 +82,31 @@ export function timeoutsOf(major: number): readonly (keyof Timeouts)[] {
   return TIMEOUTS.filter((name) => name !== "transaction_timeout" || major >= 17);
 }
 
-/** The name under which the server keeps a setting that a program makes. */
+/**
+ * Returns the name under which the server stores a program's setting. Emulated settings get a prefix that makes them
+ * ineffective.
+ */
 export function storedName(given: string, major: number): string {
   const name = given.toLowerCase();
   const isInert = Object.hasOwn(ANNOUNCING, name) || timeoutsOf(major).some((each) => each === name);
   return isInert ? INERT + name : given;
 }
 
-/** Null for a value that Postgres would reject. */
+/** Parses the value of a timeout setting. Returns null for a value that Postgres would reject. */
 export function timeoutUs(value: string): number | null {
   const [, number, unit = "ms"] = /^\s*(\d+\.?\d*(?:e\d+)?|\.\d+)\s*(us|ms|s|min|h|d)?\s*$/.exec(value) ?? [];
   const ms = Math.round((Number(number) * UNITS_US[unit]!) / 1000);
   return ms <= 0x7fff_ffff ? ms * 1000 : null;
 }
 
-/** The text of postgresql.conf. `given` has the flags `-c`. */
+/** Returns the contents of postgresql.conf. `given` holds the settings from the scenario's `-c` flags. */
 export function configuration(given: readonly (readonly [string, string])[], major: number): string {
   const own = [
     ...timeoutsOf(major).map((name) => [name, "0"] as const),
     ...Object.entries({ ...ANNOUNCING, deadlock_timeout: "1s" }),
     ...given,
   ].map(([name, value]) => [storedName(name, major), value] as const);
-  // Since version 18, other processes read the files by default.
+  // Force synchronous I/O, because since version 18 separate worker processes read files by default.
   const fixed = { ...FIXED, ...(major >= 18 ? { io_method: "sync" } : {}) };
   const all = [...Object.entries(DEFAULTS), ...own, ...Object.entries(fixed)];
   return all.map(([name, value]) => `${name} = '${value.replace(/['\\]/g, "$&$&")}'\n`).join("");

@@ -1,4 +1,4 @@
-/** The statements of one session: rewrites them on their way to the backend, and follows the timeouts that they set. */
+/** Rewrites the SQL statements of one session before they reach the backend, and tracks the timeouts that they set. */
 import { ServerError } from "../../kit/channel.ts";
 import type { Backend } from "./backend.ts";
 import { rewrite, type Statement } from "./rewrite.ts";
@@ -6,7 +6,10 @@ import { INERT, type Timeouts, timeoutsOf, timeoutUs } from "./settings.ts";
 import { decoded, firstValue, message, SYNC, textsOf, typeOf } from "../wire.ts";
 
 const TEXT_MAX = 200;
-/** Of Seedbed's own statement and portal. The unnamed ones may still be in use. */
+/**
+ * The name of Seedbed's own prepared statement and portal. It cannot use the unnamed ones, which the client may still
+ * need.
+ */
 const NAME = "seedbed";
 
 export function brief(statement: string): string {
@@ -17,9 +20,9 @@ export function brief(statement: string): string {
 }
 
 export class Statements {
-  /** The text of the latest one. */
+  /** The SQL of the most recently executed statement. */
   current = "";
-  /** The texts that the latest batch parses or runs. */
+  /** The SQL texts that the latest batch of messages parses or executes. */
   batch: string[] = [];
   timeouts: Timeouts = {};
   listens = false;
@@ -33,7 +36,10 @@ export class Statements {
     this.#major = major;
   }
 
-  /** Returns the bytes for the backend. Throws ServerError for a statement that cannot be simulated. */
+  /**
+   * Rewrites a batch of client messages, and returns the bytes to send to the backend. Throws ServerError for a
+   * statement that cannot be simulated.
+   */
   prepare(messages: readonly Buffer[]): Buffer {
     [this.signals, this.batch] = [false, []];
     const sent = messages.map((each) => {
@@ -53,8 +59,8 @@ export class Statements {
   }
 
   /**
-   * Asks the idle backend, which knows what SET LOCAL, a rollback or a role's defaults have made of them. SHOW takes no
-   * snapshot. Returns the notifications that arrived meanwhile.
+   * Reads the timeout settings from the idle backend, which accounts for SET LOCAL, rollbacks and role defaults. It
+   * uses SHOW, which takes no snapshot. Returns the notifications that arrived meanwhile.
    */
   readTimeouts(backend: Backend, status: string): Buffer[] {
     if (!this.#mayHaveChanged || status === "E") return [];
@@ -83,7 +89,8 @@ export class Statements {
         `Seedbed refuses ${refused}, which would reach outside of the simulation (in: ${brief(text)})`,
         "Turn it off in the program, for example by a variable.",
       );
-    // A later statement of the same batch may block before the backend can be asked.
+    // Apply the literal timeout values now, because a later statement of the same batch may block before the backend
+    // can be queried.
     if (timeouts !== undefined) [this.timeouts, this.#mayHaveChanged] = [{ ...this.timeouts, ...timeouts }, true];
     this.listens ||= listens;
     this.signals ||= signals;

@@ -1,4 +1,4 @@
-/** The optional arguments of queues, and the comparison of a declaration with an earlier one. */
+/** Validates the optional arguments of queues, and compares a redeclaration with the existing declaration. */
 import { type Field, fieldIn, integerOf, SCALARS, type Table, textOf } from "../fields.ts";
 import { failed, unsupported } from "./errors.ts";
 
@@ -10,7 +10,7 @@ export type QueueDefinition = {
   readonly arguments: Table;
 };
 
-/** The arguments of queues that the broker has, with the least value of those that are numbers. */
+/** The supported queue arguments. Each has its minimum value if it is a number, and "text" if it is a string. */
 const ARGUMENTS: { readonly [name: string]: number | "text" } = {
   "x-expires": 1,
   "x-message-ttl": 0,
@@ -18,18 +18,21 @@ const ARGUMENTS: { readonly [name: string]: number | "text" } = {
   "x-dead-letter-routing-key": "text",
 };
 
-/** The arguments of queues, exchanges and consumers that only RabbitMQ has. Like RabbitMQ, the broker ignores others. */
+/**
+ * Matches the arguments of queues, exchanges and consumers that RabbitMQ supports but this broker refuses. As in
+ * RabbitMQ, unknown arguments are ignored.
+ */
 const REFUSED =
   /^(?:x-max-.*|x-overflow|x-priority|x-single-active-consumer|x-delivery-limit|x-dead-letter-strategy|alternate-exchange)$/;
 
-/** Throws AmqpError. */
+/** Throws AmqpError if the table has an argument that this broker does not support. */
 export function requireSupported(table: Table): void {
   for (const [name] of table) if (REFUSED.test(name)) throw unsupported(`the argument ${name}`);
   const type = textOf(fieldIn(table, "x-queue-type")) ?? "classic";
   if (type !== "classic") throw unsupported(`the x-queue-type '${type}'`);
 }
 
-/** Throws AmqpError. `subject` names the queue. */
+/** Throws AmqpError if a queue's argument has an invalid type or value. `subject` names the queue in the message. */
 export function requireValid(table: Table, subject: string): void {
   const invalid = (name: string, reason: string): Error => failed(`invalid arg '${name}' for ${subject}: ${reason}`);
   for (const [name, least] of Object.entries(ARGUMENTS)) {
@@ -48,12 +51,12 @@ export function requireValid(table: Table, subject: string): void {
     throw invalid("x-dead-letter-routing-key", "routing_key_but_no_dlx_defined");
 }
 
-/** Throws AmqpError if the two differ. */
+/** Throws AmqpError if a redeclaration's value (`received`) differs from the existing value (`current`). */
 export function requireSame(subject: string, name: string, received: unknown, current: unknown): void {
   if (received !== current) throw inequivalent(subject, name, `'${received}'`, `'${current}'`);
 }
 
-/** Throws AmqpError if one of a queue's arguments differs. */
+/** Throws AmqpError if a redeclared queue's arguments differ from the existing ones. */
 export function requireSameArguments(subject: string, received: Table, current: Table): void {
   for (const name of Object.keys(ARGUMENTS)) {
     const given = fieldIn(received, name);

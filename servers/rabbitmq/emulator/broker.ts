@@ -1,6 +1,6 @@
 /**
- * One boot of the broker, which behaves as a single node of RabbitMQ 4.2. Each event changes the state, and then calls
- * `settle`, which lets the queues work and writes the replies.
+ * One boot of the emulated broker, which behaves like a single node of RabbitMQ 4.2. Each event first changes the state
+ * and then calls `settle`, which runs the queues and writes the replies.
  */
 import { messageText } from "../../../runtime/text/message-text.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
@@ -18,9 +18,9 @@ const REMEDY = "Test without that feature: docs/servers/rabbitmq.md lists the li
 
 export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
 
-/** Stored by a clean shutdown. */
+/** The marker that a clean shutdown stores. Its absence at startup indicates a crash. */
 const STOPPED = "stopped";
-/** No run lasts as long. */
+/** The cap on timer delays. It is longer than any run. */
 const DELAY_US_MAX = 1e15;
 
 export class Broker {
@@ -30,9 +30,9 @@ export class Broker {
   readonly connections: Set<Connection> = new Set();
   readonly vhosts: Map<string, Vhost> = new Map();
   readonly options: Options;
-  /** Until then, connections wait. */
+  /** True once the stored state has been loaded. Until then, the input of connections is not processed. */
   isLoaded = false;
-  /** The queues that may have work. */
+  /** The queues that may have messages to deliver or to expire. */
   readonly #awake: Set<Queue> = new Set();
 
   constructor(host: Host, options: Options) {
@@ -62,7 +62,7 @@ export class Broker {
     return connection.handlers();
   }
 
-  /** Every name is that of a virtual host. */
+  /** Returns the virtual host with this name, creating it at its first use. */
   vhost(name: string): Vhost {
     if (!this.vhosts.has(name)) this.vhosts.set(name, new Vhost(this, name));
     return this.vhosts.get(name)!;
@@ -103,14 +103,17 @@ export class Broker {
     }
   }
 
-  /** A client may recover from the error. But had the tag been in use again, it would have settled another message. */
+  /**
+   * Fails the run if a client settles an unknown delivery tag, unless `allowsUnknownTags` is set. The client might
+   * recover from the error, but if the tag had been reused, it would have settled the wrong message.
+   */
   onUnknownTag({ client }: Connection, tag: number): void {
     const describe = (): string =>
       `${client} settled the unknown delivery tag ${tag}. A tag is valid once, and only on the channel that delivered it.`;
     this.host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
   }
 
-  /** Closes all connections, and stores what is pending. */
+  /** Closes all connections, and makes all pending changes durable. */
   async shutDown(): Promise<void> {
     const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
     for (const connection of this.connections) connection.fail(error);
@@ -127,7 +130,7 @@ export class Broker {
   logError(what: string, { message, feature }: AmqpError): void {
     this.log(`${what}: ${message}`);
     if (feature === undefined) return;
-    // A client may reconnect without a word, so the run itself reports the refusal.
+    // Make the run's verdict unknown, because a client that silently reconnects would hide the unsupported feature.
     const cause = `Seedbed's RabbitMQ does not support ${decoded(feature)}.`;
     this.host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
   }

@@ -1,4 +1,4 @@
-/** One channel of a connection. It passes each method on, replies, and closes itself after an error. */
+/** One AMQP channel of a connection. It dispatches each method, sends the reply, and closes itself after an error. */
 import { FRAME, type Frame } from "../frames.ts";
 import { type Arguments, type Content, METHODS, type Method, type MethodName } from "../methods.ts";
 import { requireSupported } from "./arguments.ts";
@@ -9,7 +9,7 @@ import { AmqpError, unsupported } from "./errors.ts";
 import { Publishes } from "./publishes.ts";
 import type { Vhost } from "./vhost.ts";
 
-/** Each returns the fields of its reply, if that has any. */
+/** The handlers of the methods other than declarations. Each returns the fields of its reply, if there are any. */
 const OTHER_METHODS: { readonly [name in MethodName]?: (channel: Channel, method: Method) => unknown } = {
   "basic.publish": ({ publishes }, method) => publishes.begin(method),
   "confirm.select": ({ publishes }) => publishes.selectConfirms(),
@@ -35,9 +35,9 @@ export class Channel {
   readonly vhost: Vhost;
   readonly deliveries: Deliveries = new Deliveries(this);
   readonly publishes: Publishes = new Publishes(this);
-  /** An empty name stands for this queue. */
+  /** The queue most recently declared on this channel. An empty queue name in a method refers to it. */
   lastQueue = "";
-  /** The broker has closed it, and ignores its frames until the client agrees. */
+  /** True once the broker has closed the channel. Its frames are ignored until the client confirms the close. */
   isClosing = false;
 
   constructor(connection: Connection, vhost: Vhost, id: number) {
@@ -50,7 +50,10 @@ export class Channel {
     this.connection.send(this.id, name, values, content);
   }
 
-  /** `method` is that of a method frame. Throws RangeError for a malformed frame. */
+  /**
+   * Handles one frame. `method` is the decoded method of a method frame, and otherwise undefined. Throws RangeError for
+   * a malformed frame.
+   */
   receive(frame: Frame, method: Method | undefined): void {
     if (this.isClosing) return;
     const { expected } = this.publishes;
@@ -71,7 +74,7 @@ export class Channel {
     this.close();
   }
 
-  /** Ends its consumers, and requeues their deliveries. */
+  /** Cancels the channel's consumers, and requeues its unacknowledged deliveries. */
   close(): void {
     this.publishes.close();
     this.deliveries.close();

@@ -1,4 +1,4 @@
-/** One client's connection: its handshake, its frames, its heartbeats, and its end. */
+/** One client's AMQP connection: the handshake, frame handling, heartbeats and closing. */
 import type { ConnectionHandlers, Connection as Socket, Timer } from "../../../sim/host.ts";
 import { fieldIn, type Table, textField } from "../fields.ts";
 import {
@@ -17,7 +17,7 @@ import { Channel } from "./channel.ts";
 import { AmqpError, unsupported } from "./errors.ts";
 import type { Vhost } from "./vhost.ts";
 
-/** During the handshake, the state is what the client must send next. */
+/** The state of an AMQP connection. During the handshake, it names what the client must send next. */
 type State =
   | "header"
   | "connection.start-ok"
@@ -32,10 +32,13 @@ const FRAME_BYTES_MIN = 4096;
 const HANDSHAKE_US = 10_000_000;
 /** How long the broker waits for `connection.close-ok`. */
 const CLOSING_US = 30_000_000;
-/** With more unsent bytes than this, the broker stops reading. It does not deliver while there are any. */
+/**
+ * The amount of unsent output above which the broker stops reading from a connection. Deliveries stop earlier, as soon
+ * as the socket's buffer is full.
+ */
 const BACKLOG_BYTES_MAX = 1 << 20;
 
-/** The methods after which the broker may hold more. */
+/** Matches the methods that can increase the broker's memory use. */
 const GROWING = /\.(?:open|declare|bind|consume)$/;
 
 const CAPABILITIES = "publisher_confirms basic.nack consumer_cancel_notify per_consumer_qos direct_reply_to";
@@ -57,14 +60,14 @@ export class Connection {
   #limits = { channelMax: CHANNELS_MAX, frameMax: FRAME_BYTES_MAX };
   #input: Buffer = Buffer.alloc(0);
   #output = "";
-  /** The bytes that were written since the socket reported a full buffer. */
+  /** The number of bytes written since the socket reported a full buffer. */
   #backlogBytes = 0;
-  /** Neither input nor output moves until a declaration is durable. */
+  /** True while the connection waits for a declaration to become durable. Its input and output are paused meanwhile. */
   #isWaiting = false;
   #hasEnded = false;
   #hasHeard = false;
   #hasSent = false;
-  /** The next heartbeat, or the deadline of the handshake or the close. */
+  /** The timer of the next heartbeat check, or of the deadline for the handshake or the close. */
   #timer: Timer;
 
   constructor(broker: Broker, socket: Socket) {
@@ -122,7 +125,7 @@ export class Connection {
     if (this.#output.length > BACKLOG_BYTES_MAX) this.flush();
   }
 
-  /** Writes what `send` has collected. */
+  /** Writes the frames that `send` has buffered to the socket. */
   flush(): void {
     if (this.#isWaiting || this.#output === "") return;
     if (!this.#socket.write(Buffer.from(this.#output, "latin1"))) this.#backlogBytes += this.#output.length;
@@ -148,7 +151,7 @@ export class Connection {
     this.#timer = this.#broker.after(CLOSING_US, () => this.#drop());
   }
 
-  /** Continues what a full socket or the disk has held up. */
+  /** Resumes output, deliveries and input after the socket has drained or a sync has completed. */
   #resume(): void {
     this.flush();
     for (const channel of this.channels.values()) channel.deliveries.wake();
@@ -156,7 +159,7 @@ export class Connection {
     this.#broker.settle();
   }
 
-  /** Takes one frame from the input. False if there is none. */
+  /** Handles the next frame of the input. Returns false if there is no complete frame. */
   #step(): boolean {
     if (this.#state === "header") return this.#greet();
     let method: Method | undefined;
@@ -259,7 +262,10 @@ export class Connection {
     else channel.receive(frame, method);
   }
 
-  /** Runs twice in each negotiated interval. A client that has been silent for two whole intervals is dropped. */
+  /**
+   * Schedules the next heartbeat check, which runs twice per negotiated interval. A client that has sent nothing for
+   * two whole intervals is disconnected.
+   */
   #beat(everyUs: number, silences: number): void {
     this.#timer = this.#broker.after(everyUs, () => {
       const hasHeard = this.#hasHeard || this.#isWaiting;

@@ -1,4 +1,4 @@
-/** What becomes of a message that a queue gives up: its new route, and its history in the header x-death. */
+/** Dead-lettering: reroutes a rejected or expired message, and records its history in the header x-death. */
 import {
   type Field,
   fieldIn,
@@ -16,7 +16,7 @@ import type { Message } from "./routing.ts";
 
 export type Reason = "rejected" | "expired";
 
-/** Publishes it to the dead-letter exchange of its queue, or drops it if there is none. */
+/** Publishes a rejected or expired message to its queue's dead-letter exchange, or drops it if there is none. */
 export function giveUp(message: Message, from: Queue, reason: Reason): void {
   const { vhost } = from;
   const hasExchange = from.text("x-dead-letter-exchange") !== undefined;
@@ -63,7 +63,10 @@ function deadLetterOf(message: Message, from: Queue, reason: Reason): Message {
   };
 }
 
-/** Whether the dead letter has been in that queue, and no client has rejected it since. RabbitMQ then drops it. */
+/**
+ * True if the dead letter has already been in `queue`, and no client has rejected it since. RabbitMQ drops such a
+ * message.
+ */
 function isCycle(message: Message, queue: string): boolean {
   const last = deathsOf(message).find(
     (each) => textIn(each, "reason") === "rejected" || textIn(each, "queue") === queue,
@@ -71,7 +74,10 @@ function isCycle(message: Message, queue: string): boolean {
   return last !== undefined && textIn(last, "reason") !== "rejected";
 }
 
-/** The latest first. RabbitMQ 4 ignores the history in a message that a client has published. */
+/**
+ * Returns a message's x-death entries, latest first. As in RabbitMQ 4, the entries in a message that a client has
+ * published are ignored.
+ */
 function deathsOf({ properties, isDeadLetter }: Message): Table[] {
   const field = isDeadLetter ? fieldIn(properties.headers, "x-death") : undefined;
   return field?.type === "A" ? field.value.flatMap((death) => (death.type === "F" ? [death.value] : [])) : [];

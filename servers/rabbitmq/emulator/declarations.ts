@@ -1,4 +1,7 @@
-/** The methods of the classes `exchange` and `queue`. Each returns the fields of its reply, or throws AmqpError. */
+/**
+ * Handlers for the methods of the AMQP classes `exchange` and `queue`. Each returns the fields of its reply, or throws
+ * AmqpError.
+ */
 import { fieldIn, textOf } from "../fields.ts";
 import type { Arguments, Method, MethodName } from "../methods.ts";
 import { requireSame, requireSameArguments, requireValid } from "./arguments.ts";
@@ -7,7 +10,7 @@ import { AmqpError, failed, unsupported } from "./errors.ts";
 import type { Queue } from "./queue.ts";
 import { type Binding, MATCHERS } from "./routing.ts";
 
-/** The pseudo-queue of direct reply-to. The queue behind it has this name as its prefix. */
+/** The name of RabbitMQ's pseudo-queue for direct reply-to. The actual reply queues have this name as a prefix. */
 export const REPLY_TO = "amq.rabbitmq.reply-to";
 
 export const DECLARATIONS: { readonly [name in MethodName]?: (channel: Channel, method: Method) => Arguments } = {
@@ -40,7 +43,7 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (channel: Channel, 
   },
 };
 
-/** The queue that a method names. */
+/** Returns the queue that a method names. An empty name means the channel's most recently declared queue. */
 export function queueOf(channel: Channel, name: string): Queue {
   return channel.vhost.queue(nameOf(channel, name), channel.connection);
 }

@@ -7,18 +7,18 @@ import { AmqpError, failed, unsupported } from "./errors.ts";
 import { aimAtDelivery, canBeCancelled } from "./faults.ts";
 import type { Consumer, Entry, Queue } from "./queue.ts";
 
-/** `open` counts the deliveries that are not settled. */
+/** A consumer's prefetch window. `open` counts its unacknowledged deliveries, and `limit` is their maximum. */
 type Credit = { open: number; readonly limit: number };
 type Delivery = { readonly queue: Queue; readonly entry: Entry; readonly credit?: Credit; readonly timeout: Timer };
 
 export class Deliveries {
-  /** The queue behind this channel's consumer of direct replies. */
+  /** The name of the queue that backs this channel's direct reply-to consumer, or null if there is none. */
   replyQueue: string | null = null;
   readonly #channel: Channel;
   readonly consumers: Map<string, Consumer> = new Map();
-  /** By ascending tag. */
+  /** The unacknowledged deliveries, by delivery tag in ascending order. */
   readonly #open: Map<number, Delivery> = new Map();
-  /** The prefetch of each later consumer. */
+  /** The prefetch count for consumers created from now on. 0 means unlimited. */
   #prefetch = 0;
   #lastTag = 0;
 
@@ -61,7 +61,7 @@ export class Deliveries {
     return { consumerTag };
   }
 
-  /** Its deliveries stay open. */
+  /** Cancels a consumer. Its unacknowledged deliveries remain outstanding. */
   cancel(consumerTag: string): Arguments {
     const consumer = this.consumers.get(consumerTag);
     if (consumer === undefined) return { consumerTag };
@@ -80,7 +80,7 @@ export class Deliveries {
     else this.#deliver("basic.get-ok", { messageCount: queue.ready.length, noAck }, { queue, entry });
   }
 
-  /** For `basic.ack`, `basic.nack` and `basic.reject`. */
+  /** Handles `basic.ack`, `basic.nack` and `basic.reject`. */
   settle({ name, deliveryTag, multiple, requeue }: Method): void {
     const isAll = multiple && deliveryTag === 0;
     if (!isAll && !this.#open.has(deliveryTag)) {
@@ -99,7 +99,7 @@ export class Deliveries {
     for (const { queue, entry } of [...this.#open.keys()].map((tag) => this.#end(tag))) queue.requeue(entry);
   }
 
-  /** To be called when a consumer may have room again. */
+  /** Schedules the consumers' queues to run. Call it when a consumer may be able to accept deliveries again. */
   wake(): void {
     for (const { queue } of this.consumers.values()) this.#channel.vhost.broker.wake(queue);
   }

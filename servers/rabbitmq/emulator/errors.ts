@@ -1,4 +1,4 @@
-/** The protocol's errors, which close a channel or a connection. */
+/** AMQP errors, each of which closes a channel or a connection. */
 import { type Arguments, METHODS, type MethodName } from "../methods.ts";
 
 const CODES = {
@@ -18,7 +18,7 @@ const TEXT_MAX = 255;
 
 export class AmqpError extends Error {
   readonly code: number;
-  /** What RabbitMQ can do and this broker cannot, if that is the cause. */
+  /** The feature of RabbitMQ that this broker lacks, if that caused the error. */
   readonly feature: string | undefined;
 
   constructor(name: keyof typeof CODES, text: string, feature?: string) {
@@ -31,7 +31,7 @@ export class AmqpError extends Error {
     return this.code < 400 || this.code >= 500;
   }
 
-  /** The fields of `channel.close` or `connection.close`. */
+  /** Returns the fields of the `channel.close` or `connection.close` that reports this error. */
   fieldsFor(cause: MethodName | undefined): Arguments {
     const [classId, methodId] = cause === undefined ? [0, 0] : METHODS[cause];
     const text = this.message.length > TEXT_MAX ? `${this.message.slice(0, TEXT_MAX - 3)}...` : this.message;

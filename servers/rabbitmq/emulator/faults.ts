@@ -1,4 +1,7 @@
-/** Whom a forced close or a cancellation of nemesis/kinds/servers.ts hits, and when. */
+/**
+ * Chooses the target and the moment of the RabbitMQ faults in nemesis/kinds/servers.ts: closing a connection, and
+ * cancelling a consumer.
+ */
 import type { ActiveFault } from "../../kit/faults.ts";
 import type { Broker } from "./broker.ts";
 import type { Connection } from "./connection.ts";
@@ -6,10 +9,10 @@ import { REPLY_TO } from "./declarations.ts";
 import { AmqpError } from "./errors.ts";
 import type { Consumer } from "./queue.ts";
 
-/** How long a client may hold a delivery before a fault strikes it. */
+/** The delay between a delivery and a fault that is aimed at it. */
 const HOLD_US = { min: 10_000, max: 250_000 };
 
-/** Hits one of these connections, or one of their consumers. */
+/** Injects the fault into one random target: one of the given connections, or one of their consumers. */
 export function strike({ host }: Broker, fault: ActiveFault, among: readonly Connection[]): void {
   const strikes = among.flatMap((connection) => strikesOn(connection, fault));
   if (strikes.length === 0) return;
@@ -17,7 +20,10 @@ export function strike({ host }: Broker, fault: ActiveFault, among: readonly Con
   host.random.pick(strikes)();
 }
 
-/** To be called for each delivery. Clients mostly fail in the middle of their work, which a random moment seldom hits. */
+/**
+ * Called for each delivery. May schedule a fault that fires while the delivery is still unacknowledged. Client bugs
+ * mostly show in the middle of processing, which a randomly timed fault seldom hits.
+ */
 export function aimAtDelivery(broker: Broker, connection: Connection, isHeld: () => boolean): void {
   const fault = broker.faults.draw("rabbitmq-close", "rabbitmq-cancel");
   if (fault === undefined) return;
@@ -26,12 +32,15 @@ export function aimAtDelivery(broker: Broker, connection: Connection, isHeld: ()
   });
 }
 
-/** An exclusive queue is on its consumer's node, so the two fail together. */
+/**
+ * True if the cancel fault may target this consumer. Exclusive and reply queues are exempt, because they are on their
+ * consumer's node and would fail only together with it.
+ */
 export function canBeCancelled({ queue, isNotified }: Consumer): boolean {
   return isNotified && queue.owner === null && !queue.name.startsWith(REPLY_TO);
 }
 
-/** The ways in which the fault can hit this connection. */
+/** Returns one action for each way in which the fault can be injected into this connection. */
 function strikesOn(connection: Connection, { kind }: ActiveFault): (() => void)[] {
   if (kind === "rabbitmq-close" && connection.isOpen)
     return [() => connection.fail(new AmqpError("CONNECTION_FORCED", "Closed via management plugin"))];

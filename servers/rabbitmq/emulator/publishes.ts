@@ -10,19 +10,24 @@ import type { Message } from "./routing.ts";
 type Header = ReturnType<typeof decodeHeader>;
 type Incoming = { readonly method: Method; header?: Header; body: string };
 
-/** The default of RabbitMQ 4. */
+/** Maximum size of a message body: the default of RabbitMQ 4. */
 const MESSAGE_BYTES_MAX = 16_777_216;
-/** RabbitMQ's documentation expects a few hundred milliseconds under load. */
+/**
+ * Maximum delay of a publisher confirm under `rabbitmq-late-confirms`. RabbitMQ's documentation expects a few hundred
+ * milliseconds under load.
+ */
 const CONFIRM_DELAY_US_MAX = 400_000;
 
 export class Publishes {
   readonly #channel: Channel;
   #incoming: Incoming | null = null;
-  /** Null until `confirm.select`. */
+  /** The confirm tag of the latest published message, or null until `confirm.select` has enabled confirms. */
   #lastTag: number | null = null;
-  /** By ascending tag. */
+  /** The tags of the published messages that are not yet confirmed, in ascending order. */
   readonly #unconfirmed: Set<number> = new Set();
-  /** The tags for `confirmDue`. Those of stored messages must wait for the disk. */
+  /**
+   * The tags that `confirmDue` will confirm. Those in `stored` belong to persistent messages, and must wait for a sync.
+   */
   readonly #due: { readonly stored: number[]; readonly others: number[] } = { stored: [], others: [] };
 
   constructor(channel: Channel) {
@@ -42,7 +47,7 @@ export class Publishes {
     this.#incoming = { method, body: "" };
   }
 
-  /** Takes a header or a part of a body. */
+  /** Handles a content header frame or a body frame of the message being published. */
   receive({ type, payload }: Frame): void {
     const incoming = this.#incoming!;
     if (type === FRAME.body) incoming.body += payload;
@@ -54,7 +59,10 @@ export class Publishes {
     this.#publish(incoming.method, properties, incoming.body);
   }
 
-  /** To be called after each event, so that its publishes share one sync and one frame. */
+  /**
+   * Sends the publisher confirms that are due. Call it after each event, so that the event's publishes share one sync
+   * and one frame.
+   */
   confirmDue(): void {
     if (this.#unconfirmed.size === 0) return;
     const { broker } = this.#channel.vhost;
@@ -72,7 +80,7 @@ export class Publishes {
     this.#unconfirmed.clear();
   }
 
-  /** Reads a header, and takes the memory for its body. Throws AmqpError. */
+  /** Decodes a content header, and reserves memory for the body. Throws AmqpError if the message is too large. */
   #admit(payload: string): Header {
     const { storage } = this.#channel.vhost.broker;
     const header = decodeHeader(payload);
@@ -108,7 +116,10 @@ export class Publishes {
     else broker.after(broker.host.random.between(1, CONFIRM_DELAY_US_MAX), () => due.push(tag));
   }
 
-  /** Like RabbitMQ, it sends one frame for those that precede all unconfirmed ones. `tags` ascend. */
+  /**
+   * Confirms the given tags, which must be ascending. As in RabbitMQ, the tags below the lowest unconfirmed one share a
+   * single frame.
+   */
   #confirm(tags: readonly number[]): void {
     const due = tags.filter((tag) => this.#unconfirmed.delete(tag));
     const [firstOpen = Infinity] = this.#unconfirmed;
@@ -118,7 +129,10 @@ export class Publishes {
     for (const deliveryTag of due.slice(leading.length)) this.#channel.send("basic.ack", { deliveryTag });
   }
 
-  /** The properties that consumers get. Throws AmqpError. */
+  /**
+   * Validates a published message's properties, and returns them as consumers will see them. Throws AmqpError if they
+   * are invalid.
+   */
   #accepted(given: Properties): Properties {
     const { userId, expiration, replyTo, headers } = given;
     const { user } = this.#channel.connection;

@@ -1,4 +1,4 @@
-/** A classic queue: its messages, their order and expiry, and whose turn it is among its consumers. */
+/** A classic RabbitMQ queue: the order and expiry of its messages, and round-robin delivery to its consumers. */
 import type { Timer } from "../../../sim/host.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
 import type { QueueDefinition } from "./arguments.ts";
@@ -8,10 +8,13 @@ import type { Vhost } from "./vhost.ts";
 
 /** A message in one queue. */
 export type Entry = {
-  /** Unique in its queue, and ascending. */
+  /** The message's sequence number, which is unique and ascending within its queue. */
   readonly id: number;
   readonly message: Message;
-  /** By the wall clock, so that it survives a restart. */
+  /**
+   * The wall-clock time at which the message expires, or null if it never does. Unlike monotonic time, it stays valid
+   * across a restart.
+   */
   readonly expiresMs: number | null;
   readonly redelivered: boolean;
 };
@@ -21,9 +24,9 @@ export type Consumer = {
   readonly isExclusive: boolean;
   readonly hasRoom: () => boolean;
   readonly deliver: (entry: Entry) => void;
-  /** Ends it from the broker's side. */
+  /** Cancels the consumer on the broker's initiative. */
   readonly cancel: () => void;
-  /** Its client has announced that it understands a cancellation. */
+  /** True if the consumer's client has announced support for cancellation notifications (`consumer_cancel_notify`). */
   readonly isNotified: boolean;
 };
 
@@ -31,12 +34,12 @@ export class Queue {
   readonly vhost: Vhost;
   readonly name: string;
   readonly definition: QueueDefinition;
-  /** The connection of an exclusive queue. */
+  /** The connection that owns an exclusive queue, or null if the queue is not exclusive. */
   readonly owner: object | null;
-  /** In the order of delivery. */
+  /** The messages that await delivery, in order. */
   readonly ready: Entry[] = [];
   readonly unacknowledged: Set<Entry> = new Set();
-  /** In the order of their turns. */
+  /** The queue's consumers, in round-robin order. */
   readonly consumers: Set<Consumer> = new Set();
   #lastId = 0;
   #usedMs = 0;
@@ -50,7 +53,7 @@ export class Queue {
     this.touch();
   }
 
-  /** The value of an argument. */
+  /** Returns the value of the queue's integer argument `name`, or undefined if it is not set. */
   integer(name: string): number | undefined {
     return integerOf(fieldIn(this.definition.arguments, name));
   }
@@ -59,12 +62,12 @@ export class Queue {
     return textOf(fieldIn(this.definition.arguments, name));
   }
 
-  /** Whether the message would survive a restart here. */
+  /** True if the message would survive a restart in this queue: the queue is durable, and the message persistent. */
   keeps({ properties }: Message): boolean {
     return this.definition.durable && properties.deliveryMode === 2;
   }
 
-  /** Renews the lease of `x-expires`, and has the queue look for work. */
+  /** Marks the queue as used, which restarts its `x-expires` period, and schedules it to run. */
   touch(): void {
     this.#usedMs = this.vhost.broker.nowMs();
     this.vhost.broker.wake(this);
@@ -83,7 +86,7 @@ export class Queue {
     });
   }
 
-  /** A returned message regains its place. */
+  /** Inserts a message in order of id, so that a requeued message regains its original position. */
   add(entry: Entry): void {
     this.#lastId = Math.max(this.#lastId, entry.id);
     this.vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message));
@@ -91,7 +94,10 @@ export class Queue {
     this.vhost.broker.wake(this);
   }
 
-  /** Removes the first message, which then awaits `settle` or `requeue`. */
+  /**
+   * Takes the first ready message, which stays unacknowledged until `settle` or `requeue`. Returns undefined if the
+   * queue is empty.
+   */
   take(): Entry | undefined {
     this.#expire(this.vhost.broker.nowMs() - 1);
     const entry = this.ready.shift();
@@ -100,7 +106,7 @@ export class Queue {
     return entry;
   }
 
-  /** Removes a delivered message for good. With a reason, it becomes a dead letter. */
+  /** Removes a delivered message permanently. If `reason` is given, the message is dead-lettered. */
   settle(entry: Entry, reason?: Reason): void {
     if (this.unacknowledged.delete(entry)) this.#discard(entry, reason);
   }
@@ -111,7 +117,7 @@ export class Queue {
     this.add({ ...entry, redelivered: true });
   }
 
-  /** Returns the number of messages that were ready. */
+  /** Removes all messages that await delivery, and returns their number. */
   purge(): number {
     for (const entry of this.ready) this.#discard(entry);
     return this.ready.splice(0).length;
@@ -128,11 +134,14 @@ export class Queue {
     if (this.definition.autoDelete && this.consumers.size === 0) this.vhost.deleteQueue(this);
   }
 
-  /** Does all that is due. */
+  /**
+   * Delivers messages to the consumers that have capacity, expires messages, and deletes the queue if `x-expires` has
+   * passed.
+   */
   run(): void {
     if (this.vhost.queues.get(this.name) !== this) return;
     const nowMs = this.vhost.broker.nowMs();
-    // A message whose time to live is 0 gets one chance of a delivery.
+    // Deliver before expiring, so that a message with a time to live of 0 gets one chance of delivery.
     for (let consumer = this.#nextConsumer(); consumer !== undefined; consumer = this.#nextConsumer()) {
       const entry = this.take();
       if (entry === undefined) break;
@@ -162,7 +171,10 @@ export class Queue {
     this.#alarm = atMs === Infinity ? null : { atMs, timer: broker.after(delayUs, ring) };
   }
 
-  /** As in RabbitMQ, a message expires only at the head of its queue. */
+  /**
+   * Expires the messages that are due by `untilMs`. As in RabbitMQ, a message expires only when it is at the head of
+   * its queue.
+   */
   #expire(untilMs: number): void {
     while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#discard(this.ready.shift()!, "expired");
   }

@@ -25,7 +25,7 @@ export type Binding = {
 
 export type Exchange = ExchangeDefinition & { readonly bindings: Map<string, Binding> };
 
-/** By the type of exchange: whether a binding takes a message. */
+/** For each type of exchange, the predicate that decides whether a binding matches a message. */
 export const MATCHERS: { readonly [type: string]: (binding: Binding, message: Message) => boolean } = {
   direct: (binding, message) => binding.routingKey === message.routingKey,
   fanout: () => true,
@@ -33,17 +33,23 @@ export const MATCHERS: { readonly [type: string]: (binding: Binding, message: Me
   headers: (binding, { properties }) => matchesHeaders(binding.arguments, properties.headers),
 };
 
-/** The names of the queues, each once. The default exchange gives the routing key, whether or not such a queue exists. */
+/**
+ * Returns the names of the queues to which an exchange routes a message. The default exchange returns the routing key,
+ * even if no such queue exists.
+ */
 export function route({ exchange, type, bindings }: Exchange, message: Message): Set<string> {
   if (exchange === "") return new Set([message.routingKey]);
   return new Set([...bindings.values()].flatMap((binding) => (MATCHERS[type]!(binding, message) ? binding.queue : [])));
 }
 
-/** `*` stands for one word, and `#` for any number. The time is at most the product of the two lengths. */
+/**
+ * True if a routing key matches a topic pattern, in which `*` matches one word and `#` any number. It takes time
+ * proportional to the product of the two lengths.
+ */
 export function matchesTopic(pattern: string, key: string): boolean {
   const wordsOf = (text: string): string[] => (text === "" ? [] : text.split("."));
   const words = wordsOf(key);
-  // Whether the parts so far can match the first i words.
+  // `matched[i]` is true if the pattern's parts so far can match the first i words of the key.
   let matched = [true, ...words.map(() => false)];
   for (const part of wordsOf(pattern)) {
     const before = matched;

@@ -1,27 +1,30 @@
 /**
- * Counts the memory of all that clients make the broker hold, and keeps the durable part on disk. Like RabbitMQ, it
- * writes in batches: at once if a reply or a confirm waits for a change, and otherwise after a delay. A crash loses the
- * latest batches, each as a whole.
+ * Accounts for the memory of everything that clients make the broker hold, and persists the durable objects. Like
+ * RabbitMQ, it writes in batches: immediately if a reply or a confirm depends on a change, and otherwise after a delay.
+ * A crash loses the latest batches, but never part of one.
  */
 import type { Host, Timer } from "../../../sim/host.ts";
 import { Journal } from "../../../systems/kit/journal.ts";
 import { unsupported } from "./errors.ts";
 
-/** Null removes a value. A snapshot replaces all earlier batches. */
+/** One record of the journal. A change with a null value deletes that id. A snapshot replaces all earlier batches. */
 type Batch<Value> = { readonly isSnapshot?: true; readonly changes: readonly (readonly [id: number, Value | null])[] };
-/** `value` is null unless the object is durable. */
+/** An object that the broker holds in memory. `value` is its stored form, or null if it is not durable. */
 type Held<Value> = { readonly id: number; readonly bytes: number; readonly value: Value | null };
 
 const BATCH_US = 200_000;
-/** An estimate of what each object occupies beyond its data. */
+/** The estimated memory overhead of each object, in addition to its data. */
 const OBJECT_BYTES = 512;
-/** Declarations have a higher limit, so that a consumer can still connect and drain a queue. */
+/**
+ * The broker's memory limits. The limit for declarations is higher, so that a consumer can still connect and drain a
+ * full queue.
+ */
 const MEBIBYTES_MAX = { message: 128, declaration: 144 };
 
 export class Storage<Value> {
   readonly #host: Host;
   readonly #held: Map<object, Held<Value>> = new Map();
-  /** By id, what the journal has not been given. */
+  /** The changes not yet appended to the journal, by object id. Null is a deletion. */
   readonly #changes: Map<number, Value | null> = new Map();
   #bytes = 0;
   #lastId = 0;
@@ -33,7 +36,10 @@ export class Storage<Value> {
     this.#host = host;
   }
 
-  /** Calls `restore` with the stored values, in the order in which they were added. It must add those that remain. */
+  /**
+   * Loads the journal, and calls `restore` with the stored values in the order in which they were added. `restore` must
+   * call `add` again for each value that should be kept.
+   */
   async open(restore: (values: readonly Value[]) => void): Promise<void> {
     const loaded = new Map<number, Value>();
     const absorb = (record: Uint8Array): boolean => {
@@ -45,7 +51,7 @@ export class Storage<Value> {
       return true;
     };
     const snapshot = (): Uint8Array[] => {
-      // The first snapshot is taken when loading has ended.
+      // The journal takes its first snapshot when loading has finished, so restore the loaded values here.
       if (loaded.size > 0) restore([...loaded.values()]);
       loaded.clear();
       this.#changes.clear();
@@ -56,13 +62,16 @@ export class Storage<Value> {
     this.#journal = await Journal.open(this.#host, options);
   }
 
-  /** Throws AmqpError unless these bytes fit into the memory. RabbitMQ would block its publishers instead. */
+  /** Throws AmqpError if `bytes` more would exceed the memory limit. RabbitMQ would block its publishers instead. */
   requireRoom(bytes: number, purpose: keyof typeof MEBIBYTES_MAX): void {
     if (this.#bytes + bytes > MEBIBYTES_MAX[purpose] << 20)
       throw unsupported(`more than ${MEBIBYTES_MAX[purpose]} MiB of messages and declarations`);
   }
 
-  /** The object must be new. With a `value`, it is durable. */
+  /**
+   * Registers an object that is not yet registered. If `value` is not null, it is persisted as the object's stored
+   * form.
+   */
   add(object: object, dataBytes: number, value: Value | null = null): void {
     const held = { id: ++this.#lastId, bytes: dataBytes + OBJECT_BYTES, value };
     this.#held.set(object, held);
@@ -77,7 +86,7 @@ export class Storage<Value> {
     if (value !== null && !this.#changes.delete(id)) this.#change(id, null);
   }
 
-  /** Resolves once all changes so far are durable. Null if they are already. */
+  /** Returns a promise that resolves once all changes so far are durable, or null if they already are. */
   sync(): Promise<void> | null {
     this.#timer?.cancel();
     this.#timer = null;

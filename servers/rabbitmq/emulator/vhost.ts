@@ -34,19 +34,22 @@ export class Vhost {
     for (const [exchange, type] of Object.entries(BUILT_IN)) this.addExchange({ exchange, type, ...flags });
   }
 
-  /** As RabbitMQ's errors name it. */
+  /** Describes a queue or an exchange in the wording of RabbitMQ's error messages. */
   subject(kind: "queue" | "exchange", name: string): string {
     return `${kind} '${name}' in vhost '${this.name}'`;
   }
 
-  /** Throws AmqpError if there is none. */
+  /** Returns the exchange with this name. Throws AmqpError if there is none. */
   exchange(name: string): Exchange {
     const exchange = this.exchanges.get(name);
     if (exchange === undefined) throw new AmqpError("NOT_FOUND", `no ${this.subject("exchange", name)}`);
     return exchange;
   }
 
-  /** Throws AmqpError if there is none, or if it is exclusive to another connection than `user`. */
+  /**
+   * Returns the queue with this name. Throws AmqpError if there is none, or if it is exclusive to a connection other
+   * than `user`.
+   */
   queue(name: string, user: object | null): Queue {
     const queue = this.queues.get(name);
     if (queue === undefined) throw new AmqpError("NOT_FOUND", `no ${this.subject("queue", name)}`);
@@ -62,12 +65,18 @@ export class Vhost {
     );
   }
 
-  /** Puts an object into the broker's storage. `item` is what `restore` needs. */
+  /**
+   * Registers an object in the broker's storage. If it is durable, `item` is persisted and passed to `restore` after a
+   * restart.
+   */
   hold(object: object, item: Item, isDurable: boolean): void {
     this.broker.storage.add(object, JSON.stringify(item).length, isDurable ? { ...item, vhost: this.name } : null);
   }
 
-  /** After a crash, a queue cannot know which of its messages it has delivered. */
+  /**
+   * Recreates one stored object. After a crash, every message is marked as redelivered, because the queue cannot know
+   * which ones it had delivered.
+   */
   restore(stored: Stored, hasCrashed: boolean): void {
     if ("exchange" in stored) this.addExchange(stored.exchange);
     else if ("queue" in stored) this.addQueue(stored.queue, null);
@@ -93,7 +102,9 @@ export class Vhost {
     return queue;
   }
 
-  /** Returns the number of messages that were ready. */
+  /**
+   * Deletes a queue with its bindings, and cancels its consumers. Returns the number of messages that awaited delivery.
+   */
   deleteQueue(queue: Queue): number {
     this.queues.delete(queue.name);
     const consumers = [...queue.consumers];
@@ -106,7 +117,7 @@ export class Vhost {
     return queue.purge();
   }
 
-  /** Both ends must exist. */
+  /** Adds a binding, unless an equal one exists. Its exchange and its queue must exist. */
   bind(binding: Binding): void {
     if (this.find(binding) !== undefined) return;
     const { bindings, durable } = this.exchange(binding.exchange);
@@ -114,12 +125,15 @@ export class Vhost {
     this.hold(binding, { binding }, durable && this.queues.get(binding.queue)!.definition.durable);
   }
 
-  /** The existing binding that equals this one. */
+  /** Returns the existing binding that equals `binding`, if there is one. */
   find(binding: Binding): Binding | undefined {
     return this.exchanges.get(binding.exchange)?.bindings.get(keyOf(binding));
   }
 
-  /** Takes a binding of one of its exchanges. */
+  /**
+   * Removes a binding, which must be the stored object, as `find` returns it. An auto-delete exchange is deleted with
+   * its last binding.
+   */
   unbind(binding: Binding): void {
     const exchange = this.exchange(binding.exchange);
     exchange.bindings.delete(keyOf(binding));
@@ -127,7 +141,7 @@ export class Vhost {
     if (exchange.autoDelete && exchange.bindings.size === 0) this.deleteExchange(exchange);
   }
 
-  /** The queues that the message reaches. Throws AmqpError if their copies would not fit into the memory. */
+  /** Returns the queues to which a message is routed. Throws AmqpError if its copies would exceed the memory limit. */
   queuesFor(message: Message): Queue[] {
     const exchange = this.exchanges.get(message.exchange);
     if (exchange === undefined) return [];

@@ -1,9 +1,10 @@
 /**
- * Changes on disk, as commands that are run again at the next start. The files are those of Redis 7: a manifest names them, so that a real
- * redis-server can go on with them (https://redis.io/docs/management/persistence).
+ * The append-only file: a log of write commands that is replayed at startup. It uses the layout of Redis 7, with a
+ * manifest that names the files, so that a real redis-server can load it
+ * (https://redis.io/docs/management/persistence).
  *
- * A write that fails: with `always` the server ends, since it cannot take back what it has done. Otherwise it refuses changes until the
- * next attempt succeeds, a second later.
+ * If a write fails under `appendfsync always`, the server exits, since it cannot undo the command. Under other policies
+ * it refuses write commands until a later flush succeeds.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -15,15 +16,15 @@ import { RequestReader } from "./requests.ts";
 const FOLDER = "appendonlydir";
 const MANIFEST = "appendonly.aof.manifest";
 const FIRST = "appendonly.aof.1.incr.aof";
-/** How long a write waits for the sync before it. */
+/** Maximum time for which a write is postponed while the previous sync is still running. */
 const POSTPONED_MS_MAX = 2_000;
 
 export type Loading = {
   readonly options: Options;
   readonly log: (line: string) => void;
-  /** Throws RedisError for words that call no command. */
+  /** Throws RedisError if `words` are not a valid command. */
   readonly check: (words: readonly string[]) => void;
-  /** Gets each command of the file. */
+  /** Executes one command from the append-only file. */
   readonly run: (words: readonly string[]) => void;
 };
 
@@ -31,7 +32,7 @@ export class AppendOnlyFile {
   readonly #options: Options;
   readonly #log: Loading["log"];
   readonly #file: number;
-  /** Commands that are not written yet. */
+  /** The encoded commands that have not been written to the file yet. */
   #text = "";
   #size: number;
   #database = -1;
@@ -48,22 +49,25 @@ export class AppendOnlyFile {
     this.#size = fs.fstatSync(this.#file).size;
   }
 
-  /** Opens the file, or makes one after what is in it has run. Throws where it is damaged. */
+  /**
+   * Replays the existing append-only files, creating one if there is none, and opens the last for appending. Throws if
+   * a file is damaged.
+   */
   static open(loading: Loading): AppendOnlyFile {
     const { options } = loading;
     const folder = path.join(options.dir, FOLDER);
     const manifest = path.join(folder, MANIFEST);
     if (!fs.existsSync(manifest)) {
       fs.mkdirSync(folder, { recursive: true });
-      // Redis leaves this out, and relies on file systems that keep more than POSIX promises.
+      // Sync the parent directory. Redis omits this, relying on file systems that guarantee more than POSIX does.
       syncFolder(options.dir);
       fs.closeSync(fs.openSync(path.join(folder, FIRST), "w"));
       replaceFile(manifest, `file ${FIRST} seq 1 type i\n`);
     }
     const names = [...fs.readFileSync(manifest, "latin1").matchAll(/^file (\S+) seq \d+ type [bi]$/gm)];
-    const files = names.map(([, name]) => path.join(folder, name!)); // the expression has it
+    const files = names.map(([, name]) => path.join(folder, name!)); // The regular expression always captures `name`.
     for (const file of files) load(file, file === files.at(-1), loading);
-    return new AppendOnlyFile(loading, files.at(-1)!); // the manifest names one
+    return new AppendOnlyFile(loading, files.at(-1)!); // The manifest names at least one file.
   }
 
   append(change: Change): void {
@@ -77,12 +81,15 @@ export class AppendOnlyFile {
     if (!isWhole) this.#text += encode(["EXEC"]);
   }
 
-  /** To be called before replies go out. Throws where the server has to end. */
+  /**
+   * Writes the pending commands, and syncs as `appendfsync` requires. Call it before sending replies. Throws if the
+   * server must exit.
+   */
   flush(nowMs: number): void {
     const policy = this.#options.appendfsync;
     if (this.#text !== "") {
       if (policy === "everysec" && this.#isSyncing) {
-        // A write would wait for the sync anyway, and all clients with it.
+        // Postpone the write during a sync, because it would block on the sync and stall all clients.
         this.#postponedMs ??= nowMs;
         if (nowMs - this.#postponedMs < POSTPONED_MS_MAX) return;
       }
@@ -96,7 +103,7 @@ export class AppendOnlyFile {
     } else if (!this.#isSyncing && nowMs - this.#lastSyncMs >= 1000) this.#sync(nowMs);
   }
 
-  /** Whether `flush` has something to do later without a further command. */
+  /** True if a write or a sync is pending, so `flush` must be called again even if no further command arrives. */
   get isBehind(): boolean {
     return this.#text !== "" || (!this.#isSynced && this.#options.appendfsync === "everysec");
   }
@@ -104,7 +111,7 @@ export class AppendOnlyFile {
   #write(): boolean {
     const bytes = Buffer.from(this.#text, "latin1");
     try {
-      // A write that failed may have stored half of a command, which must not precede the next one.
+      // After a failed write, truncate the file, because it may end with a partial command.
       if (this.trouble !== null) fs.ftruncateSync(this.#file, this.#size);
       for (let written = 0; written < bytes.length; ) written += fs.writeSync(this.#file, bytes, written);
     } catch (error) {
@@ -120,7 +127,7 @@ export class AppendOnlyFile {
     return true;
   }
 
-  /** Apart from the commands, as Redis does in a thread of its own. */
+  /** Syncs the file in the background, as Redis does in a separate thread. */
   #sync(nowMs: number): void {
     this.#isSyncing = true;
     this.#isSynced = true;
@@ -138,7 +145,7 @@ function encode(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 }
 
-/** A new file under the same name, whole after a crash at any moment. */
+/** Replaces a file atomically and durably: after a crash, it has either the old or the new contents. */
 export function replaceFile(name: string, text: string): void {
   const part = `${path.dirname(name)}/temp-${path.basename(name)}`;
   const file = fs.openSync(part, "w");
@@ -149,27 +156,30 @@ export function replaceFile(name: string, text: string): void {
   syncFolder(path.dirname(name));
 }
 
-/** So that the names in it are there after a power loss. */
+/** Syncs a directory, so that its entries survive a power loss. */
 function syncFolder(name: string): void {
   const folder = fs.openSync(name, "r");
   fs.fsyncSync(folder);
   fs.closeSync(folder);
 }
 
-/** Runs the commands of a file. Of the last one the end may be missing, or be no commands: it is cut off. */
+/**
+ * Replays the commands of one append-only file. In the last file, an incomplete tail is truncated, and so is a corrupt
+ * tail within the configured size. Any other damage throws.
+ */
 function load(file: string, isLast: boolean, { options, log, check, run }: Loading): void {
   const text = fs.readFileSync(file, "latin1");
   const reader = new RequestReader();
   reader.push(text);
   let transaction: (readonly string[])[] | null = null;
-  /** Where the last whole command, or transaction, ends. */
+  /** The offset just after the last complete command or transaction. */
   let valid = 0;
   let isDamaged = false;
   while (reader.position < text.length) {
     const words = text[reader.position] === "*" ? nextOf(reader, check) : undefined;
     isDamaged = words === undefined;
     if (words === undefined || words === null) break;
-    const name = words[0]!.toLowerCase(); // a command has a name
+    const name = words[0]!.toLowerCase(); // A command has at least one word.
     if (name === "multi") transaction = [];
     else if (name === "exec") {
       for (const each of transaction ?? []) run(each);
@@ -189,11 +199,11 @@ function load(file: string, isLast: boolean, { options, log, check, run }: Loadi
   fs.truncateSync(file, valid);
 }
 
-/** Null: it is not whole; undefined: it is none. */
+/** Returns the next command, null if it is incomplete, or undefined if the bytes are not a valid command. */
 function nextOf(reader: RequestReader, check: Loading["check"]): readonly string[] | null | undefined {
   try {
     const words = reader.next();
-    // A torn sector may hit the name and spare the lengths around it.
+    // Validate the command too, because a torn sector may damage its name but leave the lengths around it intact.
     if (words !== null) check(words);
     return words;
   } catch (error) {

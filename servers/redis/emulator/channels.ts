@@ -1,4 +1,4 @@
-/** Published messages: who listens to which channels. */
+/** Redis pub/sub: delivers published messages to subscribed clients. */
 import type { Client } from "./client.ts";
 import { inHashOrder } from "./order.ts";
 import { matches } from "./patterns.ts";
@@ -9,7 +9,7 @@ export function unsubscribeAll(client: Client): void {
   client.patterns.clear();
 }
 
-/** Sends the message to all that listen; the number of messages that went out. */
+/** Sends a message to all subscribers of the channel and of matching patterns. Returns the number of messages sent. */
 export function publish(clients: Iterable<Client>, channel: string, message: string): number {
   let count = 0;
   const send = (client: Client, items: readonly Reply[]): void => {

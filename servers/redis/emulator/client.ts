@@ -1,36 +1,39 @@
-/** What the server knows of one connection. */
+/** The Redis server's state for one client connection. */
 import type { Database } from "./database.ts";
 import type { Protocol, Reply } from "./reply.ts";
 
-/** A key as it was when WATCH named it. */
+/** A key under WATCH. `wasExpired` is true if it had already expired when it was watched. */
 export type Watched = { readonly database: Database; readonly key: string; readonly wasExpired: boolean };
 
-/** This client gets KEYS and HGETALL in the order of insertion, by which episodes pair generated keys and fields. */
+/**
+ * The client name of Seedbed's own store. For this client, KEYS and HGETALL reply in insertion order, which episodes
+ * use to match generated keys and fields between executions.
+ */
 export const STORE_CLIENT = "seedbed-store";
 
 export class Client {
   readonly id: number;
-  /** "host:port" of the other side. */
+  /** The client's address, as "host:port". */
   readonly address: string;
   readonly send: (reply: Reply) => void;
   name: string = "";
-  /** What CLIENT SETINFO has set. */
+  /** The library name and version that CLIENT SETINFO has set. */
   readonly library: { [name: string]: string } = {};
-  /** False until it has sent the password, if the server has one. */
+  /** False until the client has sent the password, if the server requires one. */
   isAuthenticated: boolean = true;
   protocol: Protocol = 2;
-  /** The number of its database. */
+  /** The number of the client's selected database. */
   selected: number = 0;
-  /** Commands since MULTI; null outside of a transaction. */
+  /** The commands queued since MULTI, or null outside a transaction. */
   queue: (readonly string[])[] | null = null;
-  /** A command was refused since MULTI, so EXEC runs none of them. */
+  /** True if a command has been rejected since MULTI, so that EXEC will run nothing. */
   isAborted: boolean = false;
-  /** One of the watched keys has changed. */
+  /** True if one of the client's watched keys has changed. */
   isOutdated: boolean = false;
   watched: Watched[] = [];
   readonly channels: Set<string> = new Set();
   readonly patterns: Set<string> = new Set();
-  /** The connection ends when its last reply is sent. */
+  /** True if the connection is to be closed once its pending replies have been sent. */
   isClosing: boolean = false;
 
   constructor(id: number, address: string, send: (reply: Reply) => void) {
@@ -39,7 +42,7 @@ export class Client {
     this.send = send;
   }
 
-  /** Connections count from 1. */
+  /** True for the internal client that runs Lua scripts. It has the id 0, whereas connections are numbered from 1. */
   get isScript(): boolean {
     return this.id === 0;
   }

@@ -1,36 +1,43 @@
-/** What a command is, and what it may use while it runs. */
+/** The types that define a Redis command, and the context available to it while it runs. */
 import type { Client } from "./client.ts";
 import type { Database } from "./database.ts";
 import type { Redis } from "./redis.ts";
 import type { Reply } from "./reply.ts";
 
 /**
- * `write`: may change data. `noscript`: no script may call it. `immediate`: runs inside of MULTI instead of being queued.
- * `subscribed`: allowed while the client listens to channels. `noauth`: allowed before the client has authenticated.
+ * The flags of a Redis command:
+ * - `write`: it may change data.
+ * - `noscript`: scripts may not call it.
+ * - `immediate`: after MULTI, it runs at once instead of being queued.
+ * - `subscribed`: it is allowed while the client is subscribed to channels.
+ * - `noauth`: it is allowed before authentication.
  */
 export type Flag = "write" | "noscript" | "immediate" | "subscribed" | "noauth";
 
 export type Command = {
-  /** Words with the name; negative: at least so many. */
+  /** The number of words in the command, including its name. A negative arity -n means at least n. */
   readonly arity: number;
   readonly flags: readonly Flag[];
   readonly run: (call: Call, args: readonly string[]) => Reply;
 };
 
-/** By name in small letters; "object|encoding" is a command below another. */
+/** A table of commands by lower-case name. A subcommand is named like "object|encoding". */
 export type Commands = { readonly [name: string]: Command };
 
 export type Call = {
   readonly redis: Redis;
   readonly client: Client;
   readonly db: Database;
-  /** Milliseconds since 1970, the same throughout a command. */
+  /** The current Unix time, which stays constant throughout a command. */
   readonly nowMs: number;
-  /** Adds to what goes to the append-only file instead of the command itself: commands with the same effect, or none. */
+  /**
+   * Records equivalent commands in the append-only file in place of the running command. Called without arguments, it
+   * records nothing.
+   */
   readonly replicate: (...commands: (readonly string[])[]) => void;
   /**
-   * Lets the client wait until `attempt` gives an answer, which is tried whenever one of the keys has changed.
-   * `timeoutMs`: 0 is forever; after it the client gets a null array.
+   * Blocks the client until `attempt` returns a reply. `attempt` is retried whenever one of the keys changes. After
+   * `timeoutMs` (0 means never), the client gets a null array.
    */
   readonly wait: (wait: Wait) => Reply;
 };
@@ -38,7 +45,10 @@ export type Call = {
 export type Wait = {
   readonly keys: readonly string[];
   readonly timeoutMs: number;
-  /** The reply inside a transaction or a script, where nothing blocks. Default: a null array. */
+  /**
+   * The immediate reply when the command runs inside a transaction or a script, where it cannot block. Default: a null
+   * array.
+   */
   readonly nested?: Reply;
   readonly attempt: (call: Call, key: string) => Reply | undefined;
 };

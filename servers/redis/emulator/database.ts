@@ -1,9 +1,9 @@
-/** One numbered database: keys with values of a type, and when they expire. */
+/** One numbered Redis database: its keys, their typed values, and their expiry times. */
 import { wrongType } from "./errors.ts";
 import { SortedSet } from "./sorted-set.ts";
 import { Stream } from "./stream.ts";
 
-/** What each type of Redis is here. Texts hold a byte in each character. */
+/** The JavaScript representation of each Redis type. Strings hold one byte per character. */
 export type Values = {
   readonly string: string;
   readonly hash: Map<string, string>;
@@ -37,14 +37,14 @@ function isEmpty(value: Value): boolean {
   return Array.isArray(value) ? value.length === 0 : value.size === 0;
 }
 
-/** Who has to know of changes: clients that watch or wait for a key, and the append-only file. */
+/** The callbacks through which a database reports changes, for WATCH, blocked clients and the append-only file. */
 export type Listener = {
-  /** Milliseconds since 1970, the same throughout a command. */
+  /** Returns the current Unix time, which stays constant throughout a command. */
   nowMs(): number;
   onChange(database: Database, key: string): void;
-  /** A key was given this time to live. */
+  /** Called when a key's expiry is set, with the remaining time to live. */
   onTimeToLive(ms: number): void;
-  /** After the value is gone. */
+  /** Called after an expired key has been removed. */
   onExpire(database: Database, key: string): void;
 };
 
@@ -52,7 +52,7 @@ export class Database {
   readonly index: number;
   readonly #listener: Listener;
   #values: Map<string, Value> = new Map();
-  /** Invariant: its keys have values. */
+  /** The expiry time of each key that has one. Invariant: each of these keys is also in `#values`. */
   #expiries: Map<string, number> = new Map();
 
   constructor(index: number, listener: Listener) {
@@ -60,7 +60,7 @@ export class Database {
     this.#listener = listener;
   }
 
-  /** Keys whose time is over count until somebody asks for them, as in Redis. */
+  /** The number of keys. As in Redis, it includes expired keys that have not been removed yet. */
   get size(): number {
     return this.#values.size;
   }
@@ -69,7 +69,7 @@ export class Database {
     return this.#expiries.size;
   }
 
-  /** Those that have not expired, oldest first. */
+  /** Returns the keys that have not expired, in order of creation. */
   keys(): string[] {
     return [...this.#values.keys()].filter((key) => !this.isExpired(key));
   }
@@ -79,19 +79,19 @@ export class Database {
     return this.#values.get(key);
   }
 
-  /** Throws WRONGTYPE where the key holds another type. */
+  /** Returns the key's value, or undefined if there is none. Throws WRONGTYPE if the key holds another type. */
   find<T extends Type>(type: T, key: string): Values[T] | undefined {
     const value = this.get(key);
     if (value !== undefined && typeOf(value) !== type) throw wrongType();
     return value as Values[T] | undefined;
   }
 
-  /** Like `find`; a missing key reads as an empty container, which is not stored. */
+  /** Like `find`, but returns an empty container for a missing key, without storing it. */
   view<T extends Container>(type: T, key: string): Values[T] {
     return this.find(type, key) ?? (EMPTY[type]() as Values[T]);
   }
 
-  /** Returns how many of the members were there. */
+  /** Deletes members from a hash, set or sorted set. Returns how many of them existed. */
   deleteMembers(type: "hash" | "set" | "zset", key: string, members: readonly string[]): number {
     const container = this.view(type, key);
     const count = members.filter((member) => container.delete(member)).length;
@@ -99,14 +99,17 @@ export class Database {
     return count;
   }
 
-  /** Keeps the result of a …STORE command, and returns its size. */
+  /**
+   * Stores the result of a command such as SUNIONSTORE under `key`, and returns its size. An empty result deletes the
+   * key.
+   */
   store(key: string, result: Values["set" | "zset"]): number {
     if (result.size === 0) this.delete(key);
     else this.set(key, result);
     return result.size;
   }
 
-  /** Like `find`; an empty container is put where there is none, for a command that fills it at once. */
+  /** Like `find`, but stores an empty container under a missing key. The caller must fill it immediately. */
   open<T extends Container>(type: T, key: string): Values[T] {
     const found = this.find(type, key);
     if (found !== undefined) return found as Values[T];
@@ -115,14 +118,14 @@ export class Database {
     return made;
   }
 
-  /** Gives the key a new value without an expiry. An empty container removes it. */
+  /** Sets the key's value, and clears its expiry. Setting an empty container deletes the key. */
   set(key: string, value: Value): void {
     this.#values.set(key, value);
     this.#expiries.delete(key);
     this.changed(key);
   }
 
-  /** Like `set`, and the key expires when it would have. */
+  /** Like `set`, but keeps the key's expiry. */
   replace(key: string, value: Value): void {
     this.#values.set(key, value);
     this.changed(key);
@@ -135,19 +138,22 @@ export class Database {
     return true;
   }
 
-  /** To be called after each change of a container; one that is empty is no value. */
+  /**
+   * Must be called after each change to a container. It deletes the key if the container is now empty, and notifies the
+   * listener.
+   */
   changed(key: string): void {
     const value = this.#values.get(key);
     if (value !== undefined && isEmpty(value)) this.#remove(key);
     this.#listener.onChange(this, key);
   }
 
-  /** When the key expires, in milliseconds since 1970. */
+  /** Returns the Unix time in milliseconds at which the key expires, or undefined if it has no expiry. */
   expiryOf(key: string): number | undefined {
     return this.#expiries.get(key);
   }
 
-  /** Null: never. */
+  /** Sets the Unix time at which the key expires. Null removes the expiry. */
   expireAt(key: string, ms: number | null): void {
     if (ms === null) this.#expiries.delete(key);
     else {
@@ -162,7 +168,7 @@ export class Database {
     return expiry !== undefined && this.#listener.nowMs() > expiry;
   }
 
-  /** Removes what nobody has asked for since it expired. */
+  /** Removes all expired keys, including those that no command has accessed. */
   removeExpired(): void {
     for (const key of [...this.#expiries.keys()]) if (this.isExpired(key)) this.#expire(key);
   }
@@ -174,7 +180,7 @@ export class Database {
     for (const key of keys) this.#listener.onChange(this, key);
   }
 
-  /** The contents trade places; what clients watch stays where it is. */
+  /** Swaps the contents of two databases, as SWAPDB does. Clients' watches stay with the database numbers. */
   swapWith(other: Database): void {
     [this.#values, other.#values] = [other.#values, this.#values];
     [this.#expiries, other.#expiries] = [other.#expiries, this.#expiries];

@@ -1,4 +1,6 @@
-/** What Redis answers when a command is wrong. The text begins with a code in capitals that clients act on. */
+/**
+ * The errors that Redis returns for invalid commands. Each message begins with an upper-case code on which clients act.
+ */
 export class RedisError extends Error {}
 
 export const wrongType = (): RedisError =>

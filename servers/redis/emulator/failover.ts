@@ -1,6 +1,6 @@
 /**
- * The ports of `--replicated yes`, and what a failover does to their connections. The usual port leads to the node that
- * is the primary when a client connects, as the name of a managed Redis does.
+ * Manages the ports of a replicated Redis (`--replicated yes`), and the effect of a failover on their connections. The
+ * main port connects a client to the node that is the primary at that moment, like the endpoint of a managed Redis.
  */
 import * as fs from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
@@ -10,17 +10,17 @@ import type { Redis, RedisParts } from "./redis.ts";
 import { type Node, Replication } from "./replication.ts";
 import { Sentinel } from "./sentinel.ts";
 
-/** As nemesis/kinds/servers.ts passes it. */
+/** A failover or switchover fault, as nemesis/kinds/servers.ts passes it. */
 type Fault = { readonly kind: string; readonly primary: "dies" | "demoted"; readonly lagUs?: number };
 
 type Parts = RedisParts & {
   readonly serve: (socket: Socket, redis: Redis) => void;
-  /** Keeps the changes, and sends the replies. */
+  /** Persists pending changes, and then sends pending replies. */
   readonly settle: () => void;
   readonly log: (line: string) => void;
 };
 
-/** Sentinel's port is this far above the usual one: 26379. */
+/** The offset of Sentinel's port from the main port, which gives 26379 by default. */
 const SENTINEL_OFFSET = 20_000;
 
 export class Failover {
@@ -28,10 +28,13 @@ export class Failover {
   readonly replication: Replication;
   readonly #sentinel: Sentinel;
   readonly #parts: Parts;
-  /** Has the index of the primary, as Sentinel's configuration would. */
+  /** The path of the file that records which node is the primary, as Sentinel's configuration file would. */
   readonly #file: string;
   readonly #listeners: Map<number, Server> = new Map();
-  /** The open connections to nodes. `isDirect`: to the node's own port. */
+  /**
+   * The open client connections, each with its node. `isDirect` is true if the client used the node's own port rather
+   * than the main one.
+   */
   readonly #sockets: Map<Socket, { readonly node: Node; readonly isDirect: boolean }> = new Map();
 
   constructor(parts: Parts) {
@@ -42,7 +45,10 @@ export class Failover {
     this.#sentinel = new Sentinel(parts, this.replication);
   }
 
-  /** Opens the ports that are closed. `onReady` is called once the usual one accepts connections. */
+  /**
+   * Starts listening on every port that is currently closed. `onReady` is called once the main port accepts
+   * connections.
+   */
   listen(onReady?: () => void): void {
     const { port } = this.#parts.options;
     for (const node of this.replication.nodes) this.#listen(node.port, (socket) => this.#accept(socket, node, true));
@@ -50,7 +56,10 @@ export class Failover {
     this.#listen(port, (socket) => this.#accept(socket, this.replication.primary, false), onReady);
   }
 
-  /** A demotion happens at once. After a death, the replica is promoted when the fault ends. */
+  /**
+   * Starts a failover fault. If the primary is demoted, the replica is promoted at once. If it dies, this returns a
+   * function that ends the fault by promoting the replica.
+   */
   begin({ kind, primary, lagUs = 0 }: Fault, onEffect: () => void): (() => void) | undefined {
     if (!this.kinds.includes(kind) || this.#sentinel.down !== null) return undefined;
     const { nowMs, options, settle, log } = this.#parts;
@@ -73,7 +82,8 @@ export class Failover {
 
   #promote(lostFromMs: number): void {
     const { replication } = this;
-    // Sentinel disconnects the clients of each node that it reconfigures, so a blocked one gets no error.
+    // Like Sentinel, disconnect the direct clients of each reconfigured node. A blocked client therefore gets no error
+    // reply.
     for (const [socket, { isDirect }] of this.#sockets) if (isDirect) socket.destroy();
     const lost = replication.promote(lostFromMs);
     this.#parts.log(`The replica is promoted, and lacks the last ${lost} of the changes.`);

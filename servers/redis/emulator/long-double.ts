@@ -1,6 +1,6 @@
 /**
- * The sums of INCRBYFLOAT and HINCRBYFLOAT, which Redis takes as `long double` and writes with 17 decimals: 64 bits of
- * mantissa, so that 0.1 + 0.2 is "0.3". A value is mantissa * 2^exponent.
+ * Emulates the `long double` arithmetic of INCRBYFLOAT and HINCRBYFLOAT. Redis adds with a 64-bit mantissa and prints
+ * 17 decimals, so that 0.1 + 0.2 gives "0.3". A value is represented as mantissa * 2^exponent.
  */
 import { notAFloat, parseDouble, trimZeros } from "./numbers.ts";
 import { RedisError } from "./errors.ts";
@@ -10,10 +10,13 @@ type LongDouble = { readonly mantissa: bigint; readonly exponent: number };
 const MANTISSA_BITS = 64;
 const DECIMALS = 17;
 const DECIMAL = /^([+-]?)(\d*)\.?(\d*)(?:e([+-]?\d+))?$/i;
-/** Beyond this a sum is no number that anybody counts with, and would take a long time to write. */
+/**
+ * The largest decimal exponent of a `long double`. Larger ones are rejected, which also bounds the time needed to
+ * format a sum.
+ */
 const EXPONENT_MAX = 4_932;
 
-/** The sum as text. Throws what Redis answers when one of them is no number, or the sum has no end. */
+/** Adds two numbers given as text, and returns the sum as text. Throws RedisError if either is not a finite number. */
 export function addLongDoubles(value: string, delta: string): string {
   const first = parse(value);
   const second = parse(delta);
@@ -23,7 +26,7 @@ export function addLongDoubles(value: string, delta: string): string {
   return format(round(whole(first) + whole(second), 1n, exponent));
 }
 
-/** Null for infinity. */
+/** Parses a number. Returns null for infinity, and throws RedisError for text that is not a number. */
 function parse(text: string): LongDouble | null {
   const approximate = parseDouble(text);
   if (approximate === null) throw notAFloat();
@@ -38,7 +41,7 @@ function parse(text: string): LongDouble | null {
 
 const bitsOf = (value: bigint): number => value.toString(2).length;
 
-/** numerator / denominator * 2^exponent, to the nearest value that has 64 bits; to the even one of two. */
+/** Rounds numerator / denominator * 2^exponent to the nearest value with a 64-bit mantissa. Ties round to even. */
 function round(numerator: bigint, denominator: bigint, exponent: number): LongDouble {
   if (numerator === 0n) return { mantissa: 0n, exponent: 0 };
   const isNegative = numerator < 0n;

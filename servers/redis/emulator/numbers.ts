@@ -1,4 +1,4 @@
-/** Numbers as Redis reads and writes them: integers of 64 bits, and doubles with 17 digits. */
+/** Parses and formats numbers as Redis does: 64-bit integers, and doubles with 17 significant digits. */
 import { RedisError } from "./errors.ts";
 import { IS_OLDER_REPRO } from "./version.ts";
 
@@ -8,20 +8,20 @@ const HEXADECIMAL = /^([+-]?)(0x[\da-f]+)$/i;
 const INFINITY = /^([+-]?)inf(?:inity)?$/i;
 const MIN = -(2n ** 63n);
 const MAX = 2n ** 63n - 1n;
-/** As many digits as a Number surely holds. */
+/** The number of decimal digits that a JavaScript number always represents exactly. */
 const SAFE_DIGITS = 15;
 
 export const notAnInteger = (): RedisError => new RedisError("ERR value is not an integer or out of range");
 export const notAFloat = (): RedisError => new RedisError("ERR value is not a valid float");
 
-/** Null where Redis sees no integer of 64 bits; it takes no spaces, plus signs or leading zeros. */
+/** Parses a signed 64-bit integer, or returns null. Like Redis, it accepts no spaces, plus sign or leading zeros. */
 export function parseBigInteger(text: string): bigint | null {
   if (!INTEGER.test(text)) return null;
   const value = BigInt(text);
   return value < MIN || value > MAX ? null : value;
 }
 
-/** Like `parseBigInteger`, for what counts or bounds: beyond 2^53 it is not exact. */
+/** Like `parseBigInteger`, but returns a number, which is inexact beyond 2^53. Use it for counts and bounds. */
 export function parseInteger(text: string): number | null {
   if (text.length > SAFE_DIGITS) {
     const value = parseBigInteger(text);
@@ -36,7 +36,7 @@ export function integerOf(text: string, error: () => RedisError = notAnInteger):
   return value;
 }
 
-/** The sum, which must stay within 64 bits. */
+/** Adds two integers. Throws RedisError if the sum overflows 64 bits. */
 export function addIntegers(value: bigint, delta: bigint): bigint {
   const sum = value + delta;
   if (sum < MIN || sum > MAX) throw new RedisError("ERR increment or decrement would overflow");
@@ -65,7 +65,7 @@ export function doubleInRangeOf(text: string, error: () => RedisError = notAFloa
   return value;
 }
 
-/** As `%.17g` of C, or with another precision. */
+/** Formats a number as C's `%.17g` does, or with another precision. */
 export function formatDouble(value: number, precision: number = 17): string {
   if (Number.isNaN(value)) return "nan";
   if (!Number.isFinite(value)) return value > 0 ? "inf" : "-inf";

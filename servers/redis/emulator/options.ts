@@ -1,25 +1,36 @@
-/** The settings that the server obeys, named and written as those of redis-server: `--port 6380 --appendonly yes`. */
+/**
+ * The settings of the Redis emulator. Their names and syntax are those of redis-server: `--port 6380 --appendonly yes`.
+ */
 import { isIP } from "node:net";
 
 export type Options = {
   port: number;
   /** The IP address to listen on. In a simulation, other hosts also reach a server that is bound to loopback. */
   bind: string;
-  /** The password of the user "default". Empty: none. */
+  /** The password of the user "default". If it is empty, no password is required. */
   requirepass: string;
-  /** Not a setting of Redis: accepts every user name and password. */
+  /** Whether to accept every user name and password. Real Redis has no such setting. */
   "any-login": "yes" | "no";
-  /** Not a setting of Redis: prints each time to live when it is first set, and each key that expires. */
+  /**
+   * Whether to log each distinct time to live when it is first used, and each key that expires. Real Redis has no such
+   * setting.
+   */
   "log-expiries": "yes" | "no";
-  /** Not a setting of Redis: adds a replica and a Sentinel on further ports, so that there can be a failover. */
+  /**
+   * Whether to run a replica and a Sentinel on additional ports, which allows failovers. Real Redis has no such
+   * setting.
+   */
   replicated: "yes" | "no";
-  /** Whether changes are kept in a file, so that a restart finds them. */
+  /** Whether to log changes to the append-only file, so that they survive a restart. */
   appendonly: "yes" | "no";
-  /** When that file is synced: before each answer, once a second, or whenever the operating system likes. */
+  /**
+   * When the append-only file is synced: before each reply, once a second, or whenever the operating system chooses.
+   */
   appendfsync: "always" | "everysec" | "no";
   /**
-   * How much of the end of that file may be cut off at the start where a power loss has left no commands, in bytes. 0: the server refuses to
-   * start, as Redis 7 does until somebody runs `redis-check-aof --fix`; Redis 8 has the setting.
+   * Maximum size in bytes of a corrupt tail of the append-only file, as a power loss can leave, that is truncated at
+   * startup. With 0 the server refuses to start, as Redis 7 does until `redis-check-aof --fix` is run. The setting
+   * exists in Redis 8.
    */
   "aof-load-corrupt-tail-max-size": number;
   /** The folder that holds `appendonlydir`. */
@@ -39,7 +50,7 @@ const DEFAULTS: Options = {
   dir: ".",
 };
 
-/** What each setting may be. */
+/** For each setting, a predicate that accepts its valid values. */
 const SETTINGS: { readonly [name in keyof Options]: (value: string) => boolean } = {
   port: (value) => /^\d+$/.test(value) && Number(value) <= 65_535,
   bind: (value) => isIP(value) !== 0,
@@ -53,13 +64,13 @@ const SETTINGS: { readonly [name in keyof Options]: (value: string) => boolean }
   dir: (value) => value !== "",
 };
 
-/** Undefined where the value, or the name, is none. */
+/** Parses one setting. Returns undefined if its name is unknown or its value is invalid. */
 export function parseSetting(name: string, value: string): Partial<Options> | undefined {
   const isKnown = Object.hasOwn(SETTINGS, name) && SETTINGS[name as keyof Options](value);
   return isKnown ? { [name]: typeof DEFAULTS[name as keyof Options] === "number" ? Number(value) : value } : undefined;
 }
 
-/** Throws an Error that names what is wrong. */
+/** Parses the server's command-line flags. Throws an Error that names the first invalid flag. */
 export function parseOptions(argv: readonly string[]): Options {
   const options = { ...DEFAULTS };
   for (let i = 0; i < argv.length; i += 2) {
@@ -69,7 +80,7 @@ export function parseOptions(argv: readonly string[]): Options {
     if (setting === undefined || !flag.startsWith("--")) {
       const known =
         "--port N, --bind IP, --requirepass PASSWORD, --any-login yes|no, --log-expiries yes|no, --replicated yes|no, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
-      // The value of an unknown flag, or one joined to its flag, may be a password.
+      // Do not print the value of an unknown flag, or a value joined to its flag, because it may be a password.
       const shown = Object.hasOwn(SETTINGS, flag.slice(2)) ? `${flag} ${value ?? ""}` : flag.replace(/[= ].*/s, "");
       throw new Error(`${shown}: there is no such setting, or no such value of it. Known: ${known}.`);
     }

@@ -1,14 +1,20 @@
-/** The order in which Redis lists a collection: a fixed one in its compact encodings, and otherwise that of a hash. */
+/**
+ * Emulates the order in which Redis lists a collection: a fixed order in its compact encodings, and hash table order
+ * otherwise.
+ */
 import { parseBigInteger } from "./numbers.ts";
 import { IS_OLDER_REPRO } from "./version.ts";
 
-/** A key or a member, and perhaps its value. */
+/** A key or a member of a collection, optionally followed by its value. */
 export type Row = readonly [name: string, ...value: string[]];
 
-/** The defaults of Redis for listpacks and intsets. */
+/** Redis's default limits for its compact encodings (listpacks and intsets): members by type, and bytes per member. */
 const COMPACT_MAX = { set: 512, hash: 512, zset: 128, bytes: 64 };
 const PLACES = 2 ** 32;
-/** Every boot of a run has the same, because clients resend a cursor after a restart that their callers cannot see. */
+/**
+ * The salt of the hash order. It is the same for every boot in a run, because client libraries transparently resend a
+ * SCAN cursor after a restart.
+ */
 const SALT: number = IS_OLDER_REPRO ? 0 : placeOf(process.env["SEEDBED_ORDER_SEED"] ?? String(Math.random()), 1);
 
 function placeOf(name: string, salt = SALT): number {
@@ -26,7 +32,7 @@ export function inHashOrder<T extends string | Row>(items: Iterable<T>): T[] {
   return placed.sort((a, b) => a.place - b.place).map(({ item }) => item);
 }
 
-/** Null if Redis would use a hash table. */
+/** Returns the rows in the order of Redis's compact encoding, or null if Redis would store them in a hash table. */
 export function inCompactOrder<T extends Row>(type: "set" | "hash" | "zset", rows: T[]): T[] | null {
   if (IS_OLDER_REPRO) return rows;
   const fits = (text: string) => (type === "set" ? parseBigInteger(text) !== null : text.length <= COMPACT_MAX.bytes);
@@ -35,8 +41,9 @@ export function inCompactOrder<T extends Row>(type: "set" | "hash" | "zset", row
 }
 
 /**
- * A cursor is a place in the order, so no change makes a scan miss a row that stays. As in Redis, a page consists of
- * whole buckets: it can exceed `count`, and it repeats rows if the table has shrunk.
+ * Returns the next cursor and one page of a SCAN. A cursor is a position in hash order, so a scan never misses a row
+ * that exists throughout. As in Redis, a page consists of whole buckets: it can exceed `count`, and it repeats rows if
+ * the table has shrunk.
  */
 export function pageOf(rows: Row[], cursor: number, count: number): [next: number, page: Row[]] {
   if (IS_OLDER_REPRO) return [0, rows];

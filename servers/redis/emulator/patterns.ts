@@ -1,8 +1,8 @@
-/** The patterns of KEYS, SCAN and PSUBSCRIBE. */
+/** Matches the glob patterns of KEYS, SCAN and PSUBSCRIBE. */
 const compiled = new Map<string, RegExp>();
 const COMPILED_MAX = 1_000;
 
-/** `*`, `?`, `[a-c]`, `[^a]`, and a backslash before what means itself. */
+/** True if `text` matches a glob pattern, which supports `*`, `?`, `[a-c]`, `[^a]` and backslash escapes. */
 export function matches(pattern: string, text: string): boolean {
   let expression = compiled.get(pattern);
   if (expression === undefined) {
@@ -32,12 +32,15 @@ function sourceOf(pattern: string): string {
   }
   const [head, ...middle] = beforeStars;
   if (head === undefined) return source;
-  // The first place of a part between two stars is as good as any. A lookahead tries no other, which would take
-  // exponential time.
+  // Match each part between two stars at its first occurrence only, which is sufficient. The lookahead prevents
+  // backtracking, which could take exponential time.
   return `${head}${middle.map((part, i) => `(?=(.*?${part}))\\${i + 1}`).join("")}.*${source}`;
 }
 
-/** A set of letters as an expression, and where it ends: at the bracket, or with the pattern. */
+/**
+ * Converts a glob character class to a regular expression. Also returns the index of its closing bracket, or the
+ * pattern's length if there is none.
+ */
 function setFrom(pattern: string, start: number): [string, number] {
   let at = start;
   const isNegated = pattern[at] === "^";
@@ -51,7 +54,7 @@ function setFrom(pattern: string, start: number): [string, number] {
       at += 2;
     } else letters += quoted(pattern[at]!);
   }
-  // An empty set matches no letter.
+  // An empty character class matches nothing, and its negation matches any character.
   const set = letters === "" ? (isNegated ? "." : "(?!)") : `[${isNegated ? "^" : ""}${letters}]`;
   return [set, Math.min(at, pattern.length)];
 }

@@ -1,6 +1,6 @@
 /**
- * The data and the rules of a Redis server, without network and files: commands go in, replies go to clients, and what
- * has to be kept goes to `journal`. It behaves as Redis 7.0.
+ * The core of the Redis emulator, without networking or files. It executes commands, sends replies to clients, and
+ * passes changes to the `journal` callback for persistence. It behaves like Redis 7.0.
  */
 import { Client } from "./client.ts";
 import type { Call, Command, Wait } from "./command.ts";
@@ -12,19 +12,21 @@ import type { Options } from "./options.ts";
 import { NO_ARRAY, NOTHING, orError, type Reply } from "./reply.ts";
 import { type Waiter, Waiting } from "./waiting.ts";
 
-/** Commands, with the numbers of their databases, that come to the same change when they run again: all or none. */
+/**
+ * One atomic change to the data: the commands, each with its database number, that reproduce the change when replayed.
+ */
 export type Change = readonly { readonly database: number; readonly command: readonly string[] }[];
 
 export type RedisParts = {
   readonly options: Options;
-  /** Milliseconds since 1970. */
+  /** Returns the current Unix time. */
   readonly nowMs: () => number;
   readonly journal: (change: Change) => void;
   readonly onTimeToLive?: (ms: number) => void;
   readonly onExpire?: (key: string) => void;
-  /** Subcommands that it answers as unknown. */
+  /** The subcommands to reject as unknown, such as "client|setinfo". */
   readonly lacks?: readonly string[];
-  /** Default: all of a single server. */
+  /** The table of supported commands. Default: all commands of a standalone server. */
   readonly commands?: ReadonlyMap<string, Command>;
 };
 
@@ -36,17 +38,22 @@ export class Redis implements Listener {
   readonly options: Options;
   readonly waiting: Waiting = new Waiting();
   readonly startedMs: number;
-  /** While the append-only file is read again: nothing expires, and nothing is written. */
+  /**
+   * True while the append-only file or the primary's changes are replayed. Keys do not expire then, and nothing is
+   * journaled.
+   */
   isLoading: boolean = false;
-  /** Its clients cannot write. */
+  /** True if this server is a replica, which rejects writes from clients. */
   isReplica: boolean = false;
-  /** Why changes cannot be kept at present; they are refused as long as this is so. */
+  /**
+   * The error of the latest failed write to the append-only file, or null. Write commands are refused while it is set.
+   */
   trouble: string | null = null;
-  /** Null while no Lua engine is loaded. */
+  /** The server's Lua scripts, or null while no Lua engine is loaded. */
   scripts: Scripts | null = null;
   readonly #parts: RedisParts;
   #clientCount = 0;
-  /** Commands inside of commands: those of a transaction or a script. */
+  /** The nesting depth of command execution, which grows inside a transaction or a script. It is 0 between commands. */
   #depth = 0;
   #nowMs = 0;
   #lastTime = { ms: 0, us: 0 };
@@ -76,13 +83,16 @@ export class Redis implements Listener {
     this.waiting.remove(client);
   }
 
-  /** Runs what a client has sent, and sends it the answer; one that waits gets it later. */
+  /** Executes a client's command, and sends the reply. A blocking command's reply may be sent later. */
   execute(client: Client, words: readonly string[]): void {
     client.send(orError(() => this.#enter(() => this.#accept(client, words))));
     this.#settle();
   }
 
-  /** Removes expired keys and ends what has waited too long. Returns when it has to be called again: Infinity is never. */
+  /**
+   * Removes expired keys, and times out blocked clients. Returns the next deadline of a blocked client, or Infinity if
+   * there is none.
+   */
   tick(): number {
     this.#enter(() => {
       for (const database of this.databases) database.removeExpired();
@@ -92,10 +102,13 @@ export class Redis implements Listener {
     return this.waiting.nextDeadlineMs;
   }
 
-  /** Runs a command inside of another one. Throws RedisError. */
+  /**
+   * Executes one validated command, and collects its changes for the journal. Transactions and scripts call it for
+   * their commands. Throws RedisError.
+   */
   run(client: Client, command: Command, words: readonly string[]): Reply {
     const [name, ...args] = words as readonly [string, ...string[]];
-    const database = this.databases[client.selected]!; // SELECT has checked it
+    const database = this.databases[client.selected]!; // SELECT has validated the index.
     const before = this.#changes;
     let own: (readonly string[])[] | null = null;
     const call: Call = {
@@ -111,13 +124,16 @@ export class Redis implements Listener {
     };
     const reply = this.#enter(() => command.run(call, CONTAINERS.has(name.toLowerCase()) ? args.slice(1) : args));
     const commands = own ?? (this.#changes > before && command.flags.includes("write") ? [words] : []);
-    // What its own commands did has been noted already.
+    // Journal only write commands. EXEC and EVAL are not flagged as writes: their nested commands have already been
+    // recorded.
     if (command.flags.includes("write"))
       for (const each of commands) this.#replicated.push({ database: database.index, command: each });
     return reply;
   }
 
-  /** The command that these words call. Throws what Redis answers where there is none. */
+  /**
+   * Looks up the command that `words` invoke. Throws RedisError for an unknown command or a wrong number of arguments.
+   */
   commandOf(words: readonly string[]): Command {
     const [name, second] = words as readonly [string, string?];
     const id = name.toLowerCase();
@@ -137,7 +153,10 @@ export class Redis implements Listener {
     );
   }
 
-  /** Refuses what cannot be done at present. */
+  /**
+   * Throws RedisError if the command is not allowed now: a write on a replica or after a disk error, or an ordinary
+   * command while subscribed.
+   */
   checkAllowed(client: Client, command: Command, name: string): void {
     if (this.isReplica && !this.isLoading && command.flags.includes("write"))
       throw new RedisError("READONLY You can't write against a read only replica.");
@@ -153,7 +172,10 @@ export class Redis implements Listener {
     return this.isLoading ? -Infinity : this.#nowMs;
   }
 
-  /** Simulated commands take no time, but real ones do: readings increase unless the clock is set back. */
+  /**
+   * Returns the Unix time for the TIME command. Simulated commands take no time, so readings are forced to increase, as
+   * on a real server, unless the clock is set back.
+   */
   readTimeUs(): number {
     const ms = this.#nowMs;
     const last = this.#lastTime;
@@ -162,7 +184,7 @@ export class Redis implements Listener {
     return this.#lastTime.us;
   }
 
-  /** Has the clients that block on a key try again after this command. */
+  /** Schedules the clients that are blocked on a key to retry after the current command. */
   wake(database: Database, key: string): void {
     this.#changed.push({ database, key });
   }
@@ -189,7 +211,7 @@ export class Redis implements Listener {
       command = this.commandOf(words);
       if (!client.isAuthenticated && !command.flags.includes("noauth"))
         throw new RedisError("NOAUTH Authentication required.");
-      this.checkAllowed(client, command, words[0]!); // there is a first word
+      this.checkAllowed(client, command, words[0]!); // A command has at least one word.
     } catch (error) {
       if (client.queue !== null) client.isAborted = true;
       throw error;
@@ -210,14 +232,15 @@ export class Redis implements Listener {
   }
 
   #wait(client: Client, database: Database, wait: Wait): Reply {
-    // One level is `execute`, one the command itself.
+    // Do not block inside a transaction or a script. A top-level command has depth 2: one level for `execute`, and one
+    // for `run`.
     if (this.#depth > 2) return wait.nested === undefined ? NO_ARRAY : wait.nested;
     const deadlineMs = wait.timeoutMs === 0 ? Infinity : this.#nowMs + wait.timeoutMs;
     this.waiting.add({ ...wait, client, database, deadlineMs });
     return NOTHING;
   }
 
-  /** Writes down what has changed, and serves those that have waited for it, each as if its command came now. */
+  /** Journals the pending changes, and retries the commands of clients that are blocked on changed keys. */
   #settle(): void {
     this.#record();
     while (this.#changed.length > 0) {
@@ -239,7 +262,7 @@ export class Redis implements Listener {
     try {
       this.#enter(() => this.run(waiter.client, { arity: 0, flags: ["write"], run }, ["waiting"]));
     } catch (error) {
-      // It goes on waiting when the key has got another type.
+      // Ignore a RedisError: the client keeps waiting if the key now holds another type.
       if (!(error instanceof RedisError)) throw error;
     }
     this.#record();

@@ -1,7 +1,7 @@
 /**
- * A primary and its replica in one process, for `--replicated yes`. The replica follows the primary's journal, and
- * catches up only when a client observes it. So a failover can lose the last writes, unless a client has seen them
- * there.
+ * Emulates a primary and its replica in one process, for `--replicated yes`. The replica applies the primary's journal
+ * lazily, only when a client observes it. A failover can therefore lose the latest writes, unless a client has seen
+ * them on the replica.
  */
 import { publish } from "./channels.ts";
 import { Client } from "./client.ts";
@@ -12,7 +12,7 @@ import { integerOf } from "./numbers.ts";
 import { type Change, Redis, type RedisParts } from "./redis.ts";
 import { errorReply, type Reply } from "./reply.ts";
 
-/** `applied` counts the entries of the journal that its data has. */
+/** The primary or the replica. `applied` is the number of journal entries that its data reflects. */
 export type Node = { readonly redis: Redis; readonly port: number; applied: number };
 
 const UNBLOCKED = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
@@ -28,7 +28,7 @@ export class Replication {
   readonly #parts: RedisParts;
   readonly #journal: { readonly change: Change; readonly atMs: number }[] = [];
 
-  /** `first` is the index of the primary. */
+  /** `first` is the index of the node that starts as the primary. */
   constructor(parts: RedisParts, first: 0 | 1) {
     this.#parts = parts;
     const commands = new Map([...COMMANDS, ...this.#commands()]);
@@ -49,13 +49,15 @@ export class Replication {
     return this.nodes[this.primary === this.nodes[0] ? 1 : 0];
   }
 
-  /** For a command of the append-only file, which the primary has run. No failover loses it. */
+  /**
+   * Records a command that the primary has replayed from the append-only file. A failover never loses such a command.
+   */
   onLoaded(database: number, command: readonly string[]): void {
     if (command[0] === "FLUSHALL") this.#journal.length = 0;
     this.primary.applied = this.#journal.push({ change: [{ database, command }], atMs: -Infinity });
   }
 
-  /** Call it before the replica does anything. */
+  /** Applies all outstanding journal entries to the replica. Call it before the replica serves any command. */
   catchUp(): void {
     const { replica } = this;
     const client = new Client(-1, "primary", () => {});
@@ -68,7 +70,10 @@ export class Replication {
     replica.applied = this.#journal.length;
   }
 
-  /** The roles change, and the changes since that time are lost unless the replica has them. Returns their number. */
+  /**
+   * Promotes the replica, and demotes the primary. Changes made since `lostFromMs` are lost, unless the replica has
+   * applied them. Returns the number of lost changes.
+   */
   promote(lostFromMs: number): number {
     const old = this.primary;
     const journal = this.#journal;
@@ -83,7 +88,8 @@ export class Replication {
       client.isClosing = true;
     }
     if (lost === 0) return 0;
-    // A full resynchronization. The file gets it too, or a restart would bring the lost writes back.
+    // Fully resynchronize the old primary. Write the result to the append-only file too, or a restart would bring the
+    // lost writes back.
     for (const database of old.redis.databases) database.clear();
     old.applied = 0;
     this.catchUp();
@@ -91,7 +97,7 @@ export class Replication {
     return lost;
   }
 
-  /** Those that differ from a single server's. */
+  /** Returns the commands whose behaviour differs from that on a standalone server. */
   #commands(): [string, Command][] {
     const changed = (name: string, change: (reply: Reply, redis: Redis, args: readonly string[]) => Reply) => {
       const usual = COMMANDS.get(name)!;
@@ -128,13 +134,13 @@ export class Replication {
   }
 }
 
-/** For the reply to HELLO. */
+/** Returns a reply to HELLO with the field `name` set to `value`. */
 export function withFact(reply: Reply, name: string, value: string): Reply {
   const { pairs } = reply as { readonly pairs: readonly (readonly [Reply, Reply])[] };
   return { kind: "map", pairs: pairs.map(([key, usual]) => [key, key === name ? value : usual]) };
 }
 
-/** For the reply to INFO. */
+/** Returns a reply to INFO with the text that matches `usual` replaced by `lines`. */
 export function withLines(reply: Reply, usual: RegExp, lines: readonly string[]): Reply {
   return { kind: "verbatim", text: (reply as { readonly text: string }).text.replace(usual, lines.join("\r\n")) };
 }

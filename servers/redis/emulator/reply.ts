@@ -1,6 +1,6 @@
 /**
- * What a command answers, and how it is written in both versions of the protocol (https://redis.io/docs/reference/protocol-spec).
- * Texts hold a byte in each character.
+ * The replies of Redis commands, and their encoding in RESP2 and RESP3 (https://redis.io/docs/reference/protocol-spec).
+ * Strings hold one byte per character.
  */
 import { RedisError } from "./errors.ts";
 import { formatDouble } from "./numbers.ts";
@@ -16,9 +16,15 @@ export type Reply =
   | { readonly kind: "double"; readonly value: number }
   | { readonly kind: "no-array" }
   | { readonly kind: "set" | "push"; readonly items: readonly Reply[] }
-  /** A map is a flat array in RESP2; so are pairs, which RESP3 has as arrays of two. */
+  /**
+   * In RESP2, both kinds are encoded as a flat array. In RESP3, "map" is a map, and "pairs" an array of two-element
+   * arrays.
+   */
   | { readonly kind: "map" | "pairs"; readonly pairs: readonly (readonly [Reply, Reply])[] }
-  /** One after the other, as SUBSCRIBE answers for each channel; none at all while a client waits. */
+  /**
+   * Several consecutive replies, such as SUBSCRIBE sends for its channels. The list is empty for a command that has
+   * blocked.
+   */
   | { readonly kind: "several"; readonly replies: readonly Reply[] };
 
 export type Protocol = 2 | 3;
@@ -30,7 +36,7 @@ export const NOTHING: Reply = { kind: "several", replies: [] };
 export const errorReply = (text: string): Reply => ({ kind: "error", text: text.replace(/[\r\n]/g, " ") });
 export const double = (value: number): Reply => ({ kind: "double", value });
 
-/** The reply of `work`, or the RedisError that it throws as a reply. */
+/** Returns the reply of `work`. If that throws RedisError, returns the error as a reply. */
 export function orError(work: () => Reply): Reply {
   try {
     return work();

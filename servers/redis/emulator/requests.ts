@@ -1,6 +1,6 @@
 /**
- * Takes the commands out of what a client sends: arrays of bulk strings, or lines of words from a person at
- * telnet (quotes mean nothing there).
+ * Parses the commands that a Redis client sends: RESP arrays of bulk strings, or inline commands as typed in telnet.
+ * Inline commands do not support quoting.
  */
 import { RedisError } from "./errors.ts";
 
@@ -17,12 +17,15 @@ export class RequestReader {
     this.#at = 0;
   }
 
-  /** How far the commands that were taken reach, from the last `push` on. */
+  /** The offset just after the last parsed command, in the text that was unparsed after the latest `push`. */
   get position(): number {
     return this.#at;
   }
 
-  /** The next command; null when it has not come whole. Throws RedisError after which the connection has no meaning. */
+  /**
+   * Returns the next command, or null if it is incomplete. Throws RedisError for a protocol error, after which the
+   * connection must be closed.
+   */
   next(): readonly string[] | null {
     while (this.#at < this.#text.length) {
       const start = this.#at;

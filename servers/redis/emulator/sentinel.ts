@@ -1,4 +1,7 @@
-/** One Sentinel that watches a Replication under any name. It holds no election: a fault decides when the roles change. */
+/**
+ * Emulates a single Redis Sentinel, which reports the same primary and replica under any master name. It holds no
+ * election: an injected fault decides when the roles change.
+ */
 import { publish } from "./channels.ts";
 import { type Command, reads } from "./command.ts";
 import { COMMANDS } from "./commands/index.ts";
@@ -11,10 +14,10 @@ const SHARED = /^(?:ping|auth|quit|client\|.*|p?(?:un)?subscribe)$/;
 
 export class Sentinel {
   readonly redis: Redis;
-  /** The node that has died, until it is back. */
+  /** The node that has died and is not yet back, or null if both are up. */
   down: Node | null = null;
   readonly #replication: Replication;
-  /** Those that clients have asked for. */
+  /** The master names that clients have queried. */
   readonly #names: Set<string> = new Set();
 
   constructor(parts: RedisParts, replication: Replication) {
@@ -39,7 +42,7 @@ export class Sentinel {
     this.#announce("+odown", (name) => `master ${name} ${address} ${primary.port} #quorum 1/1`);
   }
 
-  /** An old primary that was down is back as the replica. */
+  /** Publishes the events of a completed failover. An old primary that was down is now back as the replica. */
   onPromotion(): void {
     const { address, primary, replica } = this.#replication;
     const [old, now] = [replica, primary].map(({ port }) => `${address} ${port}`);

@@ -1,6 +1,7 @@
 /**
- * A Redis server: `redis-server` with its usual flags (options.ts). An ordinary program on `net` and `fs`, so that it runs as a guest
- * of the simulation and for real: `node server.js --port 6380 --appendonly yes`.
+ * The entry point of the Redis emulator, which takes flags like redis-server (see options.ts). It is an ordinary Node
+ * program that uses `net` and `fs`, so it runs both as a guest in the simulation and on its own: `node server.js --port
+ * 6380 --appendonly yes`.
  */
 import { createServer, type Socket } from "node:net";
 import { AppendOnlyFile } from "./append-only-file.ts";
@@ -18,9 +19,9 @@ import { IS_OLDER_REPRO, VERSION } from "./version.ts";
 
 const log = (line: string): void => console.log(line);
 const options = readOptions();
-/** How often expired keys are looked for, and what waits for the disk. */
+/** The interval at which expired keys are removed, and pending writes and syncs are retried. */
 const TICK_MS = 100;
-/** Node makes 1 ms of a longer delay. */
+/** The longest delay that setTimeout supports. Node replaces a longer one with 1 ms. */
 const DELAY_MS_MAX = 0x7fff_ffff;
 
 const TIMES_TO_LIVE_MAX = 100;
@@ -42,7 +43,7 @@ const parts: RedisParts = {
   journal: (change) => file?.append(change),
   onTimeToLive,
   onExpire,
-  // Set for repros of 0.4.0, whose clients got errors for these.
+  // Reject these subcommands when replaying a repro of release 0.4.0, in which clients got errors for them.
   lacks:
     process.env["SEEDBED_FOLLOWS_LINUX"] === "false" ? ["client|setinfo", "client|no-evict", "client|no-touch"] : [],
 };
@@ -52,14 +53,17 @@ const single = new Redis(parts);
 const primary = (): Redis => replication?.primary.redis ?? single;
 const file = options.appendonly === "yes" ? load(primary()) : null;
 
-/** The nemesis injects a failover through this. */
+/** The handle through which the nemesis injects a failover, or null without replication. */
 export const seedbedFaults: Failover | null = failover;
 
-/** Text that goes out once the changes before it are kept. */
+/** The replies for each socket that are held back until the preceding changes have been persisted. */
 const pending = new Map<Socket, string>();
-/** Connections that end after that text. */
+/** The connections to close once their pending replies have been sent. */
 const closing: Socket[] = [];
-/** How those that wait go on. */
+/**
+ * The clients whose commands are paused by a blocking command or by the loading of Lua, each with the function that
+ * resumes it.
+ */
 const held = new Map<Client, { readonly redis: Redis; readonly run: () => void }>();
 
 function readOptions(): Options {
@@ -70,7 +74,7 @@ function readOptions(): Options {
   }
 }
 
-/** What cannot be kept, or read again, ends the server. */
+/** Prints the error and exits. Used for invalid flags, and for data that cannot be persisted or loaded. */
 function end(error: unknown): never {
   console.error(error instanceof Error ? error.message : error);
   process.exit(1);
@@ -101,10 +105,13 @@ function load(redis: Redis): AppendOnlyFile {
   }
 }
 
-/** Keeps what has changed, then sends the replies: with `appendfsync always` nobody hears of what a crash could take. */
+/**
+ * Resumes unblocked clients, persists the changes, and then sends the replies. With `appendfsync always`, no client
+ * therefore sees a change that a crash could lose.
+ */
 function settle(): void {
   if (hasBlockedReaders()) replication!.catchUp();
-  // A client that goes on may release one that stands before it.
+  // Search from the start each time, because a resumed client may unblock one that is earlier in the map.
   for (;;) {
     const [client, how] = [...held].find(([each, { redis }]) => !isHeld(each, redis)) ?? [];
     if (client === undefined) break;
@@ -124,7 +131,7 @@ function settle(): void {
   schedule();
 }
 
-/** Clients wait for a stream on the replica. */
+/** True if clients are blocked on the replica, waiting for stream entries. */
 const hasBlockedReaders = (): boolean => replication !== undefined && replication.replica.redis.waiting.size > 0;
 
 let timer: NodeJS.Timeout | null = null;
@@ -147,7 +154,10 @@ function tick(): void {
   settle();
 }
 
-/** The engine costs more than the rest of a start, so the first script loads it. */
+/**
+ * The state of the Lua engine. It is loaded only at the first script command, because that takes longer than the rest
+ * of the startup.
+ */
 let lua: "unused" | "loading" | "settled" = "unused";
 let wasm: Wasm | null = null;
 
@@ -175,9 +185,9 @@ function serve(socket: Socket, redis: Redis): void {
   };
   socket.on("error", leave);
   socket.on("close", leave);
-  /** A script that waits for the engine. */
+  /** A script command that waits for the Lua engine to load. */
   let postponed: readonly string[] | null = null;
-  /** Runs what has come, up to a command that has to wait: what follows that one waits, too. */
+  /** Executes the received commands in order, and stops at one that has to wait. */
   const run = (): void => {
     try {
       while (!client.isClosing && !isHeld(client, redis)) {
@@ -200,7 +210,7 @@ function serve(socket: Socket, redis: Redis): void {
   socket.on("data", (chunk) => {
     reader.push(String(chunk));
     run();
-    // Each command postpones the timer, so a busy server does that work here.
+    // Each command resets the tick timer, so on a busy server the periodic work has to be done here.
     if (Math.abs(redis.nowMs() - tickedMs) >= TICK_MS && !IS_OLDER_REPRO) tick();
     else settle();
   });

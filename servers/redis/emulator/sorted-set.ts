@@ -1,9 +1,9 @@
-/** Members in the order of their scores; of equal scores in the order of their bytes. */
+/** A Redis sorted set. Members are ordered by score, and those with equal scores by their bytes. */
 export type Scored = { readonly member: string; readonly score: number };
 
 export class SortedSet {
   readonly #scores: Map<string, number> = new Map();
-  /** Invariant: the same members as #scores, in order. */
+  /** The members in sorted order. Invariant: it has the same members as #scores. */
   readonly #order: Scored[] = [];
 
   get size(): number {
@@ -32,12 +32,15 @@ export class SortedSet {
     return true;
   }
 
-  /** How many stand before this one, whether it is a member or not. */
+  /** Returns the number of members that sort before the given member and score, which need not be in the set. */
   rankOf({ member, score }: Scored): number {
     return this.countWhile((each) => each.score < score || (each.score === score && each.member < member));
   }
 
-  /** How many fulfil a condition that the first ones do, and none after them. */
+  /**
+   * Counts the leading members that satisfy `isBefore`, by binary search. The predicate must be false for all later
+   * members.
+   */
   countWhile(isBefore: (each: Scored) => boolean): number {
     let low = 0;
     let high = this.#order.length;

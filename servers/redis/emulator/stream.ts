@@ -1,11 +1,17 @@
-/** A stream: entries in the order of their ids, and the groups that consume them. */
+/** A Redis stream: its entries in order of id, and its consumer groups. */
 import { RedisError } from "./errors.ts";
 import type { Reply } from "./reply.ts";
 
-/** Milliseconds in the upper 64 bits and a sequence number in the lower, so that ids compare and count as integers. */
+/**
+ * A stream entry's id, with the milliseconds in the upper 64 bits and the sequence number in the lower 64, so that ids
+ * can be compared and incremented as integers.
+ */
 export type StreamId = bigint;
 
-/** An entry that was delivered and is not acknowledged. */
+/**
+ * The state of a stream entry that has been delivered but not acknowledged: its consumer, the time of delivery, and the
+ * number of deliveries.
+ */
 export type Delivery = { consumer: string; timeMs: number; count: number };
 
 export type Group = {
@@ -18,17 +24,17 @@ export const PART_MAX: bigint = (1n << 64n) - 1n;
 export const ID_MAX: StreamId = (1n << 128n) - 1n;
 
 export class Stream {
-  /** Invariant: inserted in ascending order, none above lastId. */
+  /** The fields of each entry, by id. Invariant: entries are inserted in ascending order, and no id exceeds lastId. */
   readonly entries: Map<StreamId, readonly string[]> = new Map();
   readonly groups: Map<string, Group> = new Map();
   lastId: StreamId = 0n;
 
-  /** Both bounds are inclusive. */
+  /** Returns the ids of the entries from `first` to `last`, both inclusive. */
   idsBetween(first: StreamId, last: StreamId): StreamId[] {
     return [...this.entries.keys()].filter((id) => id >= first && id <= last);
   }
 
-  /** An entry as commands answer with it; one that was deleted has no fields. */
+  /** Returns an entry in reply format. A deleted entry has a null array in place of its fields. */
   replyFor(id: StreamId): Reply {
     return [formatId(id), this.entries.get(id) ?? { kind: "no-array" }];
   }
@@ -40,7 +46,7 @@ export class Stream {
 
 export const formatId = (id: StreamId): string => `${id >> 64n}-${id & PART_MAX}`;
 
-/** Null where the text is not an id. `sequence` stands in for a missing second part. */
+/** Parses a stream id, or returns null if it is invalid. `sequence` is the default for a missing sequence number. */
 export function parseId(text: string, sequence: bigint = 0n): StreamId | null {
   const found = /^(\d+)(?:-(\d+))?$/.exec(text);
   if (found === null) return null;
@@ -55,7 +61,9 @@ export function idOf(text: string, sequence: bigint = 0n): StreamId {
   return id;
 }
 
-/** One end of a range as an inclusive id: "-", "+", an id, or "(" before an id that is left out. */
+/**
+ * Parses one bound of a range into an inclusive id. The bound is "-", "+", an id, or "(" followed by an id to exclude.
+ */
 export function boundOf(text: string, which: "start" | "end"): StreamId {
   if (text === "-" || text === "+") return text === "-" ? 0n : ID_MAX;
   const [sequence, inward] = which === "start" ? [0n, 1n] : [PART_MAX, -1n];
@@ -65,7 +73,7 @@ export function boundOf(text: string, which: "start" | "end"): StreamId {
   return id;
 }
 
-/** The pending entries of a group from an id on, in ascending order. */
+/** Returns a group's unacknowledged entries with ids from `first` on, in ascending order. */
 export function pendingFrom({ pending }: Group, first: StreamId): [StreamId, Delivery][] {
   return [...pending].filter(([id]) => id >= first).sort(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -1,5 +1,11 @@
-/** The release whose behaviour this is. It also accepts what clients send to Redis 7.2 when they connect. */
+/**
+ * The Redis release that is emulated. The emulator also accepts the commands that clients send to Redis 7.2 when they
+ * connect.
+ */
 export const VERSION = "7.0.15";
 
-/** Set where the behaviour `followsRedis` is off: repros of 0.5.0 need the replies that they got, even wrong ones. */
+/**
+ * True if the behaviour `followsRedis` is off. Repros from release 0.5.0 must get the same replies as they did then,
+ * even incorrect ones.
+ */
 export const IS_OLDER_REPRO: boolean = process.env["SEEDBED_FOLLOWS_REDIS"] === "false";

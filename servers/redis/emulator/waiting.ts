@@ -1,4 +1,4 @@
-/** Clients that wait for a key: BLPOP and its kin, XREAD BLOCK. */
+/** Tracks the Redis clients that are blocked on keys, as by BLPOP or XREAD BLOCK. */
 import type { Client } from "./client.ts";
 import type { Wait } from "./command.ts";
 import type { Database } from "./database.ts";
@@ -7,7 +7,7 @@ import { NO_ARRAY, type Reply } from "./reply.ts";
 export type Waiter = Wait & { readonly client: Client; readonly database: Database; readonly deadlineMs: number };
 
 export class Waiting {
-  /** In the order in which they began to wait: the first one is served first. */
+  /** The blocked clients, in the order in which they blocked. They are served in that order. */
   readonly #waiters: Map<Client, Waiter> = new Map();
 
   add(waiter: Waiter): void {
@@ -28,7 +28,10 @@ export class Waiting {
     return this.#waiters.size;
   }
 
-  /** Offers a changed key to those that wait for it. `serve` gives the answer, or undefined where there is none yet. */
+  /**
+   * Retries the clients that are blocked on a changed key. `serve` returns a client's reply, or undefined if it must
+   * keep waiting.
+   */
   offer(database: Database, key: string, serve: (waiter: Waiter) => Reply | undefined): void {
     for (const waiter of [...this.#waiters.values()]) {
       if (waiter.database !== database || !waiter.keys.includes(key)) continue;
@@ -39,7 +42,7 @@ export class Waiting {
     }
   }
 
-  /** Answers those whose time is over. */
+  /** Sends a null array to each blocked client whose timeout has expired, and unblocks it. */
   endLate(nowMs: number): void {
     for (const waiter of [...this.#waiters.values()]) {
       if (waiter.deadlineMs > nowMs) continue;
@@ -48,7 +51,7 @@ export class Waiting {
     }
   }
 
-  /** Infinity where nobody waits, or for ever. */
+  /** The earliest timeout of a blocked client, or Infinity if none has a timeout. */
   get nextDeadlineMs(): number {
     let next = Infinity;
     for (const { deadlineMs } of this.#waiters.values()) next = Math.min(next, deadlineMs);

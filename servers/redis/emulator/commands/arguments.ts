@@ -1,22 +1,22 @@
-/** Arguments that several families of commands read in the same way. */
+/** Parsers for the arguments that several groups of Redis commands share. */
 import { RedisError, syntaxError, wrongArity } from "../errors.ts";
 import { doubleOf, integerOf, parseInteger } from "../numbers.ts";
 import { IS_OLDER_REPRO } from "../version.ts";
 
-/** `name` is the command that an odd number of arguments is reported for. */
+/** Groups arguments into pairs. If their number is odd, throws an arity error for the command `name`. */
 export function pairsOf(args: readonly string[], name: string): (readonly [string, string])[] {
   if (args.length % 2 !== 0) throw wrongArity(name);
   return Array.from({ length: args.length / 2 }, (_, i) => [args[2 * i]!, args[2 * i + 1]!]);
 }
 
-/** One of the lower-case keywords, written in any case. */
+/** Returns the lower-case keyword that equals `text`, ignoring case. Throws a syntax error if none does. */
 export function keywordOf<const T extends string>(text: string | undefined, keywords: readonly T[]): T {
   const found = keywords.find((keyword) => keyword === text?.toLowerCase());
   if (found === undefined) throw syntaxError();
   return found;
 }
 
-/** An integer from `min` on and below `end`; anything else is answered with the message. */
+/** Parses an integer that is at least `min` and less than `end`. Otherwise throws RedisError with `message`. */
 export function integerFrom(min: number, text: string, message: string, end: number = Infinity): number {
   const value = parseInteger(text);
   if (value === null || value < min || (value >= end && !IS_OLDER_REPRO)) throw new RedisError(`ERR ${message}`);
@@ -25,7 +25,10 @@ export function integerFrom(min: number, text: string, message: string, end: num
 
 export const countOf = (text: string): number => integerFrom(0, text, "value is out of range, must be positive");
 
-/** Inclusive indexes, negative from the end, as a function from a length to the bounds for `slice`. */
+/**
+ * Parses an inclusive index range, in which negative indexes count from the end. Returns a function that maps a length
+ * to the bounds for `slice`.
+ */
 export function indexRangeOf(from: string, to: string): (length: number) => [number, number] {
   const first = integerOf(from);
   const last = integerOf(to);
@@ -33,15 +36,15 @@ export function indexRangeOf(from: string, to: string): (length: number) => [num
   return (length) => [Math.max(0, place(first, length)), Math.max(0, place(last, length) + 1)];
 }
 
-/** The timeout of a blocking command, given in seconds. */
+/** Parses the timeout of a blocking command, which is given in seconds, into milliseconds. */
 export function timeoutMsOf(text: string): number {
   const seconds = doubleOf(text, () => new RedisError("ERR timeout is not a float or out of range"));
-  // Milliseconds beyond 64 bits wrap around in Redis.
+  // In Redis, a timeout whose milliseconds overflow 64 bits wraps around and is reported as negative.
   if (seconds < 0 || (seconds * 1000 >= 2 ** 63 && !IS_OLDER_REPRO)) throw new RedisError("ERR timeout is negative");
   return Math.ceil(seconds * 1000);
 }
 
-/** `numkeys key… side [COUNT count]` of LMPOP and ZMPOP. */
+/** Parses the arguments `numkeys key… side [COUNT count]` of LMPOP and ZMPOP. */
 export function multiPopOf<T extends string>(
   [size, ...rest]: readonly string[],
   sides: readonly T[],

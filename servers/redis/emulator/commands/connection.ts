@@ -1,4 +1,4 @@
-/** What a client says about itself and its connection. */
+/** The Redis commands for managing a connection, such as PING, AUTH, HELLO, SELECT and CLIENT. */
 import { type Call, type Commands, reads } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf, parseInteger } from "../numbers.ts";
@@ -61,7 +61,7 @@ export const CONNECTION: Commands = {
   "client|getname": reads(2, ({ client }) => (client.name === "" ? null : client.name), "noscript"),
   "client|setname": reads(3, ({ client }, [name]) => setName(client, name!), "noscript"),
   "client|setinfo": reads(4, ({ client }, [name, value]) => setInfo(client, name!, value!), "noscript"),
-  // Nothing is ever evicted, so these have nothing to change.
+  // These commands are accepted without effect, because this server never evicts keys.
   "client|no-evict": reads(3, onOrOff, "noscript"),
   "client|no-touch": reads(3, onOrOff, "noscript"),
   "client|info": reads(2, ({ client }) => ({ kind: "verbatim", text: describe(client) }), "noscript"),
@@ -100,9 +100,12 @@ function hello(call: Call, [version, ...rest]: readonly string[]): Reply {
   return redis.clients.has(client) ? { kind: "map", pairs: facts } : null;
 }
 
-/** The only user is "default". Without `requirepass` it accepts any password. */
+/**
+ * Authenticates a client, or throws. The only user is "default", and without `requirepass` it accepts any password.
+ * With `any-login`, every login succeeds.
+ */
 function authenticate({ client, redis }: Call, user: string, password: string): void {
-  // Arguments of commands have one character for each byte.
+  // Convert the password to one character per byte, which is how command arguments are represented.
   const expected = Buffer.from(redis.options.requirepass).toString("latin1");
   const isWrong = user !== "default" || (expected !== "" && password !== expected);
   if (isWrong && redis.options["any-login"] === "no")

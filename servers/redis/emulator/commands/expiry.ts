@@ -1,15 +1,18 @@
-/** Times at which keys end, in the four ways in which commands name them. */
+/** Parses the expiry times of keys, in the four forms that commands accept: EX, PX, EXAT and PXAT. */
 import { RedisError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
 
 export type TimeUnit = "ex" | "px" | "exat" | "pxat";
 
-/** Beyond this a time in milliseconds is no integer of 64 bits. */
+/** The first time in milliseconds that does not fit into a signed 64-bit integer. */
 const MS_MAX = Number(2n ** 63n);
 
 const invalid = (name: string): RedisError => new RedisError(`ERR invalid expire time in '${name}' command`);
 
-/** Milliseconds since 1970. `name`: that of the command, for what it answers to an impossible time. */
+/**
+ * Converts an expiry argument to Unix time in milliseconds. `name` is the command's name, for the error about an
+ * invalid time.
+ */
 export function timeOf(text: string, unit: TimeUnit, nowMs: number, name: string): number {
   const value = integerOf(text);
   const ms = unit === "ex" || unit === "exat" ? value * 1000 : value;
@@ -18,7 +21,7 @@ export function timeOf(text: string, unit: TimeUnit, nowMs: number, name: string
   return at;
 }
 
-/** Like `timeOf`, for commands that write a value, which has to last for a while. */
+/** Like `timeOf`, but rejects an argument that is not positive, as commands that write a value do. */
 export function lastingTimeOf(text: string, unit: TimeUnit, nowMs: number, name: string): number {
   if (integerOf(text) <= 0) throw invalid(name);
   return timeOf(text, unit, nowMs, name);

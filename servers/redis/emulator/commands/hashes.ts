@@ -1,4 +1,4 @@
-/** Hashes. Only a small one keeps its fields in the order of their insertion. */
+/** The Redis commands for hashes. As in Redis, only a small hash lists its fields in insertion order. */
 import { STORE_CLIENT } from "../client.ts";
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError } from "../errors.ts";
@@ -55,7 +55,7 @@ function listed({ db, client }: Call, key: string): [string, string][] {
   return client.name === STORE_CLIENT ? pairs : (inCompactOrder("hash", pairs) ?? inHashOrder(pairs));
 }
 
-/** Returns how many of the fields are new. */
+/** Sets fields of a hash, and returns how many of them are new. */
 function put({ db }: Call, key: string, pairs: readonly (readonly [string, string])[]): number {
   const hash = db.open("hash", key);
   const before = hash.size;

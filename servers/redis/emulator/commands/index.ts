@@ -1,4 +1,4 @@
-/** All commands by name. */
+/** The table of all Redis commands, by name. */
 import type { Command } from "../command.ts";
 import { CONNECTION } from "./connection.ts";
 import { HASHES } from "./hashes.ts";
@@ -40,7 +40,7 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map(
   ].flatMap((commands) => Object.entries(commands)),
 );
 
-/** Those that have others below them. */
+/** The names of the commands that have subcommands, such as "client". */
 export const CONTAINERS: ReadonlySet<string> = new Set(
   [...COMMANDS.keys()].filter((name) => name.includes("|")).map((name) => name.split("|")[0]!),
 );

@@ -1,4 +1,4 @@
-/** What works on keys of every type. */
+/** The Redis commands that work on keys of any type. */
 import { STORE_CLIENT } from "../client.ts";
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { typeOf, type Value } from "../database.ts";
@@ -16,7 +16,7 @@ const expire = (name: string, unit: TimeUnit): Commands[string] =>
     return expireAt(call, key!, timeOf(time!, unit, call.nowMs, name), has);
   });
 
-/** What is left, or when it ends; -1 without an end, -2 without the key. */
+/** Builds a command like TTL or EXPIRETIME. It replies -1 for a key without an expiry, and -2 for a missing key. */
 const timeLeft = (answer: (expiry: number, nowMs: number) => number): Commands[string] =>
   reads(2, ({ db, nowMs }, [key]) => {
     if (db.get(key!) === undefined) return -2;
@@ -87,7 +87,7 @@ export const KEYS: Commands = {
     const rows = db.keys().map((key): Row => [key]);
     const [next, page] = pageOf(rows, start, count);
     const keys = page.flat().filter((key) => pattern === null || matches(pattern, key));
-    return [String(next), type === null ? keys : keys.filter((key) => typeOf(db.get(key)!) === type)]; // it is there
+    return [String(next), type === null ? keys : keys.filter((key) => typeOf(db.get(key)!) === type)]; // The key exists, since it was just listed.
   }),
 };
 
@@ -108,7 +108,7 @@ function expireAt({ db, nowMs, replicate, redis }: Call, key: string, expiry: nu
   if (db.get(key) === undefined) return 0;
   const old = db.expiryOf(key);
   if (has("nx") ? old !== undefined : has("xx") && old === undefined) return 0;
-  // A key without an end ends later than any.
+  // For GT and LT, a key without an expiry counts as expiring infinitely late.
   if ((has("gt") && expiry <= (old ?? Infinity)) || (has("lt") && expiry >= (old ?? Infinity))) return 0;
   if (expiry <= nowMs && !redis.isLoading) {
     db.delete(key);
@@ -159,7 +159,10 @@ function cloneOf(value: Value): Value {
   return value instanceof SortedSet ? SortedSet.from(value.ordered) : value.clone();
 }
 
-/** HSCAN, SSCAN and ZSCAN. A compact collection is one page, unless it has shrunk to that size during the scan. */
+/**
+ * Implements HSCAN, SSCAN and ZSCAN. A collection small enough for a compact encoding is returned in one page, unless
+ * it shrank to that size during the scan.
+ */
 export function scanMembers(kind: "set" | "hash" | "zset", args: readonly string[], find: () => Row[]): Reply {
   const start = cursorOf(args[0]!);
   const rows = find();

@@ -1,4 +1,4 @@
-/** Lists, and the commands that block on them. */
+/** The Redis commands for lists, including the blocking ones. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { typeOf } from "../database.ts";
 import { noSuchKey, RedisError, syntaxError, wrongArity } from "../errors.ts";
@@ -62,7 +62,7 @@ export const LISTS: Commands = {
   blmpop: writes(-5, (call, [timeout, ...rest]) => popMany(call, rest, timeout)),
 };
 
-/** LPUSH, LPUSHX, LPOP and BLPOP, or their twins at the right. */
+/** Returns the commands for one end of a list: LPUSH, LPUSHX, LPOP and BLPOP, or their right-hand counterparts. */
 function atSide(side: Side): Commands {
   const [letter] = side;
   const popOne: Pop = (call, key) => {
@@ -119,7 +119,7 @@ function move(call: Call, [from, to, first, second, timeout]: readonly string[])
   const timeoutMs = timeout === undefined ? null : timeoutMsOf(timeout);
   const transfer = (now: Call): Reply => {
     const source = now.db.view("list", from!);
-    now.db.find("list", to!); // a target of another type must leave the source as it is
+    now.db.find("list", to!); // Throws for a target of the wrong type before the source is changed.
     const value = (out === "left" ? source.shift() : source.pop())!;
     push(now, to!, into, [value]);
     now.db.changed(from!);

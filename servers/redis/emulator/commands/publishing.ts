@@ -1,4 +1,4 @@
-/** Publish and subscribe. */
+/** The Redis pub/sub commands. */
 import { publish } from "../channels.ts";
 import { type Call, type Commands, reads } from "../command.ts";
 import { badSubcommand } from "../errors.ts";

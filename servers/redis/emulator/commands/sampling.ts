@@ -1,4 +1,4 @@
-/** Random members of hashes, sets and sorted sets. In a simulation Math.random comes from the seed. */
+/** Picks random members of hashes, sets and sorted sets. In a simulation, Math.random is derived from the seed. */
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
 import type { Reply } from "../reply.ts";
@@ -6,7 +6,9 @@ import { integerFrom } from "./arguments.ts";
 
 const REPEATED_MAX = 1_000_000;
 
-/** Up to `count` distinct items; with a negative count exactly that many, perhaps repeated. */
+/**
+ * Returns up to `count` distinct random items. For a negative count it returns exactly -count items, which may repeat.
+ */
 export function sample<T>(items: Iterable<T>, count: number): T[] {
   if (-count > REPEATED_MAX) throw new RedisError("ERR value is out of range");
   const left = [...items];
@@ -19,7 +21,10 @@ export function sample<T>(items: Iterable<T>, count: number): T[] {
   return taken;
 }
 
-/** Answers `[count [keyword]]` of HRANDFIELD and ZRANDMEMBER; the keyword asks for the values, too. */
+/**
+ * Implements the arguments `[count [keyword]]` of HRANDFIELD and ZRANDMEMBER. If the keyword is present, values are
+ * included in the reply.
+ */
 export function samplePairs(
   [size, ...rest]: readonly string[],
   keyword: string,

@@ -1,4 +1,7 @@
-/** EVAL and its kin. The append-only file gets what a script did, not the script. */
+/**
+ * The Redis commands for Lua scripts: EVAL, EVALSHA and SCRIPT. The append-only file records a script's effects, not
+ * the script.
+ */
 import { type Call, type Command, type Commands, reads } from "../command.ts";
 import { RedisError } from "../errors.ts";
 import type { Scripts } from "../lua/scripts.ts";
@@ -24,7 +27,7 @@ export const SCRIPTING: Commands = {
   ),
 };
 
-/** Whether the Lua engine must be loaded before the command runs. */
+/** True if the Lua engine must be loaded before this command runs. */
 export const needsLua = ([name]: readonly string[]): boolean => /^(?:eval|script$)/i.test(name!);
 
 function scriptsOf({ redis }: Call): Scripts {

@@ -1,4 +1,4 @@
-/** The server as a whole. */
+/** The Redis commands for the server as a whole, such as FLUSHALL, INFO and CONFIG. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
@@ -8,7 +8,7 @@ import { matches } from "../patterns.ts";
 import { OK, type Reply } from "../reply.ts";
 import { IS_OLDER_REPRO, VERSION } from "../version.ts";
 
-/** Settings that clients ask for, and that are always so. */
+/** The settings with constant values that CONFIG GET reports, because clients query them. */
 const FACTS: { readonly [name: string]: string } = {
   databases: "16",
   maxmemory: "0",
@@ -54,7 +54,7 @@ function flush({ replicate }: Call, options: readonly string[], databases: reado
   return OK;
 }
 
-/** Only what can change while the server runs. */
+/** Implements CONFIG SET. Only `appendfsync` can be changed while the server runs. */
 function setConfig({ redis }: Call, args: readonly string[]): Reply {
   if (args.length % 2 !== 0) throw new RedisError("ERR wrong number of arguments for 'config|set' command");
   for (let i = 0; i < args.length; i += 2) {

@@ -1,4 +1,4 @@
-/** Sets, listed as order.ts says. */
+/** The Redis commands for sets. order.ts determines the order in which members are listed. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";

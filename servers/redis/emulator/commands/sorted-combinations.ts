@@ -1,4 +1,7 @@
-/** Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are 1. */
+/**
+ * The Redis commands for unions, intersections and differences of sorted sets. A plain set is treated as a sorted set
+ * whose scores are all 1.
+ */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { doubleInRangeOf, integerOf } from "../numbers.ts";
@@ -7,7 +10,7 @@ import { integerFrom, keywordOf } from "./arguments.ts";
 import { type Combination, combine } from "./sets.ts";
 import { scoredReply } from "./sorted-sets.ts";
 
-/** The end of the command's name. */
+/** The suffix of a command's name, as in ZINTER, ZINTERSTORE and ZINTERCARD. */
 type Suffix = "" | "store" | "card";
 
 const orZero = (score: number): number => (Number.isNaN(score) ? 0 : score);

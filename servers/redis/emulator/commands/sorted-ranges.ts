@@ -1,4 +1,7 @@
-/** Ranges of sorted sets: by rank, by score, or by the bytes of members that have equal scores. */
+/**
+ * The Redis commands for ranges of sorted sets: by rank, by score, or lexicographically among members with equal
+ * scores.
+ */
 import { type Call, type Command, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { doubleOf, integerOf } from "../numbers.ts";
@@ -7,7 +10,9 @@ import { indexRangeOf } from "./arguments.ts";
 import { membersOf, scoredReply } from "./sorted-sets.ts";
 
 type By = "rank" | "score" | "lex";
-/** What the name of a command fixes. What is absent may be given as an option. */
+/**
+ * The range options that a command's name implies. An absent `by` or `isReversed` may be given as an argument instead.
+ */
 type Form = { by?: By; isReversed?: boolean; isStored?: boolean };
 
 export const SORTED_RANGES: Commands = {
@@ -78,7 +83,7 @@ function select({ db }: Call, [key, from, to, ...options]: readonly string[], fo
   return { items: offset < 0 ? [] : within.slice(offset, count < 0 ? Infinity : offset + count), hasScores };
 }
 
-/** A bound cuts the set in two; the function is true of the members before the cut. */
+/** Parses one bound of a range into a predicate that is true for the members before that bound. */
 function cutOf(by: "score" | "lex", bound: string, which: "start" | "end"): (item: Scored) => boolean {
   const isOpen = bound.startsWith("(");
   const isEqualBefore = isOpen === (which === "start");

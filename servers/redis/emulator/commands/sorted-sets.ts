@@ -1,4 +1,4 @@
-/** Sorted sets: single members, and taking from the ends. */
+/** The Redis commands for sorted sets that access single members, or pop the lowest or highest. */
 import { type Call, type Command, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { doubleInRangeOf, formatDouble } from "../numbers.ts";
@@ -54,7 +54,7 @@ function rankFrom(end: End): Command {
   });
 }
 
-/** Takes the flags of ZADD from the front of its arguments. */
+/** Removes the flags of ZADD from the front of `args`, validates them, and returns them. */
 function takeFlags(args: string[]): ReadonlySet<string> {
   const flags = new Set<string>();
   while (/^(?:nx|xx|gt|lt|ch|incr)$/i.test(args[0] ?? "")) flags.add(args.shift()!.toLowerCase());

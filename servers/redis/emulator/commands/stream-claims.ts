@@ -1,4 +1,6 @@
-/** XCLAIM and XAUTOCLAIM: a consumer takes over what another has not acknowledged. */
+/**
+ * XCLAIM and XAUTOCLAIM, with which a consumer takes over stream entries that another consumer has not acknowledged.
+ */
 import { type Call, type Commands, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
@@ -18,7 +20,10 @@ function argumentOf(text: string, what: string, command = "XCLAIM"): number {
   return integerOf(text, () => new RedisError(`ERR Invalid ${what} argument for ${command}`));
 }
 
-/** The reply for the entry, or nothing where it cannot be claimed. A deleted entry stops being pending. */
+/**
+ * Claims one stream entry. Returns a list with its reply, or an empty list if it cannot be claimed. An entry deleted
+ * from the stream is removed from the pending list.
+ */
 function take(call: Call, place: GroupPlace, id: StreamId, claim: Claim): Reply[] {
   const { key, name, stream, group } = place;
   if (!stream.entries.has(id)) {

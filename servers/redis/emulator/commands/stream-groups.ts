@@ -1,4 +1,7 @@
-/** Consumer groups of streams. Their changes do not count for WATCH, so each names its own record for the file. */
+/**
+ * The Redis commands for consumer groups of streams. Changes to groups do not trigger WATCH, so each command must
+ * record itself explicitly in the append-only file.
+ */
 import { type Call, type Command, type Commands, reads, writes } from "../command.ts";
 import { badSubcommand, RedisError, syntaxError } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
@@ -15,7 +18,7 @@ import {
 } from "../stream.ts";
 import { IS_OLDER_REPRO } from "../version.ts";
 
-/** A group together with where it is. */
+/** A consumer group, with its name and the stream and key that it belongs to. */
 export type GroupPlace = {
   readonly key: string;
   readonly name: string;
@@ -54,7 +57,7 @@ export const STREAM_GROUPS: Commands = {
   xpending: reads(-3, (call, args) => (args.length === 2 ? summarizePending(call, args) : listPending(call, args))),
 };
 
-/** Throws NOGROUP, with `context` at the end of the message. */
+/** Looks up a consumer group. If it does not exist, throws a NOGROUP error whose message ends with `context`. */
 export function requireGroup({ db }: Call, key: string, name: string, context: string = ""): GroupPlace {
   const stream = db.view("stream", key);
   const group = stream.groups.get(name);
@@ -62,7 +65,7 @@ export function requireGroup({ db }: Call, key: string, name: string, context: s
   return { key, name, stream, group };
 }
 
-/** Makes an entry pending for a consumer. */
+/** Records a stream entry as delivered to a consumer and not yet acknowledged. */
 export function deliver({ replicate }: Call, { key, name, group }: GroupPlace, id: StreamId, delivery: Delivery): void {
   const { consumer, timeMs, count } = delivery;
   group.consumers.add(consumer);
@@ -70,7 +73,7 @@ export function deliver({ replicate }: Call, { key, name, group }: GroupPlace, i
   replicate(["XCLAIM", key, name, consumer, "0", formatId(id), "TIME", `${timeMs}`, "RETRYCOUNT", `${count}`, "FORCE"]);
 }
 
-/** Moves the group on to an id, never back. */
+/** Advances the group's last delivered id to `id`, unless it is already at least that. */
 export function advance({ replicate }: Call, { key, name, group }: GroupPlace, id: StreamId): void {
   if (id <= group.lastId) return;
   group.lastId = id;

@@ -8,7 +8,9 @@ import { advance, deliver, requireGroup } from "./stream-groups.ts";
 
 type Member = { readonly group: string; readonly consumer: string };
 type Options = { countMax: number; timeoutMs?: number; member?: Member; isUntracked?: true };
-/** `after` is null for what the group has not delivered yet. */
+/**
+ * A stream to read, starting after the id `after`. Null (">") selects the entries that the group has not delivered yet.
+ */
 type Source = { readonly key: string; readonly after: StreamId | null };
 
 export const STREAM_READS: Commands = {
@@ -35,7 +37,7 @@ function read(call: Call, args: string[], isGroup: boolean): Reply {
   return call.wait({ keys, timeoutMs, attempt });
 }
 
-/** Takes everything up to and including STREAMS. */
+/** Removes the options from the front of `args`, up to and including STREAMS, and returns them. */
 function takeOptions(args: string[], isGroup: boolean): Options {
   const options: Options = { countMax: Infinity };
   while (args.length > 1) {
@@ -72,7 +74,7 @@ function positionOf(call: Call, key: string, text: string, member: Member | unde
   );
 }
 
-/** What a blocked consumer is answered when its stream or group is gone. */
+/** Returns the error for a blocked consumer whose stream or group no longer exists, or undefined if both exist. */
 function lossOf({ db }: Call, key: string, { group }: Member): Reply | undefined {
   const stream = db.get(key);
   if (!(stream instanceof Stream)) return errorReply("UNBLOCKED the stream key no longer exists");
@@ -96,7 +98,10 @@ function collect(call: Call, sources: readonly Source[], options: Options): Repl
   return call.client.protocol === 2 ? pairs : { kind: "map", pairs };
 }
 
-/** New entries of the group, or those that are pending for the consumer. */
+/**
+ * Delivers entries to a consumer, and returns their ids: the group's new entries if `after` is null, and otherwise the
+ * consumer's pending ones.
+ */
 function consume(call: Call, { key, after }: Source, { group: name, consumer }: Member, options: Options): StreamId[] {
   const place = requireGroup(call, key, name);
   const { stream, group } = place;

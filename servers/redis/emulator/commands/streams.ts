@@ -1,4 +1,4 @@
-/** Streams: adding, trimming and ranges. */
+/** The Redis commands that add to streams, trim them, and read ranges. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError, wrongArity } from "../errors.ts";
 import { integerOf } from "../numbers.ts";
@@ -8,7 +8,10 @@ import { IS_OLDER_REPRO } from "../version.ts";
 
 type Options = { lengthMax?: number; idMin?: StreamId; isRough?: boolean; limit?: number; mustExist?: boolean };
 
-/** Trimming with "~" removes only whole nodes, which have these limits (stream-node-max-entries and -bytes). */
+/**
+ * The limits of one node of a stream (stream-node-max-entries and stream-node-max-bytes). Trimming with "~" removes
+ * only whole nodes.
+ */
 const NODE_ENTRIES = 100;
 const NODE_BYTES = IS_OLDER_REPRO ? Infinity : 4096;
 
@@ -45,7 +48,7 @@ function sizeOf(text: string, name: string): number {
   return size;
 }
 
-/** Takes the options of XADD and XTRIM from the front of the arguments. */
+/** Removes the options of XADD or XTRIM from the front of `args`, and returns them. */
 function takeOptions(args: string[]): Options {
   const options: Options = {};
   while (args.length > 1 && /^(?:maxlen|minid|limit|nomkstream)$/i.test(args[0]!)) {
@@ -69,7 +72,7 @@ function requireValidLimit(options: Options): void {
   throw new RedisError(`ERR syntax error, LIMIT cannot be used without ${missing}`);
 }
 
-/** Returns how many entries were removed. */
+/** Trims a stream, and returns the number of entries removed. */
 function trim(stream: Stream, { lengthMax = Infinity, idMin, isRough, limit = 100 * NODE_ENTRIES }: Options): number {
   const { entries } = stream;
   let count = idMin === undefined ? Math.max(0, entries.size - lengthMax) : stream.idsBetween(0n, idMin - 1n).length;
@@ -79,7 +82,10 @@ function trim(stream: Stream, { lengthMax = Infinity, idMin, isRough, limit = 10
   return count;
 }
 
-/** How many of the first `count` entries fill whole nodes. It estimates a listpack, which has the field names once. */
+/**
+ * Returns how many of the first `count` entries lie in complete nodes. Node sizes are estimated for Redis's listpack
+ * encoding, which stores the field names only once.
+ */
 function inWholeNodes({ entries }: Stream, count: number): number {
   let index = 0;
   let start = 0;

@@ -1,4 +1,4 @@
-/** Strings, and the numbers that they hold. */
+/** The Redis commands for strings, including counters. */
 import { type Call, type Commands, reads, writes } from "../command.ts";
 import { RedisError, syntaxError } from "../errors.ts";
 import { addLongDoubles } from "../long-double.ts";
@@ -8,7 +8,7 @@ import { pairsOf } from "./arguments.ts";
 import { lastingTimeOf, type TimeUnit } from "./expiry.ts";
 import { IS_OLDER_REPRO } from "../version.ts";
 
-const BYTES_MAX = 512 * 1024 * 1024 - 1024; // the engine's longest string is just below Redis's, and a reply has a head
+const BYTES_MAX = 512 * 1024 * 1024 - 1024; // Maximum string size: just below Redis's 512 MiB, because of V8's string limit and the reply's header.
 
 export const STRINGS: Commands = {
   get: reads(2, ({ db }, [key]) => db.find("string", key!) ?? null),
@@ -96,7 +96,10 @@ type SetOptions = {
   persist?: true;
 };
 
-/** Reads the options that follow, and refuses those that exclude each other. `allowed`: the words without a value. */
+/**
+ * Parses the options of SET or GETEX, and rejects combinations that exclude each other. `allowed` lists the accepted
+ * options that take no value.
+ */
 function parseOptions(args: readonly string[], allowed: readonly (keyof SetOptions)[]): SetOptions {
   const options: SetOptions = {};
   for (let i = 0; i < args.length; i++) {

@@ -1,4 +1,4 @@
-/** Commands that run together, if the keys that they stand on have not changed. */
+/** The Redis commands for transactions. EXEC runs the queued commands atomically, unless a watched key has changed. */
 import { type Call, type Commands, reads } from "../command.ts";
 import { RedisError } from "../errors.ts";
 import { NO_ARRAY, OK, orError, type Reply } from "../reply.ts";
@@ -58,7 +58,7 @@ function exec({ client, redis }: Call): Reply {
   return queue.map((words) =>
     orError(() => {
       const command = redis.commandOf(words);
-      redis.checkAllowed(client, command, words[0]!); // a command has a name
+      redis.checkAllowed(client, command, words[0]!); // A command has at least one word.
       return redis.run(client, command, words);
     }),
   );

@@ -1,4 +1,4 @@
-/** Numbers as big-endian bytes in a string, for `cmsgpack` and `struct`. */
+/** Converts numbers to and from big-endian byte strings, for the Lua libraries `cmsgpack` and `struct`. */
 export type NumberFormat = { readonly kind: "signed" | "unsigned" | "float"; readonly size: number };
 
 export function packNumber(value: number, { kind, size }: NumberFormat): string {

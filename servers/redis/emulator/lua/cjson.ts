@@ -1,4 +1,4 @@
-/** The `cjson` library with its default settings. */
+/** Implements Redis's Lua library `cjson`, with its default settings. */
 import { parseDouble } from "../numbers.ts";
 import { IS_OLDER_REPRO } from "../version.ts";
 import {
@@ -13,11 +13,19 @@ import {
   stringAt,
 } from "./values.ts";
 
-/** An array up to this length may have any number of holes; a longer one must be half full. */
+/**
+ * An array up to this length may have any number of holes when it is encoded. A longer one must be at least half full.
+ */
 const SPARSE_LENGTH_MAX = 10;
-/** A string, or a bare word. The colon keeps a number from passing as a key. */
+/**
+ * Matches a JSON string or an unquoted token. A following colon is included, so that an unquoted number is not accepted
+ * as a key.
+ */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w+-][\w.+-]*(?:\s*:)?/g;
-/** The marks of tokens. They are not bytes, so no text contains them. */
+/**
+ * Prefixes that tag string and number tokens before JSON.parse. They are outside the byte range, so no input contains
+ * them.
+ */
 const STRING = "\u0100";
 const NUMBER = "\u0101";
 
@@ -58,7 +66,7 @@ function encodeTable(table: LuaTable, depth: number): string {
 
 function decode(text: string): LuaValue {
   try {
-    // Strings are bytes, so escapes beyond ASCII become UTF-8 before they are parsed.
+    // Lua strings are bytes, so convert non-ASCII escapes to their UTF-8 bytes before parsing.
     const bytes = text.replace(/\\\\|(?:\\u(?!00[0-7])[\da-fA-F]{4})+/g, (escapes) => {
       const characters: string = JSON.parse(`"${escapes}"`);
       if (/\p{Surrogate}/u.test(characters) && !IS_OLDER_REPRO) throw new SyntaxError("half of a surrogate pair");
@@ -70,7 +78,10 @@ function decode(text: string): LuaValue {
   }
 }
 
-/** JSON.parse would move numeric keys to the front, and refuse control characters and numbers such as 007. */
+/**
+ * Rewrites a JSON token as a tagged string. Without that, JSON.parse would reorder numeric keys, and reject control
+ * characters and numbers such as 007, which cjson accepts.
+ */
 function marked(token: string): string {
   if (!token.startsWith('"'))
     return /^nan$/i.test(token) || parseDouble(token) !== null ? `"${NUMBER}${token}"` : token;

@@ -1,16 +1,17 @@
 /**
- * `cmsgpack.pack` and `unpack` (https://github.com/msgpack/msgpack/blob/master/spec.md). The packages for MessagePack
- * do not fit: here strings are bytes, and the types bin and ext do not exist.
+ * Implements `cmsgpack.pack` and `cmsgpack.unpack` for Lua scripts
+ * (https://github.com/msgpack/msgpack/blob/master/spec.md). Existing MessagePack packages do not fit, because here
+ * strings are bytes, and the types bin and ext do not exist.
  */
 import { type NumberFormat, packNumber, unpackNumber } from "./binary.ts";
 import { itemsOf, type Library, LuaError, type LuaValue, sequenceOf, stringAt } from "./values.ts";
 
-/** Tables below this depth are packed as nil. */
+/** Tables nested deeper than this are packed as nil. */
 const DEPTH_MAX = 16;
 
 /**
- * How a type writes its value or its length: below `fixedCount` inside the tag `fixed`, otherwise in one of `sizes`
- * bytes after the tags from `first` on.
+ * The MessagePack encodings of one type's value or length. A number below `fixedCount` is added to the tag `fixed`. A
+ * larger one follows the tag `first + i`, in `sizes[i]` bytes.
  */
 type Family = { readonly fixed: number; readonly fixedCount: number; readonly first: number; readonly sizes: number[] };
 
@@ -42,7 +43,7 @@ export const CMSGPACK: Library = {
   },
 };
 
-/** The shortest form that keeps the number. */
+/** Encodes a number or a length with its type tag, in the shortest form that preserves it. */
 function packHead(type: Type, value: number): string {
   const { fixed, fixedCount, first, sizes } = FAMILIES[type];
   const offset = type === "signed" ? value + fixedCount : value;

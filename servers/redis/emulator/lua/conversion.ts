@@ -1,4 +1,7 @@
-/** Between replies and Lua's values (https://redis.io/docs/interact/programmability/lua-api). Scripts see RESP2. */
+/**
+ * Converts between Redis replies and Lua values (https://redis.io/docs/interact/programmability/lua-api). Scripts see
+ * replies as in RESP2.
+ */
 import { RedisError } from "../errors.ts";
 import { formatDouble } from "../numbers.ts";
 import { double, errorReply, isList, type Reply } from "../reply.ts";

@@ -1,6 +1,6 @@
 /**
- * Lua 5.1, the version in Redis, compiled to WebAssembly (wasmoon-lua5.1). Its C API is called directly, because the
- * package's own bridge takes strings for UTF-8 and those of Redis are bytes.
+ * Runs Lua 5.1, the version in Redis, compiled to WebAssembly (wasmoon-lua5.1). This code calls Lua's C API directly,
+ * because the package's own bindings treat strings as UTF-8, whereas Redis strings are bytes.
  */
 import { IS_OLDER_REPRO } from "../version.ts";
 import { withSmallMemory } from "./memory.ts";
@@ -11,17 +11,20 @@ type Pushing = `push${"nil" | "boolean" | "number" | "lstring" | "lightuserdata"
 type Other = "settop" | "checkstack" | "createtable" | "rawset" | "pcall" | "concat" | "error";
 type Export = `_lua_${Reading | Pushing | Other}` | `_luaL_${"newstate" | "openlibs" | "loadbuffer" | "where"}`;
 
-/** The Emscripten module. */
+/** The Emscripten module of the Lua engine, with the C functions that are used here. */
 export type Wasm = { readonly [name in Export | "_malloc" | "_free"]: (...args: number[]) => number } & {
   readonly HEAPU8: Uint8Array;
   addFunction(callback: (state: number) => number, signature: string): number;
 };
 
-/** From lua.h. */
+/** Lua's type codes, from lua.h. */
 const TYPE = { nil: 0, boolean: 1, lightUserdata: 2, number: 3, string: 4, table: 5 };
 const FIRST_UPVALUE = -10_003;
 
-/** Null when the package is missing: this server also runs as a copy outside of Seedbed. */
+/**
+ * Loads the Lua engine. Returns null if its package is missing, which can happen when a copy of this server runs
+ * outside Seedbed.
+ */
 export async function loadWasm(): Promise<Wasm | null> {
   let found: typeof import("wasmoon-lua5.1");
   try {
@@ -36,10 +39,13 @@ export async function loadWasm(): Promise<Wasm | null> {
 /** A Lua state with one entry point: the function that its first chunk returns. */
 export class Engine {
   readonly #wasm: Wasm;
-  /** Invariant: between calls its stack holds the entry point alone. */
+  /** The pointer to the Lua state. Invariant: between calls, its stack holds only the entry point function. */
   readonly #state: number;
   readonly #functions: LuaFunction[] = [];
-  /** The one C function behind all of #functions; its upvalue says which is meant. */
+  /**
+   * The single C function through which Lua calls every function in #functions. Its upvalue is the index of the
+   * function to call.
+   */
   readonly #dispatcher: number;
 
   constructor(wasm: Wasm, chunk: string, args: readonly LuaValue[]) {
@@ -66,11 +72,11 @@ export class Engine {
     throw new Error(`The Lua sandbox failed: ${String(this.#read(this.#state, this.#wasm._lua_gettop(this.#state)))}`);
   }
 
-  /** `state` is another one than #state inside a coroutine. */
+  /** Handles a call from Lua to a JavaScript function. Inside a coroutine, `state` differs from #state. */
   #dispatch(state: number): number {
     const wasm = this.#wasm;
     const args = Array.from({ length: wasm._lua_gettop(state) }, (_, i) => this.#read(state, i + 1));
-    // The arguments may have filled the stack.
+    // Clear the stack to make room for the results, because the arguments may have filled it.
     wasm._lua_settop(state, 0);
     try {
       const results = this.#functions[wasm._lua_tonumber(state, FIRST_UPVALUE)]!(...args);
@@ -87,7 +93,10 @@ export class Engine {
     }
   }
 
-  /** `index` counts from the bottom of the stack. `copies` has the tables by address, because they can form cycles. */
+  /**
+   * Copies the Lua value at `index`, counted from the bottom of the stack, to JavaScript. `copies` holds the tables
+   * already copied, by address, because tables can form cycles.
+   */
   #read(state: number, index: number, depth = 0, copies?: Map<number, LuaTable>): LuaValue {
     const wasm = this.#wasm;
     const type = wasm._lua_type(state, index);

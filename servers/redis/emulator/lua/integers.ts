@@ -1,4 +1,6 @@
-/** Integers in scripts: the `bit` library (https://bitop.luajit.org/api.html), and conversions with 64 bits. */
+/**
+ * Integer operations for Lua scripts: the `bit` library (https://bitop.luajit.org/api.html), and 64-bit conversions.
+ */
 import { IS_OLDER_REPRO } from "../version.ts";
 import { type Library, type LuaFunction, numberAt } from "./values.ts";
 
@@ -23,7 +25,10 @@ const OPERATIONS: { readonly [name: string]: (...values: number[]) => number | s
   },
 };
 
-/** As the library does it: the sum rounds the double to an integer, which is then the low half of its bits. */
+/**
+ * Converts a number to 32 bits as Lua's `bit` library does: adding 2^52 + 2^51 rounds it to an integer, which is then
+ * the low half of the double's bits.
+ */
 const toBits = (value: number): number => new Int32Array(Float64Array.of(value + (2 ** 52 + 2 ** 51)).buffer)[0]!;
 
 export const BIT: Library = Object.fromEntries(
@@ -36,12 +41,12 @@ export const BIT: Library = Object.fromEntries(
   ]),
 );
 
-/** A double cast to 64 bits as x86 does it: what does not fit becomes the smallest integer. */
+/** Casts a double to a signed 64-bit integer as x86 does: a value out of range becomes the smallest integer. */
 export function toInt64(value: number): bigint {
   return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : -(2n ** 63n);
 }
 
-/** C's strtoul, for a text that is valid in its base. */
+/** Emulates C's 64-bit strtoul, for a text that is valid in the given base. */
 export const parseUnsigned: LuaFunction = (...args) => {
   const [text, base] = args as [string, number];
   const digits = text.replace(base === 16 ? /0x|\W/gi : /\W/g, "");
@@ -49,7 +54,7 @@ export const parseUnsigned: LuaFunction = (...args) => {
   return [value >= 2n ** 64n ? 2 ** 64 : Number(BigInt.asUintN(64, text.includes("-") ? -value : value))];
 };
 
-/** One integer conversion of C's printf. */
+/** Formats one integer conversion (%d, %x and so on) as C's printf does with 64-bit integers. */
 export const formatInteger: LuaFunction = (...args) => {
   const [number, kind, flags, width, digitsMin] = args as [number, string, string, string, string];
   const isSigned = kind === "d" || kind === "i";

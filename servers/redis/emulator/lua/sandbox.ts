@@ -1,6 +1,6 @@
 /**
- * The Lua side of scripting: the globals that a script sees, the cache of scripts, and where an error happened. The
- * chunk takes the libraries that are written in JavaScript, and returns the entry point `(action, …)`.
+ * The Lua source of the scripting sandbox: the globals that scripts see, the script cache, and the locating of errors.
+ * The chunk receives the libraries written in JavaScript, and returns the entry point `(action, …)`.
  */
 export const SANDBOX: string = `
 local visible, formatInteger, parseUnsigned, isOlderRepro = ...

@@ -1,4 +1,7 @@
-/** The scripts of one server, and the `redis` library through which they call it. */
+/**
+ * Loads and runs the Lua scripts of one Redis server, and provides the `redis` library through which they execute
+ * commands.
+ */
 import { createHash } from "node:crypto";
 import { Client } from "../client.ts";
 import type { Call, Command } from "../command.ts";
@@ -26,7 +29,10 @@ const sha1 = (text: string): string => createHash("sha1").update(text, "latin1")
 
 export class Scripts {
   readonly #engine: Engine;
-  /** Scripts are a client of their own, so that a SELECT in one does not reach its caller. */
+  /**
+   * The client as which scripts execute commands. It is separate so that a SELECT in a script does not affect the
+   * caller.
+   */
   readonly #client = new Client(0, "lua", () => {});
   #current: Invocation | null = null;
 
@@ -52,7 +58,7 @@ export class Scripts {
     this.#engine.call("flush");
   }
 
-  /** What the script did before an error stays done. */
+  /** Runs a loaded script. As in Redis, the writes that it made before an error are not rolled back. */
   run(hash: string, invocation: Invocation): Reply {
     if (!this.has(hash)) throw new RedisError("NOSCRIPT No matching script. Please use EVAL.");
     const { call, keys, args } = invocation;
@@ -83,14 +89,14 @@ export class Scripts {
         log(parts.map(String).join(" "));
         return [];
       },
-      // Since Redis 7 effects are always what is replicated.
+      // A no-op, because since Redis 7 scripts are always replicated by their effects.
       replicate_commands: () => [true],
       ...{ LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3, REDIS_VERSION: VERSION },
     };
   }
 
   #execute(args: readonly LuaValue[]): Reply {
-    const { call, isReadOnly } = this.#current!; // only a running script calls
+    const { call, isReadOnly } = this.#current!; // Only a running script calls this method.
     if (args.length === 0) throw new RedisError("ERR Please specify at least one argument for this redis lib call");
     const words = args.map((arg) => {
       if (typeof arg === "string") return arg;
@@ -106,7 +112,7 @@ export class Scripts {
   }
 }
 
-/** Scripts get other messages than clients. */
+/** Looks up a command for a script. Redis words its errors for scripts differently from those for clients. */
 function commandOf({ redis }: Call, words: readonly string[]): Command {
   try {
     return redis.commandOf(words);

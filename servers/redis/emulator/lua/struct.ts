@@ -1,4 +1,4 @@
-/** The `struct` library on a little-endian machine of 64 bits, without alignment ("!" is refused). */
+/** Implements Redis's Lua library `struct` as on a little-endian 64-bit machine. Alignment ("!") is not supported. */
 import { type NumberFormat, packNumber, unpackNumber } from "./binary.ts";
 import { type Library, LuaError, type LuaValue, numberAt, stringAt } from "./values.ts";
 
