@@ -5,7 +5,7 @@
 import * as path from "node:path";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
-import type { Looked } from "../../services/probe/looked.ts";
+import type { ProbeResult } from "../../services/probe/probe-result.ts";
 import { envFilesBelow } from "../../services/project/env-file.ts";
 import type { Environment } from "../../services/project/environment.ts";
 import { listenersIn, type Project } from "../../services/project/project.ts";
@@ -16,7 +16,7 @@ const FILES_MAX = 3;
 /** Matches the names of environment variables that select a configuration. Only their values are printed. */
 const STAGE = /^(?:NODE_ENV|APP_ENV|STAGE|ENV|ENVIRONMENT)$/;
 
-export function choiceLines(project: Project, environment: Environment, looked: Looked): string[] {
+export function choiceLines(project: Project, environment: Environment, looked: ProbeResult): string[] {
   const { root, launches, origin } = project;
   const shown = (file: string): string => shellPath(path.relative(".", file));
   const listed = (all: readonly string[], max: number): string =>

@@ -6,12 +6,18 @@ import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { endsAs } from "../../services/discovery/unsent.ts";
 import { ACCEPTABLE_KINDS } from "../../services/gaps.ts";
 import { isWriteStep, namesOf } from "../../services/flows/flow.ts";
-import { type Answer, type Application, isWrite, type Known, type Looked } from "../../services/probe/looked.ts";
+import {
+  type RequestResult,
+  type Application,
+  isWrite,
+  type KnownRoute,
+  type ProbeResult,
+} from "../../services/probe/probe-result.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
 import { counted } from "../report/style.ts";
 
 /** A request that fails without any fault. */
-export type Failure = Answer & Partial<Pick<Known, "body">> & { readonly isCrash: boolean };
+export type Failure = RequestResult & Partial<Pick<KnownRoute, "body">> & { readonly isCrash: boolean };
 
 export type Coverage = {
   /**
@@ -30,7 +36,7 @@ export type Coverage = {
 
 export type Rule = Pick<Application, "needsEvidence" | "acceptGaps">;
 
-type Probed = Pick<Looked, "spoken" | "replayed" | "unreached">;
+type Probed = Pick<ProbeResult, "spoken" | "replayed" | "unreached">;
 
 const RESPONSE_CHARS_MAX = 90;
 /** If there are more read routes than this, they are only counted, not listed. */
@@ -52,7 +58,7 @@ export function ruleOf(flags: readonly string[] = []): Rule {
   return { needsEvidence: true, ...(acceptGaps.length > 0 && { acceptGaps }) };
 }
 
-export function requestsOf({ spoken }: Pick<Looked, "spoken">): readonly Known[] {
+export function requestsOf({ spoken }: Pick<ProbeResult, "spoken">): readonly KnownRoute[] {
   return Object.values(spoken).flatMap((each) => (each.speaks === "http" ? each.requests : []));
 }
 
@@ -152,7 +158,7 @@ export function coverageOf(
 }
 
 /** Formats the routes found on one port, each with its response status. */
-export function routeLines(requests: readonly Known[], { reached }: Coverage): string[] {
+export function routeLines(requests: readonly KnownRoute[], { reached }: Coverage): string[] {
   const reads = requests.filter(({ method }) => !isWrite(method));
   const isShort = reads.length <= READS_SHOWN_MAX;
   const shown = requests.filter(({ method, route }) => (isWrite(method) ? reached.has(route) : isShort));
@@ -229,7 +235,7 @@ export function failingLines(failures: readonly Failure[]): string[] {
  * Returns the message that says what Seedbed could not simulate for this request, such as a native add-on, or
  * undefined. Such a failure is not a bug of the service.
  */
-export function refusalOf({ log = [] }: Answer): string | undefined {
+export function refusalOf({ log = [] }: RequestResult): string | undefined {
   return REFUSAL.exec(log.join("\n"))?.[1];
 }
 
@@ -245,7 +251,7 @@ export function refusalLines(looked: Probed): string[] {
 }
 
 /** Formats the status and the error message of a response on one line. */
-function responseOf({ status, text, isRefused }: Answer): string {
+function responseOf({ status, text, isRefused }: RequestResult): string {
   if (isRefused) return escapeControls(text);
   const messages = [
     ...text.matchAll(/"(?:messages?|msg|errors?|errorMessage|detail|body)":\s*\[?\s*"((?:[^"\\]|\\.)+)"/g),

@@ -3,20 +3,20 @@ import * as path from "node:path";
 import { routeOfStep } from "../../services/flows/flow.ts";
 import {
   DEFAULT_FAULTS,
-  type Known,
-  type Looked,
-  type LookRequest,
+  type KnownRoute,
+  type ProbeResult,
+  type ProbeRequest,
   type Request,
   withFile,
   withOutsideFiles,
-} from "../../services/probe/looked.ts";
+} from "../../services/probe/probe-result.ts";
 import { formatDuration } from "../../runtime/text/duration.ts";
 import type { Coverage, Rule } from "./coverage.ts";
 import { hasSharedData, relative } from "../../services/project/programs.ts";
 import { wordsOf } from "../../services/project/project.ts";
 import type { Draft } from "./scenario-text.ts";
 
-export type DraftOptions = Pick<LookRequest, "setup" | "client"> &
+export type DraftOptions = Pick<ProbeRequest, "setup" | "client"> &
   Pick<Draft, "env"> & {
     /** The path of the scenario file, without its extension. */
     readonly stem: string;
@@ -39,7 +39,7 @@ const KINDS_WITHOUT_SERVERS = [...DEFAULT_FAULTS, "disk-eio", "disk-full", "disk
  */
 const STARTUP_MS_MAX = 2_500;
 
-export function draftOf(looked: Looked, options: DraftOptions): Draft {
+export function draftOf(looked: ProbeResult, options: DraftOptions): Draft {
   const { stem, env, setup, client, isDurable, flows, generatedFlows, coverage } = options;
   const folder = path.dirname(stem);
   const hosts = Object.entries(looked.hosts).map(([name, host]) => {
@@ -52,7 +52,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
   });
   const hasServers = hosts.some(([, host]) => "server" in host || host.sqlite !== undefined);
   const known = knownRequests(looked);
-  const requestsWith = (isWanted: (known: Known) => boolean): Draft["failing"] =>
+  const requestsWith = (isWanted: (known: KnownRoute) => boolean): Draft["failing"] =>
     Object.fromEntries(known.filter((each) => isWanted(each.known)).map(({ f, request }) => [f, request]));
   const inFlows = new Set(looked.replayed.flatMap(({ flow }) => flow.steps.map(routeOfStep)));
   const written = isDurable ? known.find((each) => each.known.keeps !== null) : undefined;
@@ -95,7 +95,7 @@ export function draftOf(looked: Looked, options: DraftOptions): Draft {
 /**
  * Returns the requests that the probe found. If two programs serve the same request, only the first program's is kept.
  */
-function knownRequests({ hosts, spoken }: Looked): { f: string; known: Known; request: Request }[] {
+function knownRequests({ hosts, spoken }: ProbeResult): { f: string; known: KnownRoute; request: Request }[] {
   const front = Object.keys(hosts).find((name) => "port" in hosts[name]!);
   const all = Object.entries(spoken).flatMap(([to, each]) =>
     (each.speaks === "http" ? each.requests : []).map((known) => {
@@ -112,7 +112,7 @@ function knownRequests({ hosts, spoken }: Looked): { f: string; known: Known; re
   return all.filter(({ f }, i) => all.findIndex((other) => other.f === f) === i);
 }
 
-function clientOperations(listed: Looked["operations"]): Draft["failing"] {
+function clientOperations(listed: ProbeResult["operations"]): Draft["failing"] {
   const operations = (listed ?? [{ f: "call" }]) as readonly ({ readonly f: string } & Pick<Request, "value">)[];
   const entries = operations.map(({ f, value }, i) => {
     // Number the names of repeated operations, because the same operation may be listed with different arguments.

@@ -1,6 +1,6 @@
 /** Chooses the engine that serves as Postgres in `seedbed try`, and describes the choice to the user. */
 import type { PropertyResult } from "../../run/result.ts";
-import type { Looked, PostgresEngine } from "../../services/probe/looked.ts";
+import type { ProbeResult, PostgresEngine } from "../../services/probe/probe-result.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/packages/installed.ts";
 import { requirePackages } from "../../runtime/packages/packages.ts";
@@ -50,7 +50,7 @@ export class EngineChoice {
       requirePackages(`${this.#refusals.join(".\n")}.\n${better}The fallback to PGlite`, ["@electric-sql/pglite"]);
   }
 
-  lines({ hosts }: Looked): readonly string[] {
+  lines({ hosts }: ProbeResult): readonly string[] {
     if (!Object.values(hosts).some((host) => "server" in host && host.server === "postgres")) return [];
     const installed = installedPostgres();
     const because = this.#refusals.length === 0 ? null : `, because ${this.#refusals.join(", and ")}`;

@@ -10,7 +10,7 @@ import { unmatched } from "../../checkers/states/change.ts";
 import { FLOWS_MAX, flowsText, readFlows } from "../../services/flows/file.ts";
 import { type Flow, methodOf } from "../../services/flows/flow.ts";
 import { isRecorded } from "../../services/importers/stamp.ts";
-import { isWrite, type Replayed } from "../../services/probe/looked.ts";
+import { isWrite, type ReplayedFlow } from "../../services/probe/probe-result.ts";
 
 const STAMP = /(?:^|, )written by try \(([\da-f]{8})\)$/;
 
@@ -53,7 +53,7 @@ export class FlowsFile {
    * Returns the flows to save: the user's, followed by the generated flows that contain a write. `replayed` must begin
    * with the user's flows.
    */
-  flowsAfter(replayed: readonly Replayed[]): Flow[] {
+  flowsAfter(replayed: readonly ReplayedFlow[]): Flow[] {
     const all = [...this.own];
     for (const { flow } of replayed.slice(this.own.length)) {
       if (all.length >= FLOWS_MAX || !flow.steps.some((step) => isWrite(methodOf(step)))) continue;

@@ -1,6 +1,6 @@
 /** Formats what `seedbed try` found by probing the application: its hosts, ports, routes and start-up problems. */
 import { SERVERS } from "../../servers/kinds.ts";
-import type { Looked, Missing, Spoken } from "../../services/probe/looked.ts";
+import type { ProbeResult, MissingServer, PortProtocol } from "../../services/probe/probe-result.ts";
 import { formatDuration } from "../../runtime/text/duration.ts";
 import { guessAdvice, outsideLines } from "./outside.ts";
 import { type Coverage, requestsOf, routeLines } from "./coverage.ts";
@@ -29,7 +29,7 @@ const HINTS: readonly (readonly [patterns: readonly RegExp[], hint: string])[] =
 ];
 
 export function foundLines(
-  { hosts, spoken, missing, timeoutsMs, outside, jobs = [] }: Looked,
+  { hosts, spoken, missing, timeoutsMs, outside, jobs = [] }: ProbeResult,
   coverage: Coverage,
 ): readonly string[] {
   const lines = Object.entries(hosts).flatMap(([name, host]) => {
@@ -56,11 +56,11 @@ export function foundLines(
   ];
 }
 
-function missingLine({ address, protocol }: Missing): string {
+function missingLine({ address, protocol }: MissingServer): string {
   return `not provided: ${address}${protocol === null ? "" : ` (${protocol})`}; connections to it fail`;
 }
 
-function portLines(port: string, spoken: Spoken | undefined, coverage: Coverage): readonly string[] {
+function portLines(port: string, spoken: PortProtocol | undefined, coverage: Coverage): readonly string[] {
   if (spoken === undefined) return [port];
   if (spoken.speaks !== "http") return [`${port}: ${spoken.speaks === "websocket" ? "WebSocket" : "TCP"}`];
   return [`${port}: HTTP`, ...routeLines(spoken.requests, coverage)];
@@ -70,7 +70,7 @@ function portLines(port: string, spoken: Spoken | undefined, coverage: Coverage)
  * Returns advice for when the probe found no route other than GET /, and otherwise no lines. `flows` and `record` are
  * the commands to suggest.
  */
-export function routelessLines(looked: Looked, flows: string, record: string | null): string[] {
+export function routelessLines(looked: ProbeResult, flows: string, record: string | null): string[] {
   const requests = requestsOf(looked);
   const isKnown = requests.some(({ route, isUndeclared }) => route !== "GET /" || !isUndeclared);
   if (isKnown || looked.replayed.some(({ flow }) => flow.steps.length > 0)) return [];
@@ -81,7 +81,7 @@ export function routelessLines(looked: Looked, flows: string, record: string | n
   ];
 }
 
-export function hasPort({ hosts }: Pick<Looked, "hosts">): boolean {
+export function hasPort({ hosts }: Pick<ProbeResult, "hosts">): boolean {
   return Object.values(hosts).some((host) => "port" in host);
 }
 
@@ -89,7 +89,7 @@ export function hasPort({ hosts }: Pick<Looked, "hosts">): boolean {
  * Describes why the application did not start. Returns no lines if no program exited and at least one listens on a
  * port.
  */
-export function troubleLines(looked: Looked): readonly string[] {
+export function troubleLines(looked: ProbeResult): readonly string[] {
   const { printed } = looked;
   const trouble = looked.trouble ?? (hasPort(looked) ? null : "No program opened a port.");
   const guessed = guessAdvice(looked);
@@ -108,7 +108,7 @@ export function troubleLines(looked: Looked): readonly string[] {
  * Explains that the application needs a server that Seedbed does not provide. Returns no lines if the application
  * listens anyway and the missing server is not a database or broker, since it may only receive telemetry or mail.
  */
-export function unservedLines(looked: Looked): readonly string[] {
+export function unservedLines(looked: ProbeResult): readonly string[] {
   const { missing, trouble } = looked;
   const isServing = trouble === null && hasPort(looked);
   const needed = missing.filter(({ protocol }) => !isServing || (protocol !== null && protocol !== "HTTP"));
@@ -121,11 +121,11 @@ export function unservedLines(looked: Looked): readonly string[] {
   ];
 }
 
-export function addressesOf({ missing }: Pick<Looked, "missing">): string {
+export function addressesOf({ missing }: Pick<ProbeResult, "missing">): string {
   return missing.map(({ address }) => address).join(", ");
 }
 
-export function memoryLines(retention: Looked["retention"]): readonly string[] {
+export function memoryLines(retention: ProbeResult["retention"]): readonly string[] {
   if (retention === null) return [];
   if (retention.length === 0) return ["memory: not measured, because try discovered no working GET route"];
   const lines = retention.flatMap(({ path, bytes, crash }) => {

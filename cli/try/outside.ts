@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { Looked, LookRequest } from "../../services/probe/looked.ts";
+import type { ProbeResult, ProbeRequest } from "../../services/probe/probe-result.ts";
 import { documentsIn } from "../../services/openapi-file.ts";
 import { OUTSIDE_FOLDER } from "../../services/project/project-files.ts";
 
@@ -16,7 +16,7 @@ const SOURCES = {
 };
 const CALLS_SHOWN = 20;
 
-export function outsideFilesOf(root: string): NonNullable<LookRequest["outside"]> {
+export function outsideFilesOf(root: string): NonNullable<ProbeRequest["outside"]> {
   const names = fs.readdirSync(root).sort();
   const recorded = names.find((name) => name.endsWith(".outside.json"));
   const folder = path.join(root, OUTSIDE_FOLDER);
@@ -27,7 +27,7 @@ export function outsideFilesOf(root: string): NonNullable<LookRequest["outside"]
   return { ...(recorded && { recorded: path.join(root, recorded) }), ...(openapi.length > 0 && { openapi }) };
 }
 
-export function outsideLines(name: string, outside: Looked["outside"] = {}): readonly string[] {
+export function outsideLines(name: string, outside: ProbeResult["outside"] = {}): readonly string[] {
   const calls = Object.entries(outside).slice(0, CALLS_SHOWN);
   const more = Object.keys(outside).length - calls.length;
   const width = Math.max(...calls.map(([call]) => call.length));
@@ -42,7 +42,7 @@ export function outsideLines(name: string, outside: Looked["outside"] = {}): rea
 }
 
 /** Returns advice to replace the guessed responses of external HTTP services, or null if no response was guessed. */
-export function guessAdvice({ outside = {} }: Looked): string | null {
+export function guessAdvice({ outside = {} }: ProbeResult): string | null {
   const guessed = Object.keys(outside).filter((call) => outside[call] === "guess");
   if (guessed.length === 0) return null;
   return `replace the guessed response to ${guessed.slice(0, 3).join(", ")} by a real one (docs/servers/outside.md)`;

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
-import type { Looked, ProgramHost } from "../../services/probe/looked.ts";
+import type { ProbeResult, ProgramHost } from "../../services/probe/probe-result.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { installCommand } from "../../runtime/packages/package-manager.ts";
 import { millisecondsOf } from "../../runtime/command/values.ts";
@@ -59,7 +59,7 @@ export type PrepareArguments = {
 export type Prepared = {
   /** The path of the generated scenario, relative to the working directory. */
   readonly scenario: string;
-  readonly retention: Looked["retention"];
+  readonly retention: ProbeResult["retention"];
   /**
    * True if a route fails without faults and no write route works. The failure has been printed, and nothing is left to
    * test.
@@ -129,7 +129,7 @@ export function prepare(
     ...(usesFlows ? { flows: flowsFile.own, drafts: flowsFile.newAmong(imported.flows) } : {}),
     ...(given === null ? projectFilesOf(project.root) : {}),
   };
-  const look = (setup: Setup, mayMigrate = false): Looked => {
+  const look = (setup: Setup, mayMigrate = false): ProbeResult => {
     const request = {
       programs,
       ...setup,
@@ -145,7 +145,7 @@ export function prepare(
     return look(setup, mayMigrate);
   };
   let hasExplained = false;
-  const choices = (looked: Looked): string[] => {
+  const choices = (looked: ProbeResult): string[] => {
     const lines = hasExplained ? [] : choiceLines(project, environment, looked);
     hasExplained = true;
     return lines;
@@ -276,7 +276,7 @@ export function prepare(
  * Returns the source of a generated TCP or WebSocket client if a program listens on a port but none speaks HTTP.
  * Otherwise returns null.
  */
-function generatedClient({ hosts, spoken }: Looked): string | null {
+function generatedClient({ hosts, spoken }: ProbeResult): string | null {
   const [name, first] = Object.entries(spoken)[0] ?? [];
   if (first === undefined || Object.values(spoken).some(({ speaks }) => speaks === "http")) return null;
   const { entry, port } = hosts[name!] as ProgramHost;

@@ -1,7 +1,7 @@
 /** Generates the source code of the scenario that `seedbed try` writes. */
 import { SERVERS } from "../../servers/kinds.ts";
 import { SQL_EXAMPLE } from "../../servers/query.ts";
-import type { Application, Missing } from "../../services/probe/looked.ts";
+import type { Application, MissingServer } from "../../services/probe/probe-result.ts";
 import type { Processes } from "../../services/processes/definition.ts";
 import { requireApplication } from "../../services/definition-schema.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
@@ -14,7 +14,7 @@ export type Draft = {
   readonly env: { readonly [name: string]: string };
   /** Requests that failed without faults. They are written into the scenario as comments. */
   readonly failing: NonNullable<Application["requests"]>;
-  readonly missing: readonly Missing[];
+  readonly missing: readonly MissingServer[];
   /**
    * The options of the `remembers` check for `--durable`: a write request, and the read request that returns its data.
    * Null if there is no such check.

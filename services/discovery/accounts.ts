@@ -102,7 +102,7 @@ export function identityOf({ values }: Account, field: string): PlainJson[] {
  * Returns the body with each password confirmation field set to the password that it confirms. If the body changes a
  * password (a field name contains "old", "current" or "new"), the new password and its confirmation get `newPassword`.
  */
-export function agreed(body: PlainJson, newPassword: string): PlainJson {
+export function withConfirmedPasswords(body: PlainJson, newPassword: string): PlainJson {
   if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
   const names = Object.keys(body).filter((name) => /pass|pwd/i.test(name));
   const isRepetition = (name: string): boolean => /confirm|repeat|retype|again|verif|2$/i.test(name);
@@ -113,5 +113,7 @@ export function agreed(body: PlainJson, newPassword: string): PlainJson {
   const value = isChange ? newPassword : members.find(([name]) => name === fresh)?.[1];
   const isNew = (name: string): boolean =>
     fresh !== undefined && (name === fresh || (names.includes(name) && isRepetition(name)));
-  return Object.fromEntries(members.map(([name, each]) => [name, isNew(name) ? value! : agreed(each, newPassword)]));
+  return Object.fromEntries(
+    members.map(([name, each]) => [name, isNew(name) ? value! : withConfirmedPasswords(each, newPassword)]),
+  );
 }

@@ -8,8 +8,8 @@ import { exchange } from "../flows/exchange.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Step } from "../flows/flow.ts";
 import { runSql } from "../flows/sql.ts";
-import { type Probe, WORKING_US } from "../probe/probe.ts";
-import { type Computed, type Reads, watchHmacs, watchingReads } from "./reads.ts";
+import { type Probe, BACKGROUND_WORK_US } from "../probe/probe.ts";
+import { type ComputedHmac, type Reads, watchHmacs, watchingReads } from "./reads.ts";
 
 export type Outcome = {
   readonly request: HttpRequest;
@@ -30,7 +30,7 @@ export type Outcome = {
    */
   readonly isRefused?: true;
   readonly headersRead?: readonly string[];
-  readonly hmacs?: readonly Computed[];
+  readonly hmacs?: readonly ComputedHmac[];
   /**
    * Waits for background work after the response, and returns a score of all the work that the request caused. Call it
    * before sending the next request.
@@ -45,11 +45,11 @@ const TIMEOUT_US = 5_000_000;
 /**
  * Time to wait after each response, so that a crash in background work is attributed to the request that started it.
  */
-const AFTERMATH_US = 20_000;
+const SETTLE_US = 20_000;
 const WORK_US = 300_000;
 const RESTART = { waitUs: 500_000, triesMax: 60 };
 /** Time to wait before retrying after a 429 response: just over the usual one-minute window of a rate limiter. */
-const LIMITED_US = 61_000_000;
+const RATE_LIMIT_WINDOW_US = 61_000_000;
 /** Time limit for a client's whole task (10 hours). It is only a backstop, because each request has its own timeout. */
 const CALLING_US = 36_000_000_000;
 
@@ -70,9 +70,9 @@ export async function onClient<T>(probe: Probe, task: (host: Host) => Promise<T>
   const { parse } = JSON;
   control.addHost({ name, program, isSupervised: false });
   control.boot(name, true);
-  probe.refusals.isAsking = true;
+  probe.refusals.isSendingRequests = true;
   await probe.runWhile(CALLING_US, () => end === null);
-  probe.refusals.isAsking = false;
+  probe.refusals.isSendingRequests = false;
   control.kill(name);
   JSON.parse = parse; // `watchingReads` may still have it replaced, if a request was in flight
   if (end !== null && "error" in end) throw end.error;
@@ -87,7 +87,7 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     probe.refusals.take();
     const earlierJobs = probe.refusals.awaitsLateWork ? probe.jobs.pending() : null;
     const headersRead = [] as string[];
-    const hmacs = [] as Computed[];
+    const hmacs = [] as ComputedHmac[];
     const measure = probe.measureWork();
     probe.headersRead = isWatched ? headersRead : undefined;
     const unwatch = isWatched && request.sign !== undefined ? watchHmacs(hmacs) : undefined;
@@ -99,17 +99,17 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     );
     unwatch?.();
     probe.headersRead = undefined;
-    await host.timers.sleep(AFTERMATH_US);
+    await host.timers.sleep(SETTLE_US);
     const ends = probe.takeEnds();
     const log = [...ends, ...probe.takePrints()].map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
     const outcome = { request, response, reads, log, errors: probe.tables.takeErrors(), isCrash: ends.length > 0 };
-    if (earlierJobs !== null) await probe.jobs.awaitNewTimeouts(host, earlierJobs, WORKING_US);
+    if (earlierJobs !== null) await probe.jobs.awaitNewTimeouts(host, earlierJobs, BACKGROUND_WORK_US);
     const error = probe.refusals.take();
     if (error === undefined)
       return { ...outcome, headersRead, hmacs, work: () => host.timers.sleep(WORK_US).then(measure) };
     // A database driver retries an unsupported command once its server is back. Wait for that retry, so that it is not
     // attributed to the next request.
-    await host.timers.sleep(WORKING_US);
+    await host.timers.sleep(BACKGROUND_WORK_US);
     return { ...outcome, response: { status: null, error, isSent: true }, isCrash: false, isRefused: true };
   };
   let hasAnswered = false;
@@ -122,7 +122,7 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     }
     hasAnswered = !isDown(outcome);
     if (outcome.response.status !== 429 || isWatched !== true) return outcome;
-    await host.timers.sleep(LIMITED_US);
+    await host.timers.sleep(RATE_LIMIT_WINDOW_US);
     return once(request, isWatched);
   };
 }

@@ -20,17 +20,25 @@ import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { wordOf } from "../default-client/http-request.ts";
 import type { DeclaredRoute, Foreign } from "./frameworks/framework.ts";
-import type { Answer, Keeps, Known, Spoken } from "../probe/looked.ts";
+import type { RequestResult, WriteVisibility, KnownRoute, PortProtocol } from "../probe/probe-result.ts";
 import { schemesOf } from "./accounts.ts";
 import { type Call, type Outcome, textOf, upgrades } from "./caller.ts";
 import { Explorer } from "./explorer.ts";
-import { type Gaps, graphqlEndpoints, hiddenHandlers, isAsNowhere, NOWHERE, post, undeclaredWrite } from "./hidden.ts";
+import {
+  type Gaps,
+  graphqlEndpoints,
+  hiddenHandlers,
+  isLikeUnknownPath,
+  UNKNOWN_PATH,
+  post,
+  undeclaredWrite,
+} from "./hidden.ts";
 import { documentIn, keyHeadersOf, operationsOf, placesOf } from "./openapi.ts";
 import { roleOf } from "./order.ts";
 import { isBehind, isWildcard, loosePaths, nameOf, patternOf, type Route, routesOf, stemOf } from "./routes.ts";
 import { type Attempt, isAccepted, isDenied } from "./search.ts";
 import type { Sources } from "./sources.ts";
-import { Tour } from "./tour.ts";
+import { RouteTraversal } from "./route-traversal.ts";
 import { actionsIn } from "./unsent.ts";
 
 export type Service = {
@@ -44,7 +52,7 @@ export type Service = {
   readonly documents: readonly Foreign[];
 };
 
-type Traits = Pick<Known, "keeps" | "isIdempotent">;
+type Traits = Pick<KnownRoute, "keeps" | "isIdempotent">;
 
 const ROUTES_MAX = 300;
 const TEXT_MAX = 500;
@@ -57,10 +65,10 @@ const NO_TRAITS: Traits = { keeps: null, isIdempotent: false };
  * Returns the protocol that a port speaks, with its routes if that is HTTP. A port that accepts WebSockets counts as
  * HTTP only if it also has a write route. A guessed write to "/" does not count, because any server may respond there.
  */
-export async function speaksOf(host: Host, to: Address, call: Call, service: Service): Promise<Spoken> {
+export async function discoverProtocol(host: Host, to: Address, call: Call, service: Service): Promise<PortProtocol> {
   const isUpgraded = await upgrades(host, to);
   const spoken = await discover(call, service);
-  const isWrite = ({ method, path, isUndeclared }: Known): boolean =>
+  const isWrite = ({ method, path, isUndeclared }: KnownRoute): boolean =>
     method !== "GET" && (!isUndeclared || path !== "/");
   return isUpgraded && !(spoken.speaks === "http" && spoken.requests.some(isWrite)) ? { speaks: "websocket" } : spoken;
 }
@@ -68,10 +76,10 @@ export async function speaksOf(host: Host, to: Address, call: Call, service: Ser
 export async function discover(
   call: Call,
   { sources, declared, documents: files, hasGraphql, ownSchema }: Service,
-): Promise<Spoken> {
+): Promise<PortProtocol> {
   const nowhere = {
-    GET: await call({ method: "GET", path: NOWHERE, headers: {} }),
-    other: await post(call, NOWHERE),
+    GET: await call({ method: "GET", path: UNKNOWN_PATH, headers: {} }),
+    other: await post(call, UNKNOWN_PATH),
   };
   const documents = [...(await servedDocuments(call, sources, declared)), ...files];
   const all = routesOf(sources, declared, documents.flatMap(operationsOf));
@@ -89,24 +97,24 @@ export async function discover(
     ? await graphqlEndpoints(call, ["/graphql", ...stems, ...posts].filter(Boolean), ownSchema)
     : { endpoints: new Map<string, Gaps>(), operations: [] };
   const rest = routes.filter(({ method, path }) => method !== "POST" || !endpoints.has(path));
-  const tour = new Tour(explorer, [...rest, ...operations.slice(0, ROUTES_MAX)]);
-  await tour.build(sources.seeded());
+  const traversal = new RouteTraversal(explorer, [...rest, ...operations.slice(0, ROUTES_MAX)]);
+  await traversal.build(sources.seeded());
   const hasAccounts = explorer.accounts.some(
     ({ tokens, values }) => tokens.access !== undefined || values.has("password"),
   );
-  const standsAlone = (route: Route, { step, outcome }: Attempt): boolean =>
+  const isStandalone = (route: Route, { step, outcome }: Attempt): boolean =>
     isAccepted(outcome) &&
     referencesOf(step).length === 0 &&
     step.sign === undefined &&
     route.graphql === undefined &&
     outcome.request.headers["cookie"] === undefined &&
     step.headers?.["content-type"] === undefined &&
-    (!hasAccounts || tour.open.has(route) || roleOf(route) === "sign-up");
+    (!hasAccounts || traversal.open.has(route) || roleOf(route) === "sign-up");
   const traits = new Map<Route, Traits>();
-  for (const [route, attempt] of tour.results)
-    if (attempt.step.body !== undefined && standsAlone(route, attempt))
+  for (const [route, attempt] of traversal.results)
+    if (attempt.step.body !== undefined && isStandalone(route, attempt))
       traits.set(route, await traitsOf(call, attempt.step, 2 + 4 * traits.size));
-  await tour.tearDown();
+  await traversal.tearDown();
   const gaps: Gaps = await hiddenHandlers(call, declared, nowhere.other);
   if (
     all.every(({ isGuessed }) => isGuessed) &&
@@ -119,12 +127,12 @@ export async function discover(
     delete gaps[`ALL ${path}/*`];
     Object.assign(gaps, mutations);
   }
-  for (const [{ graphql }, { outcome }] of tour.results)
+  for (const [{ graphql }, { outcome }] of traversal.results)
     if (graphql !== undefined && graphql.name in gaps && !isAccepted(outcome))
       gaps[graphql.name] = textOf(outcome.response).slice(0, TEXT_MAX);
-  const requests = rest.flatMap((route): Known[] => {
-    const attempt = tour.results.get(route);
-    if (attempt === undefined && route.isGuessed !== true) return [spared(route)];
+  const requests = rest.flatMap((route): KnownRoute[] => {
+    const attempt = traversal.results.get(route);
+    if (attempt === undefined && route.isGuessed !== true) return [skippedRoute(route)];
     if (attempt === undefined || !exists(route, attempt.outcome, nowhere[route.method === "GET" ? "GET" : "other"]))
       return [];
     const handlers = declared.filter(({ method, path }) => `${method} ${patternOf(path)}` === nameOf(route));
@@ -132,14 +140,14 @@ export async function discover(
       route.method === "GET" ? [] : actionsIn(handlers.flatMap((each) => each.handlers.map(String)).join("\n"));
     return [
       {
-        ...knownOf(route, attempt, sources),
+        ...knownRouteOf(route, attempt, sources),
         ...(actions.length > 0 && { actions }),
-        isAlone: standsAlone(route, attempt),
+        isAlone: isStandalone(route, attempt),
         ...traits.get(route),
       },
     ];
   });
-  const isHidden = ({ isUndeclared, isAccepted, method, route }: Known): boolean =>
+  const isHidden = ({ isUndeclared, isAccepted, method, route }: KnownRoute): boolean =>
     isUndeclared === true && isAccepted && method !== "GET" && !Object.keys(gaps).some((each) => isBehind(each, route));
   const stray = requests
     .filter(isHidden)
@@ -149,9 +157,9 @@ export async function discover(
   );
   const served = stray?.route ?? (await undeclaredWrite(call, declared, loose));
   if (served !== undefined) gaps["ALL /*"] = `middleware serves ${served}, and may hide more routes`;
-  const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownOf(route, attempt, sources));
+  const crashes = [...explorer.journal.crashes].map(([route, attempt]) => knownRouteOf(route, attempt, sources));
   const isHttp = nowhere.GET.response.status !== null || requests.some(({ status }) => status !== null);
-  const steps = tour.steps.filter(
+  const steps = traversal.steps.filter(
     (step) => endpoints.has(pathOf(step)) || requests.some(({ route }) => route === step.route),
   );
   return isHttp ? { speaks: "http", requests, crashes, steps, gaps } : { speaks: "tcp" };
@@ -161,7 +169,12 @@ export async function discover(
  * Returns the part of a request's outcome that reports show: the status, the start of the body, and the log of a
  * failure.
  */
-export function answerOf({ response, log, isCrash, isRefused }: Outcome): Omit<Answer, "route" | "method" | "path"> {
+export function requestResultOf({
+  response,
+  log,
+  isCrash,
+  isRefused,
+}: Outcome): Omit<RequestResult, "route" | "method" | "path"> {
   const isFailure = (response.status ?? 500) >= 500 || isCrash;
   return {
     status: response.status,
@@ -190,11 +203,11 @@ function exists({ isGuessed, isDoubtful, path }: Route, outcome: Outcome, nowher
   const { status } = outcome.response;
   // A declared route exists unless it responds with 501 (Not Implemented), which is deliberate and not a failure.
   if (isGuessed !== true) return status !== 501;
-  const isUnknown = [404, 405, 426, 501].includes(status ?? 0) || (isAsNowhere(outcome, nowhere) && path !== "/");
+  const isUnknown = [404, 405, 426, 501].includes(status ?? 0) || (isLikeUnknownPath(outcome, nowhere) && path !== "/");
   return !isUnknown && (isDoubtful !== true || isAccepted(outcome));
 }
 
-function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): Known {
+function knownRouteOf(route: Route, { step, outcome }: Attempt, { text }: Sources): KnownRoute {
   const { headers, body } = step;
   const { reads } = outcome;
   const usesBody = body !== undefined && (!reads.isParsed || reads.isListed || reads.paths.length > 0);
@@ -212,7 +225,7 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
     isUndeclared: route.isGuessed === true,
     isAccepted: isAccepted(outcome),
     isAlone: false,
-    ...answerOf(outcome),
+    ...requestResultOf(outcome),
     ...NO_TRAITS,
   };
 }
@@ -221,7 +234,7 @@ function knownOf(route: Route, { step, outcome }: Attempt, { text }: Sources): K
  * Returns the report entry for a route that was never sent. Discovery skips a route only if it would change or delete
  * the account from the seed data.
  */
-function spared(route: Route): Known {
+function skippedRoute(route: Route): KnownRoute {
   const answer = { route: nameOf(route), method: route.method, path: route.path, status: null };
   const text = "not sent: it would change the account of the seeds";
   return { ...answer, text, isGuessed: true, isAccepted: false, isAlone: false, ...NO_TRAITS };
@@ -241,6 +254,6 @@ async function traitsOf(call: Call, step: Step, first: number): Promise<Traits> 
     isKeyed(step) && responses.every(({ status }) => (status ?? 500) < 400) && again === once && other !== once;
   for (const number of [first + 2, first + 3]) await send(step, number);
   const shown = textOf(await send({ request: `GET ${pathOf(step)}` }, first));
-  const keeps: Keeps = shown.includes(wordOf(first + 2)) ? "all" : "last";
+  const keeps: WriteVisibility = shown.includes(wordOf(first + 2)) ? "all" : "last";
   return { isIdempotent, keeps: shown.includes(wordOf(first + 3)) ? keeps : null };
 }

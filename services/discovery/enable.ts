@@ -3,7 +3,7 @@
  * it the other writes, which may bring it into the required state.
  */
 import { referencesOf, type Step } from "../flows/flow.ts";
-import type { Explorer, Visit, Visited } from "./explorer.ts";
+import type { Explorer, Visit, VisitResult } from "./explorer.ts";
 import type { Route } from "./routes.ts";
 import { isAccepted } from "./search.ts";
 
@@ -17,8 +17,8 @@ export async function enable(
   explorer: Explorer,
   route: Route,
   creator: Route,
-  results: ReadonlyMap<Route, Visited>,
-): Promise<Visited | undefined> {
+  results: ReadonlyMap<Route, VisitResult>,
+): Promise<VisitResult | undefined> {
   const first = results.get(creator)!.step;
   const choicesOf = ({ choices = {} }: Step): Visit[] =>
     Object.entries(choices).flatMap(([path, values]) =>

@@ -44,13 +44,13 @@ export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<D
         .filter((path) => !(path.at(-1)! in String.prototype) && !/^to[A-Z]/.test(path.at(-1)!))
         .map((path) => path.join("."));
       const fresh = read.filter((key) => !fields.has(key));
-      const hollow = [...fields.keys()].filter(
+      const emptyObjects = [...fields.keys()].filter(
         (key) =>
           typeof fields.get(key) === "object" &&
           ![...fields.keys()].some((other) => other.startsWith(`${key}.`)) &&
           shapeOf(key, source) === null,
       );
-      if (fresh.length + hollow.length === 0 || round === ROUNDS_MAX)
+      if (fresh.length + emptyObjects.length === 0 || round === ROUNDS_MAX)
         return { fields, outcome, work, score: work + new Set(read).size + Number(isAccepted(outcome)) / 2 };
       for (const key of fresh)
         if (shapeOf(key, source) === "array") fields.set(key, []).set(`${key}.0`, {});
@@ -59,7 +59,7 @@ export async function bestEvent({ source, valuesOf, send }: Receiver): Promise<D
             key,
             /id$|type$|status$|amount/i.test(key) && shapeOf(key, source) === null ? valuesOf(key.split("."))[0]! : {},
           );
-      if (fresh.length === 0) for (const key of hollow) fields.set(key, valuesOf(key.split("."))[0]!);
+      if (fresh.length === 0) for (const key of emptyObjects) fields.set(key, valuesOf(key.split("."))[0]!);
     }
   };
   let best = await completed(new Map());

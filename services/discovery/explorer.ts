@@ -7,10 +7,19 @@ import type { Step } from "../flows/flow.ts";
 import type { ReceivedResponse } from "../flows/http.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { filled } from "../default-client/http-request.ts";
-import { type Account, agreed, leavesOf, MAIN, OTHER, type Scheme, SEEDED, tokensIn } from "./accounts.ts";
+import {
+  type Account,
+  withConfirmedPasswords,
+  leavesOf,
+  MAIN,
+  OTHER,
+  type Scheme,
+  SEEDED,
+  tokensIn,
+} from "./accounts.ts";
 import type { Call } from "./caller.ts";
 import { Guess } from "./guess.ts";
-import { harvest } from "./harvest.ts";
+import { updatePool } from "./update-pool.ts";
 import type { Field } from "./hints.ts";
 import { Journal } from "./journal.ts";
 import { type Role, roleOf } from "./order.ts";
@@ -18,8 +27,8 @@ import { type Entity, PERSON, Pool } from "./pool.ts";
 import { nameOf, type Route, resourceOf } from "./routes.ts";
 import { type Attempt, type Encoding, isAccepted, isConflict, isDenied, search, type Target } from "./search.ts";
 import type { Sources } from "./sources.ts";
-import { IDENTITY, identityHeaders, isWrapperIn, knownValues, type Situation } from "./supply.ts";
-import { enlarged, type Supply, valuesOf } from "./values.ts";
+import { IDENTITY, identityHeaders, isWrapperIn, knownValues, type FlowContext } from "./known-values.ts";
+import { enlarged, type ValueSource, valuesOf } from "./values.ts";
 import { distinct, plain, wordsOf } from "./words.ts";
 import { asOperation } from "./graphql.ts";
 import { Keys } from "./keys.ts";
@@ -48,7 +57,7 @@ export type Visit = {
   readonly edit?: (step: Step) => Step;
 };
 
-export type Visited = Attempt & { readonly created: Entity | undefined };
+export type VisitResult = Attempt & { readonly created: Entity | undefined };
 
 const NEW_PASSWORD = "Changed-pass2!";
 const FORM = "application/x-www-form-urlencoded";
@@ -86,12 +95,12 @@ export class Explorer {
    * Searches for a request that the route accepts, and appends it to the flow. Returns the best failure if none
    * succeeds.
    */
-  async visit(route: Route, visit: Visit = {}): Promise<Visited> {
+  async visit(route: Route, visit: Visit = {}): Promise<VisitResult> {
     const role = visit.role ?? roleOf(route);
     const account = visit.account === undefined ? (this.accounts[0] ?? null) : visit.account;
     const other = this.accounts.find((each) => each !== account) ?? null;
     const { pool, sources, outsideIds } = this;
-    const situation = { ...visit, route, role, account, other, pool, sources, outsideIds, secrets: this.#secrets };
+    const context = { ...visit, route, role, account, other, pool, sources, outsideIds, secrets: this.#secrets };
     const kind =
       role === "sign-up" || role === "login" || PERSON.test(resourceOf(route.path)) ? "user" : resourceOf(route.path);
     let tag = "";
@@ -103,15 +112,15 @@ export class Explorer {
     };
     const hasBody = route.method !== "GET" && route.method !== "DELETE";
     if (hasBody) renew();
-    const supply: Supply = {
+    const supply: ValueSource = {
       get tag() {
         return tag;
       },
       resource: kind,
-      known: (path) => knownValues(situation, path),
+      known: (path) => knownValues(context, path),
       idsOf: (name) => this.sources.idsOf(name),
       choicesOf: (name, isSure) => this.sources.choicesOf(name, isSure),
-      isWrapper: (name) => isWrapperIn(situation, name),
+      isWrapper: (name) => isWrapperIn(context, name),
     };
     const fields = this.#fields.get(route) ?? route.fields;
     const guess = route.method === "GET" ? null : new Guess(fields, supply, (name) => this.sources.hintOf(name));
@@ -121,7 +130,7 @@ export class Explorer {
     const name = this.#nameFor(route, role, account);
     const { edit = (step: Step) => step } = visit;
     const attempt = await search({
-      targets: this.#targetsOf(situation, visit),
+      targets: this.#targetsOf(context, visit),
       guess,
       otherFields: hasBody && route.graphql === undefined ? this.#otherFields(route, role, kind) : [],
       role,
@@ -157,7 +166,7 @@ export class Explorer {
   }
 
   /** Appends a successful step to the flow, and records the tokens, credentials and resources that it revealed. */
-  #adopt(attempt: Attempt, { role, isOptional, owner }: Visit, kind: string): Visited {
+  #adopt(attempt: Attempt, { role, isOptional, owner }: Visit, kind: string): VisitResult {
     const { target, outcome } = attempt;
     const response = outcome.response as ReceivedResponse;
     const step = { ...attempt.step, status: response.status };
@@ -193,7 +202,7 @@ export class Explorer {
     return {
       ...attempt,
       step,
-      created: harvest(this.pool, attempt, {
+      created: updatePool(this.pool, attempt, {
         role: role!,
         kind,
         owner: owner ?? account?.name ?? MAIN,
@@ -206,7 +215,7 @@ export class Explorer {
    * Returns the combinations of account, token and path to try, in order. Only the first account is tried with every
    * way to send its token.
    */
-  #targetsOf({ route, role, account }: Situation, { account: only, about }: Visit): Target[] {
+  #targetsOf({ route, role, account }: FlowContext, { account: only, about }: Visit): Target[] {
     const self = account?.name ?? MAIN;
     const isForOthers = ["action", "sanction", "create", "delete", "delete-account"].includes(role);
     const owners = (kind: string): string[] => (PERSON.test(kind) && isForOthers ? [OTHER, self] : [self, OTHER]);
@@ -261,7 +270,7 @@ export class Explorer {
       route: nameOf(route),
       ...(account === null || account.name === MAIN ? {} : { as: account.name }),
       ...(Object.keys(headers).length === 0 ? {} : { headers }),
-      ...(isEmpty ? {} : { body: agreed(body, String(current ?? NEW_PASSWORD)) }),
+      ...(isEmpty ? {} : { body: withConfirmedPasswords(body, String(current ?? NEW_PASSWORD)) }),
     };
   }
 

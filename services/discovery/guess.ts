@@ -1,10 +1,10 @@
 /** A guess at the body of one request, which is corrected after each failed attempt. */
 import type { PlainJson } from "../../checkers/history.ts";
-import type { Complaint } from "./complaints.ts";
+import type { FieldError } from "./field-errors.ts";
 import type { Field, Hint } from "./hints.ts";
 import { withPairs } from "./lists.ts";
 import type { Reads } from "./reads.ts";
-import { isHarmless, isVague, OWN_ID, REFERRING, type Supply, valuesOf } from "./values.ts";
+import { isHarmless, isVague, OWN_ID, REFERRING, type ValueSource, valuesOf } from "./values.ts";
 import { plain, wordsOf } from "./words.ts";
 
 /**
@@ -22,12 +22,12 @@ const BLIND_VALUES_MAX = 3;
 const UNDEFINED = /Cannot (?:read propert(?:ies of undefined \(reading|y)|destructure property) '(\w+)'/;
 
 export class Guess {
-  readonly #supply: Supply;
+  readonly #supply: ValueSource;
   readonly #likely: (name: string) => Hint;
   /** The fields of the body by dotted path, parents first. */
   #slots: Map<string, Slot> = new Map();
 
-  constructor(fields: readonly Field[], supply: Supply, likely: (name: string) => Hint) {
+  constructor(fields: readonly Field[], supply: ValueSource, likely: (name: string) => Hint) {
     this.#supply = supply;
     this.#likely = likely;
     this.add(fields);
@@ -81,12 +81,12 @@ export class Guess {
   absent({ paths }: Reads): Field[] {
     const sent = new Set(this.#sent().map(({ path }) => path.join(".")));
     const read = paths.filter((path) => !sent.has(path.join("."))).map((path) => ({ path, hint: {}, skipped: 0 }));
-    const hollow = this.#sent().filter(
+    const emptyObjects = this.#sent().filter(
       (slot) => JSON.stringify(this.#valueOf(slot)) === "{}" && !this.#hasChildren(slot),
     );
     return [
       ...read.filter((slot) => isHarmless(slot.path.at(-1)!, this.#valueOf(slot))),
-      ...hollow.map(({ path }) => ({ path: [...path, "key$id"], hint: { choices: ["value"] } })),
+      ...emptyObjects.map(({ path }) => ({ path: [...path, "key$id"], hint: { choices: ["value"] } })),
     ];
   }
 
@@ -149,17 +149,17 @@ export class Guess {
    * Changes the fields that validation errors blame. `sentAs` turns a value's template into the text that was sent.
    * Returns true if the body changed.
    */
-  correct(complaints: readonly Complaint[], reads: Reads, sentAs: (template: string) => string): boolean {
+  correct(fieldErrors: readonly FieldError[], reads: Reads, sentAs: (template: string) => string): boolean {
     const before = JSON.stringify(this.body);
     const sent = new Map(this.#sent().map((slot) => [slot.path.join("."), JSON.stringify(this.#valueOf(slot))]));
     const blamed = new Set<string>();
-    for (const complaint of complaints) {
-      this.#open(complaint.message, reads);
-      for (const path of this.#placesOf(complaint, sentAs)) {
-        const slot = this.#put(path, complaint.hint);
+    for (const fieldError of fieldErrors) {
+      this.#open(fieldError.message, reads);
+      for (const path of this.#placesOf(fieldError, sentAs)) {
+        const slot = this.#put(path, fieldError.hint);
         if (slot === undefined) continue;
         const key = path.join(".");
-        if (complaint.verdict === "unwanted") this.#slots.set(key, { ...slot, skipped: OMITTED });
+        if (fieldError.verdict === "unwanted") this.#slots.set(key, { ...slot, skipped: OMITTED });
         else if (sent.has(key)) blamed.add(key);
         else this.#slots.set(key, { ...slot, isRequired: true, skipped: slot.isRequired ? slot.skipped : 0 });
       }
@@ -238,7 +238,7 @@ export class Guess {
   }
 
   /** Returns the paths of the body fields that a validation error is about. */
-  #placesOf({ path, message, verdict }: Complaint, sentAs: (template: string) => string): (readonly string[])[] {
+  #placesOf({ path, message, verdict }: FieldError, sentAs: (template: string) => string): (readonly string[])[] {
     const slots = [...this.#slots.values()].filter((slot) => slot.path.length > 0);
     if (path.length > 0) {
       const endsAlike = (slot: Slot): boolean => plain(slot.path.slice(-path.length).join()) === plain(path.join());

@@ -10,15 +10,15 @@ import { graphqlRoutes, INTROSPECTION } from "./graphql.ts";
 /** For each untested route, the reason why it is not tested. */
 export type Gaps = { [route: string]: string };
 
-export const NOWHERE = "/seedbed-asks-for-what-is-not-there";
+export const UNKNOWN_PATH = "/seedbed-asks-for-what-is-not-there";
 
 export function post(call: Call, path: string, body = "{}"): Promise<Outcome> {
   return call({ method: "POST", path, headers: { "content-type": "application/json" }, body });
 }
 
 /** Returns true if a request got the same response as `nowhere`, a request for a path that does not exist. */
-export function isAsNowhere({ request, response }: Outcome, nowhere: Outcome): boolean {
-  const text = textOf(nowhere.response).replaceAll(NOWHERE, request.path);
+export function isLikeUnknownPath({ request, response }: Outcome, nowhere: Outcome): boolean {
+  const text = textOf(nowhere.response).replaceAll(UNKNOWN_PATH, request.path);
   return response.status === nowhere.response.status && textOf(response) === text;
 }
 
@@ -40,14 +40,14 @@ export async function hiddenHandlers(call: Call, declared: readonly DeclaredRout
     if (refusers.includes(route) || (takesNext && isMounted && stem === "")) continue;
     const guarded = plain.filter((each) => isBehind(name, `${each.method} ${patternOf(each.path)}`));
     if (takesNext && guarded.some((each) => isMounted || isWrite(each.method))) {
-      const outcome = await post(call, encodeURI(stem) + NOWHERE);
+      const outcome = await post(call, encodeURI(stem) + UNKNOWN_PATH);
       // Middleware either passes a request for an unknown path on or rejects it. Any other response comes from a hidden
       // handler.
       const status = outcome.response.status ?? 500;
       const expects404 =
         stem.includes(":") || refusers.map(stemOf).some((each) => each !== "" && stem.startsWith(each));
       const isOwnResponse = status < 300 || (status === 404 && !expects404);
-      if (!isOwnResponse || isAsNowhere(outcome, nowhere) || isDenied(outcome)) continue;
+      if (!isOwnResponse || isLikeUnknownPath(outcome, nowhere) || isDenied(outcome)) continue;
     }
     gaps[name] = `${isMounted ? "a mounted" : "a wildcard"} handler hides its routes`;
   }
@@ -86,7 +86,7 @@ export async function undeclaredWrite(
       if (own.some((each) => [path, `${path}/x`].some((one) => matches(patternOf(each.path), one)))) continue;
       const status = await statusOf(method, path);
       if (status >= 300 && ![400, 409, 422].includes(status)) continue;
-      const sibling = path.replace(/\/[^/]+\/?$/, NOWHERE);
+      const sibling = path.replace(/\/[^/]+\/?$/, UNKNOWN_PATH);
       if (status !== (await statusOf(method, sibling)) && status !== (await statusOf("GET", path)))
         return `${method} ${path}`;
     }
@@ -105,20 +105,20 @@ export async function graphqlEndpoints(
 ): Promise<{ readonly endpoints: Map<string, Gaps>; readonly operations: Route[] }> {
   const operations: Route[] = [];
   const endpoints = new Map<string, Gaps>();
-  for (const path of new Set([NOWHERE, ...paths])) {
+  for (const path of new Set([UNKNOWN_PATH, ...paths])) {
     const ask = async (body: string): Promise<Foreign> =>
       Object(jsonOrText(textOf((await post(call, path, body)).response))).data;
     if (typeof (await ask('{"query":"{ __typename }"}'))?.__typename !== "string") continue;
     const schema = (await ask(JSON.stringify({ query: INTROSPECTION })))?.__schema ?? ownSchema?.();
     const type = schema?.mutationType;
-    operations.push(...graphqlRoutes(path === NOWHERE ? paths[0]! : path, schema));
+    operations.push(...graphqlRoutes(path === UNKNOWN_PATH ? paths[0]! : path, schema));
     const fields: Foreign[] | undefined = type === null ? [] : type?.fields;
-    const name = `POST ${path === NOWHERE ? "/*" : path}`;
+    const name = `POST ${path === UNKNOWN_PATH ? "/*" : path}`;
     const gaps = Array.isArray(fields)
       ? fields.map((each) => [`${name} mutation ${each?.name}`, "no flow sends it"])
       : [[name, "a GraphQL endpoint without introspection hides its mutations"]];
     // If even a nonexistent path responds to GraphQL, the server does so at every path.
-    if (path === NOWHERE)
+    if (path === UNKNOWN_PATH)
       return { endpoints: new Map(["", ...paths].map((each) => [each, Object.fromEntries(gaps)])), operations };
     endpoints.set(path, Object.fromEntries(gaps));
   }

@@ -46,7 +46,7 @@ export class Journal {
    * Appends a step even if the service rejected it, because it may succeed in a race with an earlier step. Ignores a
    * step that got no response, a server error or only GraphQL errors, or that crashed a program.
    */
-  appendRival(step: Step, { response, isCrash }: Outcome): void {
+  appendRaceCandidate(step: Step, { response, isCrash }: Outcome): void {
     if (response.status === null || response.status >= 500 || response.hasOnlyErrors || isCrash) return;
     this.append({ ...step, name: `rival${this.steps.length}`, status: response.status }, response);
   }

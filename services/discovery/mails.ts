@@ -5,14 +5,14 @@ import { filled } from "../default-client/http-request.ts";
 import type { Step } from "../flows/flow.ts";
 import type { ReceivedResponse } from "../flows/http.ts";
 import type { MailValues } from "../flows/mail.ts";
-import { WRITE } from "../probe/tables.ts";
-import type { Explorer, Visit, Visited } from "./explorer.ts";
+import { WRITE_SCORE } from "../probe/server-traffic.ts";
+import type { Explorer, Visit, VisitResult } from "./explorer.ts";
 import { roleOf } from "./order.ts";
 import { matches, nameOf, type Route } from "./routes.ts";
 import { isAccepted } from "./search.ts";
 import { plain, wordsOf } from "./words.ts";
 
-type Visitor = (route: Route, visit: Visit) => Promise<Visited>;
+type Visitor = (route: Route, visit: Visit) => Promise<VisitResult>;
 
 const SECRET = /token|code|otp|^(?:pin|hash|key|secret)$/i;
 const REDEEMING = /verif|confirm|accept|reset|redeem|activat|callback|consume|claim|join|magic|otp/i;
@@ -25,7 +25,7 @@ const CANDIDATES_MAX = 5;
 export async function redeemMail(
   explorer: Explorer,
   routes: readonly Route[],
-  origin: Visited,
+  origin: VisitResult,
   visit: Visitor,
 ): Promise<Route | undefined> {
   const { journal, accounts } = explorer;
@@ -61,7 +61,7 @@ export async function redeemMail(
     const { step, outcome } = await visit(route, { account, given, edit, role: isEntry ? "credentials" : "action" });
     if (!isAccepted(outcome) || !/\.mail\.(?!to\})/.test(JSON.stringify(step))) continue;
     // A GET that writes nothing has not redeemed the token. It may only show the form that posts it.
-    if (route.method === "GET" && (await outcome.work!()) < WRITE) continue;
+    if (route.method === "GET" && (await outcome.work!()) < WRITE_SCORE) continue;
     return route;
   }
   return undefined;

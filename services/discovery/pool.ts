@@ -28,7 +28,7 @@ export type Entity = {
  * A route's path with each parameter replaced by a template. `entities` has the resource for each parameter, or null
  * for a literal id.
  */
-export type Filled = { readonly path: string; readonly entities: readonly (Entity | null)[] };
+export type FilledPath = { readonly path: string; readonly entities: readonly (Entity | null)[] };
 
 type Choice = { readonly template: PlainJson; readonly entity: Entity | null };
 
@@ -136,7 +136,7 @@ export class Pool {
     { path }: Route,
     owners: (kind: string) => readonly string[],
     idsOf: (kind: string) => readonly string[],
-  ): Filled[] {
+  ): FilledPath[] {
     let all = [{ path, entities: [] as (Entity | null)[], rank: 0 }];
     for (const name of parametersOf(path)) {
       const marker = new RegExp(`:${name}\\b`);

@@ -7,7 +7,7 @@ import { createHmac } from "node:crypto";
 import { afterCall, type Foreign } from "./frameworks/framework.ts";
 
 /** An HMAC that the service has computed. */
-export type Computed = { readonly payload: string; readonly digest: Buffer };
+export type ComputedHmac = { readonly payload: string; readonly digest: Buffer };
 
 export type Reads = {
   /** True if the service parsed the body as JSON. */
@@ -81,7 +81,7 @@ function watched(value: unknown, path: readonly string[], reads: Reads): unknown
  * Appends each HMAC that the application computes to `computed`, by patching the `Hmac` class that it shares with the
  * probe. Returns a function that removes the patch.
  */
-export function watchHmacs(computed: Computed[]): () => void {
+export function watchHmacs(computed: ComputedHmac[]): () => void {
   const prototype: Foreign = Object.getPrototypeOf(createHmac("sha256", ""));
   const { update, digest } = prototype;
   const payloads = new WeakMap<object, string>();

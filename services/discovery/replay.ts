@@ -13,9 +13,9 @@ import {
   type Step,
 } from "../flows/flow.ts";
 import { jsonOrText, Session } from "../flows/session.ts";
-import type { Dropped, Replayed } from "../probe/looked.ts";
+import type { DroppedStep, ReplayedFlow } from "../probe/probe-result.ts";
 import type { Call } from "./caller.ts";
-import { answerOf } from "./discover.ts";
+import { requestResultOf } from "./discover.ts";
 import { withFittingFields } from "./fit.ts";
 import { routeAmong } from "./routes.ts";
 
@@ -29,9 +29,10 @@ export async function replay(
   routes: readonly string[],
   number: number,
   isDraft: boolean,
-): Promise<Replayed> {
+): Promise<ReplayedFlow> {
   let session = new Session(number);
-  const [steps, dropped]: [Step[], Dropped[]] = [[], []];
+  const steps: Step[] = [];
+  const dropped: DroppedStep[] = [];
   const bodies = new Map<string, PlainJson>();
   for (const written of flow.steps) {
     const given = isDraft ? withFittingFields(written, bodies) : written;
@@ -53,7 +54,7 @@ export async function replay(
       if (step.name !== undefined && outcome.response.status !== null)
         bodies.set(step.name, jsonOrText(outcome.response.text));
       steps.push(isSetup(step) ? step : { ...step, status: outcome.response.status! });
-    } else dropped.push({ ...head, ...answerOf(outcome), isSent: true, isCrash: outcome.isCrash });
+    } else dropped.push({ ...head, ...requestResultOf(outcome), isSent: true, isCrash: outcome.isCrash });
   }
   return { flow: { ...flow, steps }, dropped };
 }

@@ -4,11 +4,11 @@ import type { Step } from "../flows/flow.ts";
 import { jsonOrText } from "../flows/session.ts";
 import { type Account, leavesOf, type Scheme } from "./accounts.ts";
 import { type Outcome, textOf } from "./caller.ts";
-import { complaintsIn } from "./complaints.ts";
+import { fieldErrorsIn } from "./field-errors.ts";
 import type { Guess } from "./guess.ts";
 import type { Field } from "./hints.ts";
 import type { Role } from "./order.ts";
-import type { Filled } from "./pool.ts";
+import type { FilledPath } from "./pool.ts";
 import { REFERRING } from "./values.ts";
 import { distinct, plain } from "./words.ts";
 
@@ -20,7 +20,7 @@ export type Target = {
   readonly account: Account | null;
   readonly scheme: Scheme | null;
   readonly token: string | null;
-  readonly filled: Filled;
+  readonly filled: FilledPath;
 };
 
 export type Attempt = { readonly target: Target; readonly step: Step; readonly outcome: Outcome };
@@ -53,12 +53,13 @@ export type Encoding = "json" | "form" | "text";
 
 const ATTEMPTS_MAX = 70;
 /** Maximum number of attempts that crash the program or get no response. Each costs a restart or a timeout. */
-const SILENCES_MAX = 3;
+const NO_RESPONSES_MAX = 3;
 const RENEWALS_MAX = 2;
 /**
  * Matches errors that no change to the request can fix: a table, a server or the handler's implementation is missing.
  */
-const HOPELESS = /ERROR (?:42P01|1146)|no such table|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|GuestError|not implemented/i;
+const UNFIXABLE_ERROR =
+  /ERROR (?:42P01|1146)|no such table|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|GuestError|not implemented/i;
 const TOO_FEW = /(?:least|than|>=) ?(?:2|two)\b/;
 const DENIAL =
   /unauthori[sz]ed|unauthenticated|not authenticated|no auth|authorization (?:token|header)|jwt (?:must|malformed)|no token|access denied|csrf/i;
@@ -81,7 +82,7 @@ export function isDenied({ response }: Outcome): boolean {
 export function isConflict({ request, response }: Outcome): boolean {
   if (response.status === null || response.status < 400) return false;
   return (
-    response.status === 409 || complaintsIn(response.text, request.path).some(({ verdict }) => verdict === "taken")
+    response.status === 409 || fieldErrorsIn(response.text, request.path).some(({ verdict }) => verdict === "taken")
   );
 }
 
@@ -98,7 +99,7 @@ class Search {
   readonly #task: Task;
   #encoding: Encoding;
   #attempts = 0;
-  #silences = 0;
+  #noResponses = 0;
   #renewals = 0;
   #hasOtherFields = false;
 
@@ -140,7 +141,7 @@ class Search {
     });
     let best = accepted;
     for (const fields of all.length === 0 ? [] : distinct([all, ...all.map((each) => [each])])) {
-      if (this.#attempts >= ATTEMPTS_MAX || this.#silences >= SILENCES_MAX) break;
+      if (this.#attempts >= ATTEMPTS_MAX || this.#noResponses >= NO_RESPONSES_MAX) break;
       const undo = guess.extend(fields);
       renew();
       const isAll = fields.length === all.length;
@@ -263,16 +264,16 @@ class Search {
     if (guess === null || this.#encoding === "text") return false;
     const isError = (response.status ?? 500) >= 500;
     const lines = [...errors, ...(isError ? log.map((line) => line.replace(/^[^:]*: /, "")) : [])];
-    const all = complaintsIn(response.status === null ? "" : response.text, request.path, lines);
+    const all = fieldErrorsIn(response.status === null ? "" : response.text, request.path, lines);
     const isRefusal = isDenied(outcome) || response.status === 404;
-    const complaints = isRefusal
+    const fieldErrors = isRefusal
       ? all.filter(({ path, verdict }) => reads.isListed && path.length > 0 && verdict === "missing")
       : all;
     // Add only required fields to a request such as a ban. An optional field may widen the ban to the sender's own
     // account.
-    if (this.#task.role === "sanction" && !complaints.some(({ verdict }) => verdict === "missing")) return false;
+    if (this.#task.role === "sanction" && !fieldErrors.some(({ verdict }) => verdict === "missing")) return false;
     if (isError) renew(); // the failed request may already have stored its unique values
-    if (complaints.some(({ verdict }) => verdict === "taken") && !guess.isEmpty && this.#renewals++ < RENEWALS_MAX) {
+    if (fieldErrors.some(({ verdict }) => verdict === "taken") && !guess.isEmpty && this.#renewals++ < RENEWALS_MAX) {
       const before = JSON.stringify(guess.body);
       renew();
       if (JSON.stringify(guess.body) !== before) return true;
@@ -282,7 +283,7 @@ class Search {
     // While fields that the service tried to read are missing, other errors may only be a consequence. Use only errors
     // that name a field, and TypeErrors.
     const isCorrected = guess.correct(
-      hasNewFields ? complaints.filter(({ path, message }) => path.length > 0 || /Cannot/.test(message)) : complaints,
+      hasNewFields ? fieldErrors.filter(({ path, message }) => path.length > 0 || /Cannot/.test(message)) : fieldErrors,
       reads,
       sentAs,
     );
@@ -300,16 +301,18 @@ class Search {
       if (isAccepted(single.outcome) || !TOO_FEW.test(textOf(single.outcome.response))) attempt = single;
     }
     this.#attempts++;
-    if (attempt.outcome.response.status === null || attempt.outcome.isCrash) this.#silences++;
+    if (attempt.outcome.response.status === null || attempt.outcome.isCrash) this.#noResponses++;
     return attempt;
   }
 
   #isOver({ outcome }: Attempt): boolean {
-    const isHopeless =
+    const isUnfixable =
       [405, 426, 429, 501].includes(outcome.response.status ?? 0) ||
       ((outcome.response.status ?? 500) >= 500 &&
-        HOPELESS.test([...outcome.errors, ...outcome.log, textOf(outcome.response)].join()));
-    return isAccepted(outcome) || isHopeless || this.#attempts >= ATTEMPTS_MAX || this.#silences >= SILENCES_MAX;
+        UNFIXABLE_ERROR.test([...outcome.errors, ...outcome.log, textOf(outcome.response)].join()));
+    return (
+      isAccepted(outcome) || isUnfixable || this.#attempts >= ATTEMPTS_MAX || this.#noResponses >= NO_RESPONSES_MAX
+    );
   }
 }
 

@@ -4,7 +4,7 @@ import { hmacOf } from "../flows/signature.ts";
 import { type Outcome, textOf } from "./caller.ts";
 import type { Sources } from "./sources.ts";
 import { distinct } from "./words.ts";
-import type { Computed } from "./reads.ts";
+import type { ComputedHmac } from "./reads.ts";
 
 export type Signing = Pick<Step, "sign"> & Required<Pick<Step, "headers">>;
 
@@ -74,7 +74,7 @@ export async function signingOf(
  * Returns the signing configurations that reproduce an observed HMAC from an environment variable. In their payload,
  * the request's body, time and id are replaced by placeholders.
  */
-function signaturesOf({ payload, digest }: Computed, { request }: Outcome, env: Sources["env"]): Signature[] {
+function signaturesOf({ payload, digest }: ComputedHmac, { request }: Outcome, env: Sources["env"]): Signature[] {
   const algorithm = ALGORITHMS[digest.length as 32];
   if (algorithm === undefined || !payload.includes(request.body!)) return [];
   const [id, value] = Object.entries(request.headers).find(([name]) => /-(?:id|delivery)$/.test(name)) ?? [];

@@ -3,7 +3,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { choicesIn, type Field, type Hint, hintIn } from "./hints.ts";
 import { distinct, escaped, kindOf, plain, wordsOf } from "./words.ts";
 
-export type Seeded = { readonly email: string; readonly password: string };
+export type SeededAccount = { readonly email: string; readonly password: string };
 
 const BODY = "(?:req|request|ctx|c|context)(?:\\.req|\\.request)?\\.(?:body\\b|json\\(\\))";
 const FIELD = new RegExp(`${BODY}\\??\\.(\\w+)\\b(?!\\()`, "g");
@@ -118,7 +118,7 @@ export class Sources {
    * Returns the accounts that the application seems to seed: first from environment variables, then each email address
    * in the code with the nearest password, administrators first.
    */
-  seeded(): Seeded[] {
+  seeded(): SeededAccount[] {
     const configured = Object.entries(this.env).flatMap(([name, email]) => {
       const password = this.env[name.replace(/E?MAIL$|USER(?:NAME)?$/, "PASSWORD")];
       return /(?:ADMIN|SEED|ROOT|DEFAULT).*(?:MAIL|USER(?:NAME)?)$/.test(name) && password ? [{ email, password }] : [];

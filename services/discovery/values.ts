@@ -4,7 +4,7 @@ import type { Hint } from "./hints.ts";
 import { distinct, kindOf, wordsOf } from "./words.ts";
 
 /** Provides the field values that depend on the route and on earlier steps of the flow. */
-export type Supply = {
+export type ValueSource = {
   /** Letters added to this request's unique values, so that they differ from the values of other steps. */
   readonly tag: string;
   /** The kind of resource that the route is about, such as "order". */
@@ -67,7 +67,7 @@ const BY_NAME: readonly (readonly [RegExp, readonly PlainJson[]])[] = [
  * Returns the candidate values for a field, the likeliest first. `hint` is certain, while `likely` comes from a
  * declaration that may belong to another route.
  */
-export function valuesOf(path: readonly string[], hint: Hint, likely: Hint, supply: Supply): PlainJson[] {
+export function valuesOf(path: readonly string[], hint: Hint, likely: Hint, supply: ValueSource): PlainJson[] {
   const name = path.findLast((part) => part !== "0") ?? "item";
   const known = supply.known(path);
   if (known.isFinal === true) return [...known.values];
@@ -134,7 +134,11 @@ export function isReference(value: PlainJson): boolean {
   return typeof value === "string" && value.startsWith("{{");
 }
 
-function byName(name: string, { format, min, max }: Hint, { tag, resource, choicesOf, idsOf }: Supply): PlainJson[] {
+function byName(
+  name: string,
+  { format, min, max }: Hint,
+  { tag, resource, choicesOf, idsOf }: ValueSource,
+): PlainJson[] {
   const words = wordsOf(name);
   const link = [`https://example.com/${tag}$id`];
   if (format === "uuid" || REFERRING.test(name) || /^(?:from|to)$/.test(name)) {

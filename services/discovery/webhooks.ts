@@ -6,7 +6,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { Step } from "../flows/flow.ts";
 import type { Outcome } from "./caller.ts";
 import { bestEvent, bodyOf, type Delivery, type Fields } from "./event.ts";
-import type { Explorer, Visited } from "./explorer.ts";
+import type { Explorer, VisitResult } from "./explorer.ts";
 import { nameOf, type Route } from "./routes.ts";
 import { isAccepted } from "./search.ts";
 import { COMPANION, SIGNATURE, type Signing, signingOf } from "./signatures.ts";
@@ -25,7 +25,7 @@ const FRESH = "$fresh";
 const IGNORED = "other";
 const TYPES_MAX = 24;
 
-export function isWebhook({ method, path, graphql }: Route, first: Visited | undefined): boolean {
+export function isWebhook({ method, path, graphql }: Route, first: VisitResult | undefined): boolean {
   const readsSignature = first?.outcome.headersRead?.some((name) => SIGNATURE.test(name)) === true;
   return (
     method === "POST" && graphql === undefined && (readsSignature || /hook|callback|\bipn\b|slack|stripe/i.test(path))
@@ -36,7 +36,11 @@ export function isWebhook({ method, path, graphql }: Route, first: Visited | und
  * Sends the events that a webhook route handles, and appends them to the flow. `first` is the result of an ordinary
  * request to the route. Returns the result that should replace `first`, or undefined to keep it.
  */
-export async function deliverEvents(explorer: Explorer, route: Route, first: Visited): Promise<Visited | undefined> {
+export async function deliverEvents(
+  explorer: Explorer,
+  route: Route,
+  first: VisitResult,
+): Promise<VisitResult | undefined> {
   const { journal, sources } = explorer;
   const read = first.outcome.headersRead ?? [];
   const readsSignature = read.some((name) => SIGNATURE.test(name));
@@ -50,7 +54,7 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
   const { sign: key, headers: keyed } = first.step;
   const unsigned = Object.fromEntries(names.map((name) => [name, "msg_$id"]));
   const signing = key ? { sign: key, headers: { ...unsigned, ...keyed } } : await signingOf(sources, names, probe({}));
-  const asRequest = async (given: Signing | null): Promise<Visited | undefined> =>
+  const asRequest = async (given: Signing | null): Promise<VisitResult | undefined> =>
     given === null
       ? undefined
       : explorer.visit(route, {
@@ -94,7 +98,7 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
   );
   const isReached = isAccepted(first.outcome) && (signing === null || (key && first.step.choices));
   if (events.length === 0 && !isReached && hasId && isAccepted(ignored.outcome)) events.push([ignored, IGNORED]);
-  let visited: Visited | undefined;
+  let visited: VisitResult | undefined;
   for (const [{ fields, outcome }, type] of events) {
     const used = [
       ...(outcome.headersRead ?? []),
@@ -111,7 +115,7 @@ export async function deliverEvents(explorer: Explorer, route: Route, first: Vis
     // already changed. It may race with those steps.
     const text = JSON.stringify(stepOf(fields, type, used));
     const rival = JSON.parse(text.replace(/(\{\{\w+)-\d+\./g, "$1.")) as Step;
-    if (JSON.stringify(rival) !== text) journal.appendRival(rival, await journal.attempt(rival));
+    if (JSON.stringify(rival) !== text) journal.appendRaceCandidate(rival, await journal.attempt(rival));
   }
   if (key && events.some(([, type]) => type !== IGNORED)) explorer.optional.add(first.step);
   return visited ?? (key && isAccepted(first.outcome) ? undefined : asRequest(signing));

@@ -4,7 +4,7 @@
  */
 import type { Effect } from "../../checkers/states/effect.ts";
 import { callRoute } from "../outside/call.ts";
-import type { Done } from "../outside/service.ts";
+import type { ExecutedCall } from "../outside/service.ts";
 import { hasSucceeded, type Mismatch } from "./execution.ts";
 import { comparisonAfter } from "./comparison.ts";
 import { undisturbed } from "./crashes.ts";
@@ -42,7 +42,7 @@ async function lose(context: Context, number: number, loss: "reset" | 500): Prom
   const { executor } = context;
   const { harness, route } = executor;
   const outside = harness.deployment.outside!; // it exists, since the request has called it
-  const seen: Done[] = [];
+  const seen: ExecutedCall[] = [];
   const execution = await executor.execute(async (session) => {
     let losses = 0;
     outside.losesReply = (done) => {

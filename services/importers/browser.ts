@@ -8,7 +8,7 @@ import { entriesOf, fieldsOfMultipart } from "../flows/form.ts";
 import { OWN_HOST, redirectOf } from "../flows/http.ts";
 import { barePathOf, type Field, fieldsOf, isWrite, mapFields, PROTOCOL_HEADER } from "./fields.ts";
 import { type Cookies, cookiesAlong } from "./jars.ts";
-import { type Exchange, type Linked, Origins } from "./links.ts";
+import { type Exchange, type LinkedStep, Origins } from "./links.ts";
 import { splitUrl } from "./origins.ts";
 import { isToken, type Page, Pages } from "./pages.ts";
 import { FORM, jsonOf, MULTIPART, type Omissions, stepOf } from "./requests.ts";
@@ -32,7 +32,7 @@ export function browserSteps(
   host: string,
   omissions: Omissions,
   keepsReads: boolean,
-): Linked[] {
+): LinkedStep[] {
   const visits = visitsOf(exchanges, host, omissions);
   const pages = new Pages(visits);
   const formOf = ({ plain }: Visit): string =>
@@ -48,7 +48,7 @@ export function browserSteps(
       .reverse(),
   );
   const needed = new Set<string>();
-  const steps: Linked[] = [];
+  const steps: LinkedStep[] = [];
   // Iterate backwards, so that it is already known whether a later step needs a read's response.
   for (const [i, visit] of [...visits.entries()].reverse()) {
     const { name, plain, status, redirect, captures, jar } = visit;

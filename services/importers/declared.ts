@@ -13,7 +13,7 @@ import { type Placeholders, UUID } from "../project/placeholders.ts";
 import { barePathOf, isLogin, isSignUp, isWrite, JWT, mapFields, resourceOf } from "./fields.ts";
 import { hasForeignToken } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
-import { type Sourced, secretNotices } from "./recorded.ts";
+import { type ImportedFlows, secretNotices } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
 import { FOREIGN_TOKEN, jsonOf, Omissions, OTHER_ORIGINS, stepOf } from "./requests.ts";
@@ -22,7 +22,7 @@ import { Secrets } from "./secrets.ts";
 import { SOME_CREATION, SOME_LOGIN, Variables } from "./variables.ts";
 
 /** A request as written in a Postman collection or a .http file. Its strings may contain `{{variables}}`. */
-export type Declared = {
+export type DeclaredRequest = {
   /** The request's location in its file, for error messages. */
   readonly place: string;
   /** The name by which later requests refer to this request's response. */
@@ -55,11 +55,11 @@ const LOGOUT = /(?:log|sign)-?_?out/i;
  * without end.
  */
 export function declaredFlows(
-  requests: readonly Declared[],
+  requests: readonly DeclaredRequest[],
   name: string,
   source: string,
   placeholders?: Placeholders,
-): Sourced {
+): ImportedFlows {
   const secrets = new Secrets(placeholders);
   const omissions = new Omissions();
   for (const { credential } of requests) if (credential !== undefined) secrets.declare(credential);
@@ -92,7 +92,7 @@ export function lenientJson(text: string): PlainJson | undefined {
 }
 
 function expandedSteps(
-  requests: readonly Declared[],
+  requests: readonly DeclaredRequest[],
   variables: Variables,
   omissions: Omissions,
 ): { origin: string; step: Step }[] {
@@ -121,7 +121,7 @@ function expandedSteps(
 }
 
 function bodyOf(
-  body: Declared["body"],
+  body: DeclaredRequest["body"],
   headers: HeaderList,
   expand: (text: string) => string,
 ): string | HeaderList | null {

@@ -12,7 +12,7 @@ import { declaredFlows } from "./declared.ts";
 import { harFlows } from "./har.ts";
 import { httpEnvironment, httpRequests, includeFrom } from "./http-file.ts";
 import { type PostmanEnvironment, postmanEnvironment, postmanFlows } from "./postman.ts";
-import { type Sourced, withUniqueNames } from "./recorded.ts";
+import { type ImportedFlows, withUniqueNames } from "./recorded.ts";
 
 type Kind = "http" | "har" | "collection" | "environment" | "flows";
 
@@ -31,7 +31,7 @@ const REQUEST_IN_TEST = /supertest|chai-http|\.inject\(|\bapp\.request\(|\btestC
  * below `root`. Throws UsageError if a named file is malformed or has no usable request. A file that was merely found
  * gets a notice instead.
  */
-export function findFlows(root: string, named: readonly string[] = [], placeholders?: Placeholders): Sourced {
+export function findFlows(root: string, named: readonly string[] = [], placeholders?: Placeholders): ImportedFlows {
   const notices: string[] = [];
   const attempt = <T>(read: () => T): T[] => {
     try {
@@ -55,8 +55,8 @@ export function findFlows(root: string, named: readonly string[] = [], placehold
   const ofKind = (kind: Kind, among = files): string[] =>
     among.filter((each) => each.kind === kind).map(({ file }) => file);
 
-  const results: (Sourced & { source: string })[] = [];
-  const add = (source: string, read: (name: string) => Sourced): void =>
+  const results: (ImportedFlows & { source: string })[] = [];
+  const add = (source: string, read: (name: string) => ImportedFlows): void =>
     void results.push(...attempt(() => ({ ...read(path.basename(source).split(".")[0] || "requests"), source })));
   for (const file of ofKind("flows"))
     add(shown(file), () => ({ flows: parseFlows(textIn(file), shown(file)), notices: [] }));

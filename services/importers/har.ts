@@ -7,7 +7,7 @@ import { browserSteps, TRANSPORT_PATH } from "./browser.ts";
 import { isLogin, isSignUp } from "./fields.ts";
 import { type Exchange, hasForeignToken } from "./links.ts";
 import { mainOrigin, splitUrl } from "./origins.ts";
-import { type Sourced, secretNotices, withoutRepeats } from "./recorded.ts";
+import { type ImportedFlows, secretNotices, withoutRepeats } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { repeatable, signUpAmong } from "./repeatable.ts";
 import { FOREIGN_TOKEN, FORM, Omissions } from "./requests.ts";
@@ -43,7 +43,7 @@ const STATIC_TYPE = /^(?:image|font|audio|video)\/|css|javascript|event-stream/i
  * Converts a parsed HAR file to at most one flow. `source` names the file in messages. Throws UsageError if the file is
  * malformed.
  */
-export function harFlows(value: unknown, name: string, source: string, placeholders?: Placeholders): Sourced {
+export function harFlows(value: unknown, name: string, source: string, placeholders?: Placeholders): ImportedFlows {
   demandDocument(document, value, source, "Export the HAR file again.");
   const timeOf = ({ startedDateTime }: z.infer<typeof entry>): number => Date.parse(startedDateTime ?? "") || 0;
   const entries = document.parse(value).log.entries.filter(({ request }) => /^https?:/i.test(request.url));

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { parseJson } from "../../runtime/files/json-document.ts";
 import { quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
 import { isFile, textOf } from "../project/manifest.ts";
-import { type Declared, lenientJson } from "./declared.ts";
+import { type DeclaredRequest, lenientJson } from "./declared.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { FORM } from "./requests.ts";
 
@@ -18,7 +18,7 @@ const COMMENT = /^\s*(?:#|\/\/)/;
 const LOCAL = /local|dev|test/i;
 
 /** Parses the requests of one .http file. `source` names the file in messages. Throws UsageError for a syntax error. */
-export function httpRequests(content: string, source: string, include: Include): Declared[] {
+export function httpRequests(content: string, source: string, include: Include): DeclaredRequest[] {
   const blocks: Line[][] = [[]];
   for (const [i, text] of content.split(/\r\n|\r|\n/).entries())
     if (/^\s*###/.test(text)) blocks.push([]);
@@ -72,7 +72,7 @@ function blockOf(
   all: readonly Line[],
   source: string,
   include: Include,
-): { variables: HeaderList; request: Omit<Declared, "variables"> | null } {
+): { variables: HeaderList; request: Omit<DeclaredRequest, "variables"> | null } {
   const { lines, before, after } = withoutScripts(all, source, include);
   const variables: [string, string][] = [];
   let name: string | undefined;
@@ -159,7 +159,12 @@ function withoutScripts(
   return { lines, before: scripts["<"], after: scripts[">"] };
 }
 
-function bodyOf(lines: readonly string[], headers: HeaderList, isGraphql: boolean, include: Include): Declared["body"] {
+function bodyOf(
+  lines: readonly string[],
+  headers: HeaderList,
+  isGraphql: boolean,
+  include: Include,
+): DeclaredRequest["body"] {
   const pieces = lines.map((line) => {
     const file = /^<(?:@\w*)? +(\S.*?)\s*$/.exec(line)?.[1];
     return file === undefined ? line : include(file);

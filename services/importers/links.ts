@@ -22,7 +22,7 @@ export type Exchange = RawRequest & {
 };
 
 /** A step with a unique name, whose values refer to earlier responses. Its `as` identifies its cookie jar. */
-export type Linked = Step & { readonly name: string };
+export type LinkedStep = Step & { readonly name: string };
 
 type Origin = {
   readonly reference: string;
@@ -44,9 +44,9 @@ const VALUES_MAX = 2_000;
  * Converts recorded exchanges to steps that refer to earlier responses. Rejected requests are left out without a
  * notice, because they test errors and have no effect.
  */
-export function linked(exchanges: readonly Exchange[], omissions: Omissions): Linked[] {
+export function linked(exchanges: readonly Exchange[], omissions: Omissions): LinkedStep[] {
   const origins = new Origins();
-  const steps: Linked[] = [];
+  const steps: LinkedStep[] = [];
   const lost = new Set<string>();
   for (const [i, exchange] of exchanges.entries()) {
     const { method, target, status, response } = exchange;
@@ -124,7 +124,7 @@ export class Origins {
    * Records the values in a step's response as possible origins. `isLost` means that the step is left out of the flow,
    * so other origins of the same values are preferred.
    */
-  learn(plain: Step, step: Linked, { headers, text }: Exchange["response"], isLost: boolean): void {
+  learn(plain: Step, step: LinkedStep, { headers, text }: Exchange["response"], isLost: boolean): void {
     const wordsOf = (each: Step): string[] =>
       fieldsOf(each).map(({ value }) => String(value).replace(/^\w+ (?=\S+$)/, ""));
     const own = new Set([...wordsOf(plain), ...fieldsOf(plain).map(({ value }) => String(value))]);

@@ -3,8 +3,8 @@ import { z } from "zod";
 import { demandDocument } from "../../runtime/files/json-document.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Placeholders } from "../project/placeholders.ts";
-import { type Declared, declaredFlows } from "./declared.ts";
-import type { Sourced } from "./recorded.ts";
+import { type DeclaredRequest, declaredFlows } from "./declared.ts";
+import type { ImportedFlows } from "./recorded.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { FORM, MULTIPART } from "./requests.ts";
 
@@ -84,11 +84,11 @@ export function postmanFlows(
   source: string,
   variables: HeaderList,
   placeholders?: Placeholders,
-): Sourced {
+): ImportedFlows {
   const given: unknown = Object(value).collection ?? value; // Postman's API wraps the collection in an object
   if (Array.isArray(Object(given).requests)) throw new UsageError(`${source} is a collection of format 1. ${EXPORT}`);
   demandDocument(collection, given, source, EXPORT);
-  const visit = (items: readonly Item[], outer: readonly Item[], place: string): Declared[] =>
+  const visit = (items: readonly Item[], outer: readonly Item[], place: string): DeclaredRequest[] =>
     items.flatMap((each, i) => {
       const levels = [...outer, each];
       const here = `${place}item[${i}]`;
@@ -122,7 +122,7 @@ export function postmanEnvironment(value: unknown, source: string): PostmanEnvir
  * Converts one Postman request. `levels` are the collection, the enclosing folders and the item, from which it inherits
  * scripts and authentication.
  */
-function declaredOf(request: Request, levels: readonly Item[], place: string): Declared {
+function declaredOf(request: Request, levels: readonly Item[], place: string): DeclaredRequest {
   const scriptOf = (kind: string): string =>
     levels
       .flatMap(({ event }) => event ?? [])
@@ -161,7 +161,7 @@ function urlOf({ raw, host, port, path, query, variable }: z.infer<typeof url>):
   );
 }
 
-function bodyOf({ body }: Request): { type: string; body: Declared["body"] } {
+function bodyOf({ body }: Request): { type: string; body: DeclaredRequest["body"] } {
   const { mode, raw, urlencoded, formdata, graphql, options } = body?.disabled === true ? {} : (body ?? {});
   if (mode === "urlencoded") return { type: FORM, body: listOf(urlencoded) };
   if (mode === "formdata") return { type: MULTIPART, body: listOf(formdata?.filter(({ type }) => type !== "file")) };

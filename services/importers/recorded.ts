@@ -5,12 +5,12 @@ import { type Flow, namesOf, referencesOf, routeOfStep, type Step } from "../flo
 import type { Placeholders } from "../project/placeholders.ts";
 import { browserSteps } from "./browser.ts";
 import { barePathOf, fieldsOf, isLogin, isSignUp, isWrite } from "./fields.ts";
-import { type Exchange, hasForeignToken, type Linked, linked } from "./links.ts";
-import { accountsOf, renamed, repeatable, signUpAmong, strangeLogins } from "./repeatable.ts";
+import { type Exchange, hasForeignToken, type LinkedStep, linked } from "./links.ts";
+import { accountsOf, renamed, repeatable, signUpAmong, loginsWithoutSignUp } from "./repeatable.ts";
 import { Omissions } from "./requests.ts";
 import { Secrets } from "./secrets.ts";
 
-export type Sourced = {
+export type ImportedFlows = {
   readonly flows: readonly Flow[];
   readonly notices: readonly string[];
   /** The routes of the write requests that had to be left out of the flows. */
@@ -32,7 +32,7 @@ export function recordedFlows(
   sequences: readonly (readonly Exchange[])[],
   source: string,
   placeholders?: Placeholders,
-): Sourced & { duplicates: number } {
+): ImportedFlows & { duplicates: number } {
   const omissions = new Omissions();
   const all = sequences.map((exchanges) => linked(exchanges, omissions));
   const groups = all.flatMap(groupsOf).map(withoutRepeats);
@@ -59,7 +59,7 @@ export function recordedFlows(
  * as they were typed: the flow runs against a database that is prepared as it was for the recording, and a seeded
  * account would reject a placeholder.
  */
-export function clickedFlows(exchanges: readonly Exchange[], host: string, source: string): Sourced {
+export function clickedFlows(exchanges: readonly Exchange[], host: string, source: string): ImportedFlows {
   const omissions = new Omissions();
   const all = browserSteps(exchanges, host, omissions, false);
   for (const { request } of all.slice(STEPS_MAX)) omissions.add(`after the first ${STEPS_MAX} steps`, request);
@@ -102,7 +102,7 @@ export function withUniqueNames(flows: readonly Flow[]): Flow[] {
 export function secretNotices(flows: readonly Flow[], secrets: readonly Secrets[]): string[] {
   const names = [...new Set(secrets.flatMap((each) => each.names))].join(", ");
   if (names === "" || flows.length === 0) return [];
-  const routes = new Set(flows.flatMap(({ steps }) => strangeLogins(steps)).map(routeOfStep));
+  const routes = new Set(flows.flatMap(({ steps }) => loginsWithoutSignUp(steps)).map(routeOfStep));
   const advice = "its password is a placeholder: put that of a seeded account into the flows file";
   return [
     ...[...routes].map((route) => `${route} logs in to an account that no request creates, and ${advice}`),
@@ -114,7 +114,7 @@ export function secretNotices(flows: readonly Flow[], secrets: readonly Secrets[
  * Drops repeated requests. Keeps the first requests of each shape (same route and fields), and the steps that kept
  * steps depend on.
  */
-export function withoutRepeats(steps: readonly Linked[]): Linked[] {
+export function withoutRepeats(steps: readonly LinkedStep[]): LinkedStep[] {
   const counts = new Map<string, number>();
   const isEarly = steps.map((step) => {
     const shape = shapeOf(step);
@@ -132,7 +132,7 @@ export function withoutRepeats(steps: readonly Linked[]): Linked[] {
  * Groups the steps that share a token, an id, a cookie or an account. This recovers the individual tests without help
  * from the test runner.
  */
-function groupsOf(steps: readonly Linked[]): Linked[][] {
+function groupsOf(steps: readonly LinkedStep[]): LinkedStep[][] {
   const parents = new Map<string, string>();
   const rootOf = (name: string): string => {
     let root = name;
@@ -142,13 +142,13 @@ function groupsOf(steps: readonly Linked[]): Linked[][] {
   };
   for (const [name, others] of needsOf(steps))
     for (const other of others) if (rootOf(other) !== rootOf(name)) parents.set(rootOf(name), rootOf(other));
-  const groups = new Map<string, Linked[]>(steps.map(({ name }) => [rootOf(name), []]));
+  const groups = new Map<string, LinkedStep[]>(steps.map(({ name }) => [rootOf(name), []]));
   for (const step of steps) groups.get(rootOf(step.name))!.push(step);
   return [...groups.values()];
 }
 
 /** For each step, the names of the earlier steps that it depends on. */
-function needsOf(steps: readonly Linked[]): Map<string, string[]> {
+function needsOf(steps: readonly LinkedStep[]): Map<string, string[]> {
   /** Maps an email address or username, or the path of a PUT, to the name of the step that created it. */
   const creators = new Map<unknown, string>();
   return new Map(

@@ -46,14 +46,14 @@ export function accountsOf(step: Step): Field[] {
 }
 
 /** Returns the steps that log in to an account that no earlier step creates. */
-export function strangeLogins(steps: readonly Step[]): Step[] {
+export function loginsWithoutSignUp(steps: readonly Step[]): Step[] {
   const known = new Set<unknown>();
   return steps.filter((step) => {
     const accounts = accountsOf(step).map(({ value }) => value);
-    const isStrange = isLogin(step) && accounts.length > 0 && !accounts.some((account) => known.has(account));
+    const lacksSignUp = isLogin(step) && accounts.length > 0 && !accounts.some((account) => known.has(account));
     if (isLogin(step) || isSignUp(step) || !step.request.startsWith("POST "))
       for (const each of accounts) known.add(each);
-    return isStrange;
+    return lacksSignUp;
   });
 }
 
@@ -62,7 +62,7 @@ export function strangeLogins(steps: readonly Step[]): Step[] {
  * directly into the database, and a browser logs in to an existing account.
  */
 function withAccounts(steps: readonly Step[], { name: _, as: __, ...signUp }: Step): Step[] {
-  const logins = strangeLogins(steps);
+  const logins = loginsWithoutSignUp(steps);
   const isEmail = ({ value }: Field): boolean => String(value).includes("@");
   return steps.flatMap((step) => {
     if (!logins.includes(step)) return [step];
@@ -83,7 +83,9 @@ function withAccounts(steps: readonly Step[], { name: _, as: __, ...signUp }: St
  */
 function withUniqueValues(steps: readonly Step[]): Step[] {
   const variants = new Map<unknown, string>();
-  const strange = new Set(strangeLogins(steps).flatMap((step) => accountsOf(step).map(({ value }) => value)));
+  const existingAccounts = new Set(
+    loginsWithoutSignUp(steps).flatMap((step) => accountsOf(step).map(({ value }) => value)),
+  );
   return steps.map((step) => {
     const hasAccount = accountsOf(step).length > 0;
     const introduced = fieldsOf(step).filter(({ place, name }) =>
@@ -93,7 +95,8 @@ function withUniqueValues(steps: readonly Step[]): Step[] {
     );
     for (const field of isWrite(step) ? introduced : []) {
       const { place, value } = field;
-      if (place === "path" || place === "query" || !isLiteral(field) || value === "" || strange.has(value)) continue;
+      if (place === "path" || place === "query" || !isLiteral(field) || value === "" || existingAccounts.has(value))
+        continue;
       if (!variants.has(value) && !String(value).includes("$id"))
         variants.set(value, variantOf(String(value), variants));
     }

@@ -95,11 +95,11 @@ export function matchesCall(pattern: string, { method, host, path }: OutsideRequ
 }
 
 /** Matches the URLs of POST requests that change nothing important: logins, searches, AI model calls and telemetry. */
-const ASKING =
+const READ_ONLY_POST =
   /\/(?:(?:access_?)?tokens?|oauth2?|introspect|\w*verify|_?search|query|completions|embeddings|moderations|envelope|traces|metrics|logs)\/?$|^api\.(?:openai|anthropic)\.com\/v1\/(?:responses|messages)$/i;
 
 export function hasEffectByDefault({ method, host, path }: OutsideRequest, status: number): boolean {
-  return status < 400 && !["GET", "HEAD", "OPTIONS"].includes(method) && !ASKING.test(`${host}${path}`);
+  return status < 400 && !["GET", "HEAD", "OPTIONS"].includes(method) && !READ_ONLY_POST.test(`${host}${path}`);
 }
 
 /** Returns the value if it is an object, and an empty object otherwise. */

@@ -44,7 +44,7 @@ const DOCUMENT = z.strictObject({
  * Validates a value against a schema. Returns a message with the first error and its location, or null if the value is
  * valid.
  */
-export function mistakeIn(schema: z.ZodType, value: unknown): string | null {
+export function schemaErrorIn(schema: z.ZodType, value: unknown): string | null {
   const issue = schema.safeParse(value).error?.issues[0];
   if (issue === undefined) return null;
   const found = valueAt(value, issue.path);
@@ -65,7 +65,7 @@ export function readRecorded(file: string): readonly RecordedCall[] {
   const value: unknown = JSON.parse(json);
   const format = valueAt(value, ["format"]);
   if (typeof format === "number" && format > FORMAT) complain(`format ${format} needs a newer version of Seedbed.`);
-  const mistake = mistakeIn(DOCUMENT, value);
+  const mistake = schemaErrorIn(DOCUMENT, value);
   return mistake === null ? (value as { readonly calls: readonly RecordedCall[] }).calls : complain(mistake);
 }
 

@@ -16,7 +16,7 @@ import {
   type OutsideResponse,
 } from "./call.ts";
 import { describedResponse } from "./described.ts";
-import { mistakeIn, RESPONSE, type RecordedCall, readRecorded, recordedResponse } from "./recorded.ts";
+import { schemaErrorIn, RESPONSE, type RecordedCall, readRecorded, recordedResponse } from "./recorded.ts";
 
 export type Source = "handler" | "recorded" | "openapi" | "guess";
 
@@ -104,7 +104,7 @@ function handle(
     response.then(undefined, () => {});
     return failure("returned a promise");
   }
-  const mistake = mistakeIn(RESPONSE, response);
+  const mistake = schemaErrorIn(RESPONSE, response);
   if (mistake !== null) return failure(`returned an invalid response: ${mistake}`);
   return { source: "handler", response: structuredClone(response) };
 }

@@ -21,7 +21,7 @@ import {
 import { type Responder, responderOf, type Source } from "./responder.ts";
 import { parseRequest, responseBytes } from "./wire.ts";
 
-export type Done = {
+export type ExecutedCall = {
   readonly call: OutsideCall;
   /** The host name and idempotency key of the call. Null if it had no key, or if a retry should be executed again. */
   readonly key: string | null;
@@ -51,17 +51,17 @@ export class OutsideService {
    * The executed calls, in order. An episode (a systematic race or crash check) restores an earlier list when it resets
    * the state.
    */
-  done: readonly Done[] = [];
+  done: readonly ExecutedCall[] = [];
   /** For each route that was called, the source that supplied its latest response. */
   readonly sources: Map<string, Source> = new Map();
   /**
    * Decides whether the response to an executed call is replaced by a connection reset or a 500. False means that it is
    * delivered. Set by the systematic fault checks (episodes).
    */
-  losesReply: (done: Done) => "reset" | 500 | false = () => false;
+  losesReply: (done: ExecutedCall) => "reset" | 500 | false = () => false;
   onCall: (call: OutsideCall) => void = () => {};
   readonly isStrict: boolean;
-  readonly #interim: WeakMap<Done, Interim> = new WeakMap();
+  readonly #interim: WeakMap<ExecutedCall, Interim> = new WeakMap();
   readonly #responder: Responder;
   readonly #controlOf: () => Control | undefined;
   #count = 0;
@@ -165,7 +165,7 @@ export class OutsideService {
     return fault;
   }
 
-  #carryOut(host: Host, request: OutsideRequest): { response: OutsideResponse; done?: Done; isNew?: boolean } {
+  #carryOut(host: Host, request: OutsideRequest): { response: OutsideResponse; done?: ExecutedCall; isNew?: boolean } {
     const { isStrict } = this;
     const given = isStrict && request.method === "DELETE" ? null : keyOf(request);
     if (isStrict && given !== null && given.length > KEY_LENGTH_MAX)

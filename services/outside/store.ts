@@ -4,10 +4,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Collection, Row } from "../../checkers/states/state.ts";
 import { callRoute, membersOf } from "./call.ts";
-import type { Done, OutsideService } from "./service.ts";
+import type { ExecutedCall, OutsideService } from "./service.ts";
 import type { Snapshot, Store } from "../../servers/store.ts";
 
-type Calls = Snapshot & { readonly done: readonly Done[] };
+type Calls = Snapshot & { readonly done: readonly ExecutedCall[] };
 
 export class OutsideStore implements Store<Calls> {
   readonly #service: OutsideService;
@@ -43,13 +43,13 @@ export class OutsideStore implements Store<Calls> {
  * Returns the calls whose effects remain. Identical PUTs or DELETEs count once (RFC 9110, 9.2.2), and a PUT and a
  * DELETE of one resource undo each other. If a response sets `hasEffect: true`, every such call counts.
  */
-function effectsOf(done: readonly Done[]): Done[] {
-  const byResource = new Map<string | Done, Done[]>();
+function effectsOf(done: readonly ExecutedCall[]): ExecutedCall[] {
+  const byResource = new Map<string | ExecutedCall, ExecutedCall[]>();
   for (const each of done.filter(({ call }) => call.hasEffect)) {
     const { method, host, path, query, body } = each.call;
     const isIdempotent = ["PUT", "DELETE"].includes(method) && each.response.hasEffect === undefined;
     const resource = isIdempotent ? JSON.stringify([host, path, query]) : each;
-    const remains = ({ call }: Done): boolean => call.method === method && !isDeepStrictEqual(call.body, body);
+    const remains = ({ call }: ExecutedCall): boolean => call.method === method && !isDeepStrictEqual(call.body, body);
     byResource.set(resource, [...(byResource.get(resource) ?? []).filter(remains), each]);
   }
   return [...byResource.values()].flat();

@@ -17,7 +17,7 @@ const TITLES: ReadonlyMap<string | undefined, string> = new Map([
   ["dynamodb", "DynamoDB"],
 ]);
 
-export type Guessed = { readonly call: OutsideCall; readonly service: string };
+export type GuessedCall = { readonly call: OutsideCall; readonly service: string };
 
 /**
  * Returns "s3", "sqs" or "dynamodb" if a connection's first bytes are a signed request to that AWS service, and
@@ -38,7 +38,7 @@ export function canServe(service: string | undefined): boolean {
 /**
  * Returns the calls to AWS data services that got a guessed response, among the outside calls from index `first` on.
  */
-export function guessedIn(outside: OutsideService | null, first = 0): Guessed[] {
+export function guessedIn(outside: OutsideService | null, first = 0): GuessedCall[] {
   return (outside?.done.slice(first) ?? []).flatMap(({ call }) => {
     const service = signedService(call.headers["authorization"] ?? call.query["X-Amz-Credential"] ?? "");
     return TITLES.has(service) && outside!.sources.get(callRoute(call)) === "guess" ? { call, service: service! } : [];
@@ -46,7 +46,7 @@ export function guessedIn(outside: OutsideService | null, first = 0): Guessed[] 
 }
 
 /** Returns the reason to report for a route that is untested because it made this call. */
-export function reasonOf({ service }: Guessed): string {
+export function reasonOf({ service }: GuessedCall): string {
   const reason = `its data is in ${TITLES.get(service)}, whose responses are only guessed`;
   if (service === "dynamodb" || canServe(service)) return reason;
   return `${reason}. Run: ${runAs(null, () => installCommand([`fauxqs@${optionalPackage("fauxqs").install}`]))}`;

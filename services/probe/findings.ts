@@ -14,8 +14,8 @@ import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
 import { responderOf, type Source } from "../outside/responder.ts";
 import { canServe, dataServiceIn, guessedIn } from "./aws.ts";
-import type { Looked, LookRequest, Missing } from "./looked.ts";
-import type { Probe, Stray } from "./probe.ts";
+import type { ProbeResult, ProbeRequest, MissingServer } from "./probe-result.ts";
+import type { Probe, UnservedConnection } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
 
 /** Matches the commonly used Postgres extensions that PGlite provides. */
@@ -29,18 +29,18 @@ const EXPIRY_MS = { min: 200, max: 600_000 };
 const TIMER_MS = { min: 3_000, max: 120_000 };
 
 export class Findings {
-  readonly missing: Missing[] = [];
+  readonly missing: MissingServer[] = [];
   /** The addresses for which no server will be provided: those in `missing`, and a program's own. */
   readonly unserved: Set<string> = new Set();
   readonly #servers: Map<string, ServerHost> = new Map();
   readonly #programs: Map<string, ProgramHost>;
-  readonly #engine: LookRequest["engine"];
-  readonly #outside: LookRequest["outside"];
+  readonly #engine: ProbeRequest["engine"];
+  readonly #outside: ProbeRequest["outside"];
   readonly #calls: Map<string, Source> = new Map();
   /** True if the setup has .sql files, which can run only once a database is known. */
   readonly #hasScripts: boolean;
 
-  constructor({ programs, engine, postgresAt, mysqlAt, outside, setup }: LookRequest) {
+  constructor({ programs, engine, postgresAt, mysqlAt, outside, setup }: ProbeRequest) {
     this.#engine = engine;
     this.#outside = outside;
     this.#hasScripts = setup.some((step) => fileOf(step).endsWith(".sql"));
@@ -54,7 +54,7 @@ export class Findings {
   }
 
   /** Returns the hosts and the outside calls that all boots together have revealed. */
-  settled(): Pick<Looked, "hosts" | "outside"> {
+  settled(): Pick<ProbeResult, "hosts" | "outside"> {
     return { hosts: this.hosts(), outside: Object.fromEntries(this.#calls) };
   }
 
@@ -67,32 +67,36 @@ export class Findings {
    * must be booted again. Servers are added before anything else, because a program may need them in order to listen.
    */
   learn(probe: Probe): boolean {
-    const { strays, ports, tables } = probe;
+    const { unservedConnections, ports, tables } = probe;
     for (const [call, source] of probe.outside?.sources ?? []) this.#calls.set(call, source);
     if (this.#addSqlite(probe) && this.#hasScripts) return true;
     if (this.#addAws(probe)) return true;
-    const found = [...strays].map(([address, stray]) => ({
+    const found = [...unservedConnections].map(([address, connection]) => ({
       address,
-      stray,
-      protocol: this.#isForAws(address, dataServiceIn(stray.sent)) ? "aws" : protocolOf(stray.port, stray.sent),
+      connection,
+      protocol: this.#isForAws(address, dataServiceIn(connection.sent))
+        ? "aws"
+        : protocolOf(connection.port, connection.sent),
     }));
     const isPublic = (address: string): boolean => isOutsideName(address.split(":")[0]!);
     const calls = found.filter(
-      ({ address, stray, protocol }) => protocol === "HTTP" && (isPublic(address) || dataServiceIn(stray.sent)),
+      ({ address, connection, protocol }) =>
+        protocol === "HTTP" && (isPublic(address) || dataServiceIn(connection.sent)),
     );
-    for (const { address, stray } of calls)
-      this.#addOutside(isPublic(address) && WEB_PORTS.includes(stray.port) ? [] : [address]);
+    for (const { address, connection } of calls)
+      this.#addOutside(isPublic(address) && WEB_PORTS.includes(connection.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
-    for (const { address, protocol, stray } of servers) {
+    for (const { address, protocol, connection } of servers) {
       const kind = protocol as ServerHost["server"];
-      const client = { port: stray.port, sent: Buffer.from(stray.sent) };
+      const client = { port: connection.port, sent: Buffer.from(connection.sent) };
       this.#addServer(address, kind, SERVERS[kind].detection?.flagsFor?.(client));
     }
     if (servers.length + calls.length > 0 || this.#addExtensions(tables.extensions)) return true;
-    for (const { address, stray, protocol } of found) {
-      const listener = [...ports].find(([, own]) => own.has(stray.port))?.[0];
+    for (const { address, connection, protocol } of found) {
+      const listener = [...ports].find(([, own]) => own.has(connection.port))?.[0];
       const isInternal = !/\.[a-z]+:/.test(address) || /\.(?:local|internal):/.test(address);
-      if (listener !== undefined && listener !== stray.from && isInternal) this.#connect(address, stray, listener);
+      if (listener !== undefined && listener !== connection.from && isInternal)
+        this.#connect(address, connection, listener);
       else this.unserved.add(address);
       if (listener === undefined || !isInternal) this.missing.push({ address, protocol });
     }
@@ -221,7 +225,7 @@ export class Findings {
    * Records that one program connects to another, `listener`, at this address. The caller then starts after the
    * listener, unless that would form a cycle.
    */
-  #connect(address: string, { from, port }: Stray, listener: string): void {
+  #connect(address: string, { from, port }: UnservedConnection, listener: string): void {
     const target = this.#programs.get(listener)!;
     const caller = this.#programs.get(from)!;
     this.#programs.set(listener, { ...target, port, at: [...(target.at ?? []), address] });

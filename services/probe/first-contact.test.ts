@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { projects } from "../../runtime/guests/project.fixture.ts";
-import { look } from "./look.ts";
+import { probeApplication } from "./probe-application.ts";
 
 const project = projects();
 
 function lookAt(code: string) {
   const api = { entry: project({ "server.js": code }) };
-  return look({ programs: { api }, setup: [], client: null, engine: "seedbed", flows: [] });
+  return probeApplication({ programs: { api }, setup: [], client: null, engine: "seedbed", flows: [] });
 }
 
 test("a program that ends at its start without output is explained by the last lines of its log", async () => {

@@ -8,10 +8,10 @@ import { type Flow, isMailNeeded, isSetup, isWriteStep, methodOf, routeOfStep } 
 import { Session } from "../flows/session.ts";
 import { routeOfJob } from "../jobs/job-steps.ts";
 import { ABSENT } from "../jobs/jobs.ts";
-import type { Looked } from "./looked.ts";
+import type { ProbeResult } from "./probe-result.ts";
 import type { Probe } from "./probe.ts";
-import type { Booted } from "./replays.ts";
-import { WRITE } from "./tables.ts";
+import type { WithFreshBoot } from "./replays.ts";
+import { WRITE_SCORE } from "./server-traffic.ts";
 
 /**
  * The clock settings at which a job is tried: unchanged, three offsets, and just before and after the future dates that
@@ -53,7 +53,7 @@ export async function delayedWrites(probe: Probe, early: readonly Job[], waitedM
     const measure = probe.measureWork();
     probe.refusals.take();
     await onClient(probe, (host) => jobs.run(host, node, job.name).response);
-    const gap = probe.refusals.take() ?? (measure() >= WRITE ? WRITES_LATE : undefined);
+    const gap = probe.refusals.take() ?? (measure() >= WRITE_SCORE ? WRITES_LATE : undefined);
     if (gap !== undefined) gaps[routeOfJob(job)] = gap;
   }
   return gaps;
@@ -63,7 +63,7 @@ export async function delayedWrites(probe: Probe, early: readonly Job[], waitedM
  * Returns each job with the flow step and clock at which to run it, or with the reason why it is untested. Returns null
  * if the application must be probed again.
  */
-export async function placeJobs(looked: Looked, booted: Booted): Promise<Job[] | null> {
+export async function placeJobs(looked: ProbeResult, withFreshBoot: WithFreshBoot): Promise<Job[] | null> {
   const flows = looked.replayed.map(({ flow }) => flow).filter(({ steps }) => steps.some(isWriteStep));
   const [flow] = flows.sort((x, y) => y.steps.length - x.steps.length);
   const placed: Job[] = [];
@@ -71,7 +71,7 @@ export async function placeJobs(looked: Looked, booted: Booted): Promise<Job[] |
     const place =
       flow === undefined || placed.length >= JOBS_MAX
         ? { gap: flow === undefined ? "no flow gives it work" : `discovery tries only ${JOBS_MAX} jobs` }
-        : await booted((probe) => onClient(probe, (host) => placeOf(job, flow, probe, host)));
+        : await withFreshBoot((probe) => onClient(probe, (host) => placeOf(job, flow, probe, host)));
     if (place === null) return null;
     placed.push({ ...job, ...place });
   }
@@ -119,14 +119,14 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
     await host.timers.sleep(WORK_US);
     for (const clock of CLOCKS) {
       const work = await run(clock);
-      if (work >= (best?.work ?? usual) + WRITE) best = { work, after: i + 1, clock };
+      if (work >= (best?.work ?? usual) + WRITE_SCORE) best = { work, after: i + 1, clock };
     }
   }
   if (refusal !== undefined) return { gap: refusal };
   if (!sends) return { gap: "it used no server in this test", isHarmless: true };
   if (
     best === undefined &&
-    usual >= WRITE &&
+    usual >= WRITE_SCORE &&
     isSilent &&
     (jobs.scheduled.get(node)?.get(name)?.periodMs ?? 0) < HEARTBEAT_MS
   )

@@ -8,7 +8,7 @@ import * as v8 from "node:v8";
 import * as vm from "node:vm";
 import type { Control } from "../../sim/control.ts";
 import type { Address, Host } from "../../sim/host.ts";
-import type { Retention } from "./looked.ts";
+import type { Retention } from "./probe-result.ts";
 
 const WARM_UP_REQUESTS = 100;
 /**
@@ -23,8 +23,8 @@ const LEAK_BYTES_MIN = 24;
  * Virtual time to wait after each round of requests, so that expiring data, connections and timers are gone (see
  * rest.ts).
  */
-const REST_US = 400_000_000;
-const PATIENCE_US = 5_000_000;
+const IDLE_US = 400_000_000;
+const TIMEOUT_US = 5_000_000;
 /** Limit on the CPU time for measuring all paths, because a handler may compute for a long time. */
 const BUDGET_MS = 80_000;
 /**
@@ -114,11 +114,11 @@ class MemoryProbe {
     const boot = machine.incarnationNumber;
     this.#left = count;
     control.boot(CLIENT);
-    while (this.#left > 0 && this.#hasTime) if ((await control.run(control.nowUs + PATIENCE_US)) !== "paused") break;
+    while (this.#left > 0 && this.#hasTime) if ((await control.run(control.nowUs + TIMEOUT_US)) !== "paused") break;
     control.kill(CLIENT);
     if (this.#left > 0) return false;
-    for (let restedUs = 0; restedUs < REST_US; restedUs += PATIENCE_US)
-      if (!this.#hasTime || (await control.run(control.nowUs + PATIENCE_US)) === "events-max") return false;
+    for (let restedUs = 0; restedUs < IDLE_US; restedUs += TIMEOUT_US)
+      if (!this.#hasTime || (await control.run(control.nowUs + TIMEOUT_US)) === "events-max") return false;
     return machine.incarnationNumber === boot;
   }
 

@@ -3,40 +3,42 @@ import * as fs from "node:fs";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { fileOf, isWrite, type ProgramHost } from "../definition.ts";
 import { callerOf, onClient } from "../discovery/caller.ts";
-import { speaksOf } from "../discovery/discover.ts";
+import { discoverProtocol } from "../discovery/discover.ts";
 import type { DeclaredRoute, Foreign } from "../discovery/frameworks/framework.ts";
-import { type Gaps, NOWHERE } from "../discovery/hidden.ts";
+import { type Gaps, UNKNOWN_PATH } from "../discovery/hidden.ts";
 import { isWildcard, patternOf } from "../discovery/routes.ts";
 import { Sources } from "../discovery/sources.ts";
 import { PORT } from "../gaps.ts";
-import type { LookRequest, Spoken } from "./looked.ts";
+import type { ProbeRequest, PortProtocol } from "./probe-result.ts";
 import type { Probe } from "./probe.ts";
 
-type Choice = { readonly port: number; readonly spoken: Spoken };
+type Choice = { readonly port: number; readonly spoken: PortProtocol };
 
 /**
  * Runs discovery on a program's ports, and returns the chosen port with what remains untested. Prefers the configured
  * port, then the HTTP port with the most write routes. Returns null if the probe stopped.
  */
-export async function askPorts(
+export async function choosePort(
   probe: Probe,
   group: string,
-  request: LookRequest,
+  request: ProbeRequest,
 ): Promise<(Choice & { readonly gaps: Gaps }) | null> {
   const { name: host, definition } = probe.layout.replicasOf(group)[0]!;
-  const census = probe.censuses.get(host)!;
+  const inventory = probe.inventories.get(host)!;
   const ports = probe.ports.get(group)!; // only called for a program that listens
   const routers = new Map<number, Set<Foreign>>();
   for (const port of ports.size > 1 ? [...ports] : []) {
-    census.asked.clear();
+    inventory.activeRouters.clear();
     await onClient(probe, (client) =>
-      callerOf(probe, client, { host, port })({ method: "GET", path: NOWHERE, headers: {} }),
+      callerOf(probe, client, { host, port })({ method: "GET", path: UNKNOWN_PATH, headers: {} }),
     );
-    routers.set(port, new Set(census.asked));
+    routers.set(port, new Set(inventory.activeRouters));
   }
-  const all = census.routes().map((route) => ({
+  const all = inventory.routes().map((route) => ({
     route,
-    at: [...routers].flatMap(([port, asked]) => (route.routers?.some((each) => asked.has(each)) ? port : [])),
+    at: [...routers].flatMap(([port, activeRouters]) =>
+      route.routers?.some((each) => activeRouters.has(each)) ? port : [],
+    ),
   }));
   const writes = all.filter(({ route }) => isWrite(route.method) && !isWildcard(route));
   const rankOf = (port: number): number =>
@@ -44,7 +46,7 @@ export async function askPorts(
   const found: Choice[] = [];
   for (const port of [...ports].sort((x, y) => rankOf(y) - rankOf(x) || x - y)) {
     const declared = all.flatMap(({ route, at }) => (at.length === 0 || at.includes(port) ? route : []));
-    const spoken = await ask(probe, group, port, declared, request);
+    const spoken = await discoverPort(probe, group, port, declared, request);
     if (spoken !== null) found.push({ port, spoken });
     if (spoken?.speaks === "http") break;
   }
@@ -56,25 +58,26 @@ export async function askPorts(
   const gaps: Gaps = {};
   for (const other of ports) if (other !== port) gaps[`${PORT}${other}${on}`] = only;
   if (spoken.speaks !== "http") gaps[`${PORT}${port}${on}`] = `the messages of a ${spoken.speaks} port are not known`;
-  else if (census.upgradingPorts.has(port)) gaps[`${PORT}${port} WebSocket${on}`] = "flows send no WebSocket messages";
+  else if (inventory.upgradingPorts.has(port))
+    gaps[`${PORT}${port} WebSocket${on}`] = "flows send no WebSocket messages";
   for (const { route, at } of writes.filter(({ at }) => at.length > 0 && !at.includes(port)))
     gaps[`${route.method} ${patternOf(route.path)}`] = `it is on port ${at[0]}, and ${only}`;
   return { ...best, gaps };
 }
 
-async function ask(
+async function discoverPort(
   probe: Probe,
   group: string,
   port: number,
   declared: DeclaredRoute[],
-  request: LookRequest,
-): Promise<Spoken | null> {
+  request: ProbeRequest,
+): Promise<PortProtocol | null> {
   const { layout } = probe;
   const { name: host, definition } = layout.replicasOf(group)[0]!;
   const { entry, root, env = {} } = definition as ProgramHost;
   const { files, project } = programOf(entry, root);
-  const census = probe.censuses.get(host)!; // the program listens, so it has booted
-  const own = new Set([...files, ...census.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
+  const inventory = probe.inventories.get(host)!; // the program listens, so it has booted
+  const own = new Set([...files, ...inventory.ownFiles.flatMap((file) => project.realPath(file) ?? [])]);
   const sources = [...own].filter((file) => !/node_modules|\.json$/.test(file) && fs.existsSync(file));
   const scripts = request.setup.map(fileOf).filter((file) => !file.includes("node_modules"));
   const texts = [...new Set([...sources, ...scripts, ...(request.seeds ?? [])])].map((file) =>
@@ -83,11 +86,11 @@ async function ask(
   const service = {
     sources: new Sources(texts.slice(0, sources.length), texts.slice(sources.length), env),
     declared,
-    hasGraphql: census.hasGraphql,
-    ownSchema: () => census.ownSchema(),
+    hasGraphql: inventory.hasGraphql,
+    ownSchema: () => inventory.ownSchema(),
     documents: request.documents ?? [],
   };
   return onClient(probe, (client) =>
-    speaksOf(client, { host, port }, callerOf(probe, client, { host, port }), service),
+    discoverProtocol(client, { host, port }, callerOf(probe, client, { host, port }), service),
   );
 }

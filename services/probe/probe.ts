@@ -14,23 +14,23 @@ import { isErrorLine } from "../first-error.ts";
 import { Layout, type Node, portOf, PLACEHOLDER_PREFIX } from "../layout.ts";
 import { Supervisor } from "../simulated/supervisor.ts";
 import { templateOf } from "../simulated/template.ts";
-import { Census } from "./census.ts";
+import { ProgramInventory } from "./program-inventory.ts";
 import { FASTIFY_CHANNEL } from "../discovery/frameworks/fastify.ts";
 import { Refusals } from "./refusals.ts";
 import { sniff } from "./sniffer.ts";
-import { TableCensus, WRITE } from "./tables.ts";
+import { ServerTraffic, WRITE_SCORE } from "./server-traffic.ts";
 import { Jobs } from "../jobs/jobs.ts";
 
 /**
  * A connection to an address at which no server exists yet. `sent` is the first data that the program wrote, after any
  * TLS handshake.
  */
-export type Stray = { readonly from: string; readonly port: number; sent: Uint8Array };
+export type UnservedConnection = { readonly from: string; readonly port: number; sent: Uint8Array };
 
 type Line = { readonly host: string | null; readonly text: string };
 
 /** Virtual time allowed for workers and timers to finish the background work of requests. */
-export const WORKING_US = 3_000_000;
+export const BACKGROUND_WORK_US = 3_000_000;
 
 const REQUEST_CHANNEL = "http.server.request.start";
 const EVENTS_MAX = 2_000_000;
@@ -52,17 +52,17 @@ export class Probe {
   readonly layout: Layout;
   readonly jobs: Jobs;
   /** The connections to addresses without a server, keyed by address, such as "localhost:5432". */
-  readonly strays: Map<string, Stray> = new Map();
+  readonly unservedConnections: Map<string, UnservedConnection> = new Map();
   /** The connections from a program to one of its own ports, keyed by address. */
-  readonly selfCalls: Map<string, Stray> = new Map();
+  readonly selfCalls: Map<string, UnservedConnection> = new Map();
   /** The ports that each program listens on. */
   readonly ports: Map<string, Set<number>> = new Map();
   readonly timersMs: Set<number> = new Set();
   /** The expiry times that programs set in Redis. `takePrints` collects them from the emulator's output. */
   readonly expiriesMs: Set<number> = new Set();
   /** For each host, the files and routes that its latest boot loaded. */
-  readonly censuses: Map<string, Census> = new Map();
-  readonly tables: TableCensus = new TableCensus();
+  readonly inventories: Map<string, ProgramInventory> = new Map();
+  readonly tables: ServerTraffic = new ServerTraffic();
   /** The virtual time at which the last program became ready or first listened on a port. */
   readyUs = 0;
   /** While this is set, the names of the request headers that programs read are appended to it. */
@@ -72,7 +72,7 @@ export class Probe {
   readonly #missing: ReadonlySet<string>;
   readonly #stepCount: number;
   #accepted = 0;
-  #strayUs = Number.POSITIVE_INFINITY;
+  #firstUnservedUs = Number.POSITIVE_INFINITY;
 
   /** Boots all hosts. Connections to the addresses in `missing` fail, as they will in the generated scenario. */
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
@@ -93,13 +93,13 @@ export class Probe {
     );
     this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
       const { file, exports } = record as { readonly file: string; readonly exports: unknown };
-      this.censuses.get(host)?.onModule(file, exports);
+      this.inventories.get(host)?.onModule(file, exports);
     });
     this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
-      this.censuses.get(host)?.onFastify(message),
+      this.inventories.get(host)?.onFastify(message),
     );
     this.control.world.onObservation(REQUEST_CHANNEL, (host, _incarnation, message) => {
-      this.censuses.get(host)?.onRequest(message);
+      this.inventories.get(host)?.onRequest(message);
       const { request } = message as { readonly request: { headers: object } };
       const names = this.headersRead;
       const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
@@ -114,7 +114,7 @@ export class Probe {
     for (const node of this.layout.nodes) {
       const program = this.#supervisor.programOf(node, dns);
       const watched: Program = (host) => {
-        this.censuses.set(node.name, new Census());
+        this.inventories.set(node.name, new ProgramInventory());
         this.jobs.watch(host);
         return program(hostWith(host, { net: this.tables.watched(this.#watched(host, node)) }));
       };
@@ -201,7 +201,7 @@ export class Probe {
     const { mails } = this.#supervisor.outbox;
     const { length } = mails;
     this.tables.exchanges = [];
-    return () => this.tables.work + WRITE * (mails.length - length);
+    return () => this.tables.work + WRITE_SCORE * (mails.length - length);
   }
 
   async start(): Promise<void> {
@@ -220,7 +220,11 @@ export class Probe {
   async runWhile(forUsMax: number, isNeeded: () => boolean): Promise<void> {
     const { control } = this;
     const endUs = control.nowUs + forUsMax;
-    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && this.refusals.fatal === null && isNeeded())
+    while (
+      control.nowUs < Math.min(endUs, this.#firstUnservedUs + SNIFF_US) &&
+      this.refusals.fatal === null &&
+      isNeeded()
+    )
       if ((await control.run(control.nowUs + STEP_US)) === "events-max") return;
   }
 
@@ -238,12 +242,12 @@ export class Probe {
         return listener;
       },
       connect: (to, handlers, options) => {
-        const stray = this.#strayOf(name, group, to);
-        const isOwn = stray === null && to.host === name && this.ports.get(group)?.has(to.port);
-        const seen = isOwn ? { from: group, port: to.port, sent: new Uint8Array() } : stray;
+        const unserved = this.#unservedConnectionOf(name, group, to);
+        const isOwn = unserved === null && to.host === name && this.ports.get(group)?.has(to.port);
+        const seen = isOwn ? { from: group, port: to.port, sent: new Uint8Array() } : unserved;
         if (isOwn) this.selfCalls.set(`localhost:${to.port}`, seen!);
         return net.connect(
-          stray === null ? to : SNIFFER,
+          unserved === null ? to : SNIFFER,
           (connection) =>
             handlers({
               ...connection,
@@ -261,7 +265,7 @@ export class Probe {
     };
   }
 
-  #strayOf(from: string, group: string, { host, port }: Address): Stray | null {
+  #unservedConnectionOf(from: string, group: string, { host, port }: Address): UnservedConnection | null {
     const target = this.layout.nodes.find(({ name }) => name === host);
     const isServed =
       host === from ? this.ports.get(group)?.has(port) === true : target !== undefined && portOf(target, port) === port;
@@ -269,8 +273,9 @@ export class Probe {
     const isProgram = host !== from && target !== undefined && !isServer(target.definition);
     const address = `${host === from ? "localhost" : host.replace(PLACEHOLDER_PREFIX, "")}:${port}`;
     if (isServed || isProgram || this.#missing.has(address)) return null;
-    this.#strayUs = Math.min(this.#strayUs, this.control.nowUs);
-    if (!this.strays.has(address)) this.strays.set(address, { from: group, port, sent: new Uint8Array() });
-    return this.strays.get(address)!;
+    this.#firstUnservedUs = Math.min(this.#firstUnservedUs, this.control.nowUs);
+    if (!this.unservedConnections.has(address))
+      this.unservedConnections.set(address, { from: group, port, sent: new Uint8Array() });
+    return this.unservedConnections.get(address)!;
   }
 }

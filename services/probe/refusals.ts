@@ -19,7 +19,7 @@ export class Refusals {
   /** The reason why a server cannot serve the application at all, or null. Once it is set, the simulation stops. */
   fatal: Undecided | null = null;
   /** True while a client is sending requests. */
-  isAsking = false;
+  isSendingRequests = false;
   /**
    * If true, each request also waits for the timers that it started. Set once the application has attempted any
    * unsupported operation.
@@ -39,7 +39,7 @@ export class Refusals {
       // An unsupported Postgres feature ends this probe, so that it can be repeated with another Postgres engine.
       const hasFallback = [POSTGRES, SQL_ENGINE].includes(refusal.property);
       this.#hasRefused ||= !hasFallback;
-      if (!this.isAsking || hasFallback || ++restarts > RESTARTS_MAX) this.fatal ??= refusal;
+      if (!this.isSendingRequests || hasFallback || ++restarts > RESTARTS_MAX) this.fatal ??= refusal;
       else this.#cause ??= refusal.cause;
       // Restart the server, because an emulator serves nothing more after it has refused an operation.
       if (isOfServer && this.fatal === null)

@@ -8,11 +8,11 @@ import { type Flow, isSetup, methodOf, namesOf } from "../flows/flow.ts";
 import { callerOf, onClient, setupCallOf } from "../discovery/caller.ts";
 import { withFittingPaths } from "../discovery/fit.ts";
 import { replay } from "../discovery/replay.ts";
-import type { Looked, Replayed } from "./looked.ts";
+import type { ProbeResult, ReplayedFlow } from "./probe-result.ts";
 import type { Probe } from "./probe.ts";
 
 /** Boots the application afresh and runs a task on it. Returns null if the application must be probed again. */
-export type Booted = <T>(task: (probe: Probe) => Promise<T | null>) => Promise<T | null>;
+export type WithFreshBoot = <T>(task: (probe: Probe) => Promise<T | null>) => Promise<T | null>;
 
 /**
  * Maximum number of boots for replaying the given flows. A boot may take seconds and a test suite may have hundreds of
@@ -34,9 +34,9 @@ const PASSES_MAX = 3;
 export async function replayAll(
   own: readonly Flow[],
   drafts: readonly Flow[],
-  looked: Looked,
-  booted: Booted,
-): Promise<Replayed[] | null> {
+  looked: ProbeResult,
+  withFreshBoot: WithFreshBoot,
+): Promise<ReplayedFlow[] | null> {
   const services = Object.entries(looked.spoken).flatMap(([name, each]) =>
     each.speaks === "http" ? [{ name, ...each }] : [],
   );
@@ -44,15 +44,15 @@ export async function replayAll(
   const fitted = drafts.map((flow) => withFittingPaths(flow, routes));
   const given = [...own, ...fitted];
   const front = Object.keys(looked.hosts).find((name) => "port" in looked.hosts[name]!);
-  const inOneBoot = (flows: readonly Flow[]): Promise<Replayed[] | null> =>
-    booted((probe) =>
+  const inOneBoot = (flows: readonly Flow[]): Promise<ReplayedFlow[] | null> =>
+    withFreshBoot((probe) =>
       onClient(probe, async (host) => {
         const addressOf = (name: string): Address => ({
           host: probe.layout.replicasOf(name)[0]!.name,
           port: (looked.hosts[name] as ProgramHost).port!,
         });
         const calls = new Map(services.map(({ name }) => [name, callerOf(probe, host, addressOf(name))]));
-        const results: Replayed[] = [];
+        const results: ReplayedFlow[] = [];
         for (const flow of flows)
           results.push(
             await replay(
@@ -66,7 +66,7 @@ export async function replayAll(
         return results;
       }),
     );
-  const all: Replayed[] = [];
+  const all: ReplayedFlow[] = [];
   if (services.length === 0) return all;
   for (let i = 0; i < Math.min(given.length, BOOTS_MAX); i++) {
     const results = await inOneBoot(given.slice(i, i === BOOTS_MAX - 1 ? undefined : i + 1));
@@ -84,7 +84,7 @@ export async function replayAll(
   ]);
   for (const { name, steps } of services) {
     const addressed = name === front ? steps : steps.map((step) => ({ ...step, to: name }));
-    let result: Replayed = {
+    let result: ReplayedFlow = {
       flow: { name: name === front ? "discovered" : `discovered-${name}`, steps: addressed },
       dropped: [],
     };

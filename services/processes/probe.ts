@@ -11,7 +11,7 @@ import { Sources } from "../discovery/sources.ts";
 import { NUMBER } from "../episodes/profile.ts";
 import { type Flow, pathOf, type Step } from "../flows/flow.ts";
 import { PORT } from "../gaps.ts";
-import type { Looked, Replayed } from "../probe/looked.ts";
+import type { ProbeResult, ReplayedFlow } from "../probe/probe-result.ts";
 import { variableLines } from "./advice.ts";
 import { loadSecrets } from "../secret-variables.ts";
 import { type Launch, placeOf } from "./definition.ts";
@@ -27,7 +27,7 @@ export type ProbeRequest = Pick<Service, "documents"> & {
   readonly onProgress: (text: string) => void;
 };
 
-export type Probed = Pick<Looked, "spoken" | "replayed" | "unreached"> &
+export type Probed = Pick<ProbeResult, "spoken" | "replayed" | "unreached"> &
   Pick<Launch, "servers" | "port"> & {
     /** The routes that the application's OpenAPI documents list. */
     readonly documented: readonly string[];
@@ -56,7 +56,7 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
   const found = {
     spoken: {},
     unreached: {} as { [name: string]: string },
-    replayed: [] as Replayed[],
+    replayed: [] as ReplayedFlow[],
     documented: [] as string[],
     output: [] as string[],
     responses: [] as string[],

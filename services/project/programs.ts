@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isNodeName } from "../../run/definition/node-names.ts";
-import { type Application, type ProgramHost, REPLICAS_MAX } from "../probe/looked.ts";
+import { type Application, type ProgramHost, REPLICAS_MAX } from "../probe/probe-result.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { integerOf } from "../../runtime/command/values.ts";
 import type { Environment } from "./environment.ts";

@@ -56,7 +56,8 @@ export function splitFlags(
   valued: RegExp,
   endsFlags: (word: string) => boolean = () => true,
 ): { flags: Flag[]; rest: string[] } {
-  const [flags, others]: [Flag[], string[]] = [[], []];
+  const flags: Flag[] = [];
+  const others: string[] = [];
   let i = 0;
   for (; i < words.length && words[i] !== "--"; i++) {
     const [, name, value] = /^(-[^=]+)(?:=(.*))?$/s.exec(words[i]!) ?? [];

@@ -1,7 +1,7 @@
 /** Decides whether `seedbed try` applies a project's migrations, and probes the application again with them. */
 import * as path from "node:path";
 import { SERVERS } from "../../servers/kinds.ts";
-import { type Looked, type LookRequest, type SetupStep, sqliteHostOf, serverFor } from "../probe/looked.ts";
+import { type ProbeResult, type ProbeRequest, type SetupStep, sqliteHostOf, serverFor } from "../probe/probe-result.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Variables } from "./env-file.ts";
 import type { Environment } from "./environment.ts";
@@ -9,15 +9,15 @@ import { dependsOn, type Migrations, migrationsOf, type Step } from "./migration
 import { invocationOf } from "./programs.ts";
 import type { Project } from "./project.ts";
 
-export type Setup = Pick<LookRequest, "setup" | "postgresAt" | "mysqlAt">;
+export type Setup = Pick<ProbeRequest, "setup" | "postgresAt" | "mysqlAt">;
 
 export type Migration = {
   readonly project: Project;
   readonly environment: Environment;
-  readonly look: (setup: Setup) => Looked;
+  readonly look: (setup: Setup) => ProbeResult;
   readonly say: (lines: readonly string[]) => void;
   /** Returns lines that tell the user with which settings the setup steps were started. */
-  readonly choices: (looked: Looked) => readonly string[];
+  readonly choices: (looked: ProbeResult) => readonly string[];
 };
 
 /** Matches the tables in which migration tools record the migrations that they have applied. */
@@ -28,9 +28,9 @@ const BOOKKEEPING = /migration|^sequelizemeta$|^schemaversion$/;
  * setup. It is returned if the programs need no migrations or run their own.
  */
 export function migrated(
-  first: Looked,
+  first: ProbeResult,
   { project, environment, look, say, choices }: Migration,
-): Looked & Pick<Setup, "setup"> {
+): ProbeResult & Pick<Setup, "setup"> {
   const unchanged = { ...first, setup: [] };
   const { created, missing } = first.tables;
   const own = created.filter((name) => !BOOKKEEPING.test(name));
@@ -48,7 +48,7 @@ export function migrated(
   }
   if (found === null || (missing.length === 0 && own.length > 0 && !found.isPartOfStart)) return unchanged;
 
-  const attempt = (why: string, steps: readonly Step[]): Looked & Pick<Setup, "setup"> => {
+  const attempt = (why: string, steps: readonly Step[]): ProbeResult & Pick<Setup, "setup"> => {
     say([`${why}: running ${summaryOf(steps)} first`]);
     const setup = steps.map((step) => setupStepOf(step, environment, env));
     return {
@@ -77,7 +77,7 @@ export function migrated(
  * Returns a message about a missing table or the database's last error. A tool may bury that cause in a long stack
  * trace, and a program may not log it at all.
  */
-export function postgresLines({ tables: { missing, error }, hosts }: Looked): string[] {
+export function postgresLines({ tables: { missing, error }, hosts }: ProbeResult): string[] {
   const title = sqliteHostOf(hosts) ? "SQLite" : SERVERS[serverFor("sql", hosts)?.[1].server ?? "postgres"].title;
   if (missing.length === 0) return error === null ? [] : [`The last error of ${title}: ${error}`];
   return [`${title} has no table ${missing[0]}. Name the migration or schema that creates it with --setup FILE.`];
@@ -87,7 +87,11 @@ export function postgresLines({ tables: { missing, error }, hosts }: Looked): st
  * Guesses the address of a Postgres that the application is configured for but did not connect to during the probe.
  * Returns null if it seems to use none.
  */
-function unseenPostgres({ trouble, missing, hosts }: Looked, { launches }: Project, env: Variables): string | null {
+function unseenPostgres(
+  { trouble, missing, hosts }: ProbeResult,
+  { launches }: Project,
+  env: Variables,
+): string | null {
   const kinds = [
     ...missing.map(({ protocol }) => protocol),
     ...Object.values(hosts).map((host) => "server" in host && host.server),
@@ -106,7 +110,7 @@ function unseenPostgres({ trouble, missing, hosts }: Looked, { launches }: Proje
  * Guesses the address of a MySQL that the application is configured for but did not connect to during the probe.
  * Returns undefined if it seems to use none.
  */
-function unseenMysql({ trouble }: Looked, { launches }: Project, env: Variables): string | undefined {
+function unseenMysql({ trouble }: ProbeResult, { launches }: Project, env: Variables): string | undefined {
   const { folder } = launches[0]!;
   if (trouble !== null || !dependsOn(folder, /^(?:mysql2?|mariadb|@prisma\/adapter-mariadb)$/)) return undefined;
   if (dependsOn(folder, /^(?:pg|postgres|pg-promise|mongo\w+)$|sqlite/)) return undefined;
@@ -146,7 +150,7 @@ function isPlain(word: string): boolean {
   return /^[a-z]+(?::[a-z]+)*$/.test(word);
 }
 
-function failureLines(what: string, looked: Looked): string[] {
+function failureLines(what: string, looked: ProbeResult): string[] {
   const { trouble, printed } = looked;
   return [
     `${what}:`,

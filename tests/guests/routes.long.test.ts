@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
-import { look } from "../../services/probe/look.ts";
+import { probeApplication } from "../../services/probe/probe-application.ts";
 import { install } from "./install.fixture.ts";
 
 beforeAll(() => install("tests/guests"), 300_000);
@@ -14,7 +14,7 @@ test.each([
 ])("the probe takes nested routes with computed paths from the running framework: %s %s", async (file, argument) => {
   const entry = fileURLToPath(new URL(`./programs/routes/${file}`, import.meta.url));
   const programs = { api: { entry, argv: [argument] } };
-  expect(await look({ programs, setup: [], client: null, engine: "seedbed" })).toMatchObject({
+  expect(await probeApplication({ programs, setup: [], client: null, engine: "seedbed" })).toMatchObject({
     trouble: null,
     spoken: {
       api: {
@@ -32,7 +32,7 @@ test.each(["express", "express4"])(
   "handlers that hide their routes are gaps, and middleware is not: %s",
   async (name) => {
     const entry = fileURLToPath(new URL("./programs/routes/hidden.cjs", import.meta.url));
-    const { spoken } = await look({
+    const { spoken } = await probeApplication({
       programs: { api: { entry, argv: [name] } },
       setup: [],
       client: null,
@@ -54,7 +54,13 @@ test.each(["express", "express4"])(
 
 test("the ports, consumers and delayed writes that no flow reaches are gaps", async () => {
   const programs = { api: { entry: fileURLToPath(new URL("./programs/routes/unreached.cjs", import.meta.url)) } };
-  const { spoken, unreached } = await look({ programs, setup: [], client: null, engine: "seedbed", flows: [] });
+  const { spoken, unreached } = await probeApplication({
+    programs,
+    setup: [],
+    client: null,
+    engine: "seedbed",
+    flows: [],
+  });
   expect(spoken.api.requests).toMatchObject([{ route: "POST /hits", status: 200 }]);
   expect(Object.keys(unreached)).toEqual([
     ...["PORT 9100", "PORT 2000", "PORT 3000 WebSocket", "POST /credits"],

@@ -5,11 +5,11 @@ import { run } from "../../run/execute.ts";
 import { temporaryFolder } from "../../tests/cli/seedbed.ts";
 import { application } from "../application.ts";
 import { flowsText } from "../flows/file.ts";
-import { look } from "./look.ts";
+import { probeApplication } from "./probe-application.ts";
 
 test("races behind a mail, a signature and a timer are discovered, and are gone once fixed", async () => {
   const api = { entry: path.join(import.meta.dirname, "../fixtures/shop.cjs"), env: { PAY: "the-key" } };
-  const { hosts, jobs, replayed } = await look({
+  const { hosts, jobs, replayed } = await probeApplication({
     programs: { api },
     setup: [],
     client: null,

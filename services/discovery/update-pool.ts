@@ -12,16 +12,16 @@ import { plain } from "./words.ts";
  * `kind` is the kind of resource that the route is about. `number` is the session number, from which placeholders such
  * as `$id` are filled.
  */
-type Harvest = { readonly role: Role; readonly kind: string; readonly owner: string; readonly number: number };
+type RequestContext = { readonly role: Role; readonly kind: string; readonly owner: string; readonly number: number };
 
 /**
  * Records the resources in a response, or forgets a deleted resource. Returns the resource that the request created, if
  * any.
  */
-export function harvest(
+export function updatePool(
   pool: Pool,
   { step, target, outcome }: Attempt,
-  { role, kind, owner, number }: Harvest,
+  { role, kind, owner, number }: RequestContext,
 ): Entity | undefined {
   const response = outcome.response as ReceivedResponse;
   const isCreation = ["create", "sign-up", "login"].includes(role) || (role === "action" && response.status === 201);

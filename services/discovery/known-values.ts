@@ -8,10 +8,10 @@ import type { Role } from "./order.ts";
 import { PERSON, type Pool } from "./pool.ts";
 import { type Route, resourceOf } from "./routes.ts";
 import type { Sources } from "./sources.ts";
-import { OWN_ID, PEER, REFERRING, type Supply } from "./values.ts";
+import { OWN_ID, PEER, REFERRING, type ValueSource } from "./values.ts";
 import { distinct, kindOf, plain } from "./words.ts";
 
-export type Situation = {
+export type FlowContext = {
   readonly route: Route;
   readonly role: Role;
   /** The account that sends the request, or that the request signs up. Null if there is none. */
@@ -33,17 +33,17 @@ export type Situation = {
 /** Matches the headers in which a gateway identifies the caller, such as x-user-id. */
 export const IDENTITY: RegExp = /^x-(?:user|account|customer|member|actor|tenant|org|organization|workspace)(?:-id)?$/;
 const OTHERS_MAX = 6;
-const GIVER = /^(?:from|source|src|sender|payer|debit)/;
-const TAKER =
+const SENDER_FIELD = /^(?:from|source|src|sender|payer|debit)/;
+const RECIPIENT_FIELD =
   /^(?:to(?![a-z])|toaccount|touser|towallet|target|dest(?:ination)?|recipient|receiver|payee|credit|friend|follow(?:ee|ing|ed)?|member|assignee|invitee)/;
 const ABOUT_OTHERS = /invit|share|member|transfer|friend|follow|send|collaborator/i;
 const ABOUT_SELF = /auth|forgot|reset|resend|verif|recover|password/i;
 
-export function knownValues(situation: Situation, path: readonly string[]): ReturnType<Supply["known"]> {
-  const { route, role, account, other, secrets, pool, hasPeer } = situation;
+export function knownValues(context: FlowContext, path: readonly string[]): ReturnType<ValueSource["known"]> {
+  const { route, role, account, other, secrets, pool, hasPeer } = context;
   const field = path.findLast((part) => part !== "0") ?? "";
   const name = plain(field);
-  const given = situation.given?.(field);
+  const given = context.given?.(field);
   if (given !== undefined) return { values: [given], isFinal: true };
   const own = account === null ? [] : identityOf(account, field);
   if (role === "login" && own.length > 0 && name !== "user") return { values: own, isFinal: true };
@@ -62,18 +62,18 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
     // An update of the account keeps its email address and username, because a change would break the next login.
     const isAccount = PERSON.test(resourceOf(route.path)) || /\/account$/.test(route.path);
     if (role === "update")
-      return isAccount && own.length > 0 && !situation.hasNewIdentity
+      return isAccount && own.length > 0 && !context.hasNewIdentity
         ? { values: own.slice(0, 1), isFinal: true }
         : { values: [] };
     if (role !== "credentials" && ABOUT_SELF.test(route.path)) return { values: own.slice(0, 1) };
-    const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || TAKER.test(name));
+    const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || RECIPIENT_FIELD.test(name));
     return { values: isForOther ? identityOf(other, /mail/.test(name) ? "email" : "username").slice(0, 1) : [] };
   }
   // Omit a field such as parentId on creation. Objects then start as siblings, so that either can be moved below the
   // other.
   if (PEER.test(field) && role === "create" && !hasPeer && !pool.has(name.slice(0, -2)))
     return { values: [], isFinal: true };
-  const values = referencesFor(situation, field, path);
+  const values = referencesFor(context, field, path);
   if (values.length > 0 || name === "id") return { values };
   const same = /ref|code|key|sku|slug|number/.test(name) ? pool.templatesOf((key) => key === name).slice(0, 1) : [];
   if (!REFERRING.test(field) || OWN_ID.test(field)) return { values, others: same };
@@ -84,13 +84,9 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
       .map(kindOf)
       .findLast((each) => pool.has(each)) ?? "",
   );
-  const declared = situation.sources.kindReferredBy(field);
+  const declared = context.sources.kindReferredBy(field);
   const isPeer = PEER.test(field) || (hasPeer === true && route.path.includes(":") && !PERSON.test(name.slice(0, -2)));
-  const others = [
-    ...peers,
-    ...situation.outsideIds.slice(-1),
-    ...pool.kinds.flatMap((kind) => idsOf(kind).slice(0, 1)),
-  ];
+  const others = [...peers, ...context.outsideIds.slice(-1), ...pool.kinds.flatMap((kind) => idsOf(kind).slice(0, 1))];
   return {
     values: declared !== undefined ? idsOf(declared) : isPeer ? peers : [],
     others: declared === undefined ? distinct(others).slice(0, OTHERS_MAX) : [],
@@ -111,17 +107,17 @@ export function identityHeaders(
  * Returns true if a body field probably wraps the other fields: it is named after the route's resource, or has a name
  * such as "data".
  */
-export function isWrapperIn({ route, role }: Situation, name: string): boolean {
+export function isWrapperIn({ route, role }: FlowContext, name: string): boolean {
   const isAboutAccount = ["sign-up", "login", "credentials"].includes(role);
   if (/^(?:data|input|payload|attributes|params|credentials)$/.test(name) || (isAboutAccount && name === "user"))
     return true;
   return plain(name) === resourceOf(route.path) && !/^(?:email|password|status|name|token|role|url)$/.test(name);
 }
 
-function referencesFor({ route, account, pool }: Situation, field: string, path: readonly string[]): PlainJson[] {
+function referencesFor({ route, account, pool }: FlowContext, field: string, path: readonly string[]): PlainJson[] {
   const name = plain(field);
   if (PEER.test(field) && !pool.has(name.slice(0, -2))) return [];
-  const side = TAKER.exec(name)?.[0] ?? GIVER.exec(name)?.[0] ?? "";
+  const side = RECIPIENT_FIELD.exec(name)?.[0] ?? SENDER_FIELD.exec(name)?.[0] ?? "";
   const rest = /^to(?:account|user|wallet)/.test(side) ? name.slice(2) : name.slice(side.length);
   const isReferring = REFERRING.test(field) || /.(?:slug|sku|code|number)$/.test(name);
   const isOwnKind = plain(field) === resourceOf(route.path) && path.length === 1;
@@ -138,7 +134,8 @@ function referencesFor({ route, account, pool }: Situation, field: string, path:
     side === "" ? [parent, resourceOf(route.path), "product"] : ["account", "wallet", "user", resourceOf(route.path)];
   const kind = kinds.find((each) => pool.has(each)) ?? "";
   const self = account?.name ?? MAIN;
-  const isForOther = TAKER.test(name) || (PERSON.test(rest.replace(/id$/, "")) && ABOUT_OTHERS.test(route.path));
+  const isForOther =
+    RECIPIENT_FIELD.test(name) || (PERSON.test(rest.replace(/id$/, "")) && ABOUT_OTHERS.test(route.path));
   const owners = isForOther ? [self === OTHER ? MAIN : OTHER, self] : [self, MAIN, OTHER];
   return pool.valuesOf((side === "" ? name : rest || "id").replace(/ids$/, "id"), kind, owners);
 }

@@ -10,7 +10,7 @@ import { watchHono } from "../discovery/frameworks/hono.ts";
 import { watchKoa } from "../discovery/frameworks/koa.ts";
 import { INTROSPECTION } from "../discovery/graphql.ts";
 
-export class Census {
+export class ProgramInventory {
   /** The loaded source files outside node_modules, by their paths inside the simulated host. */
   readonly ownFiles: string[] = [];
   hasGraphql = false;
@@ -20,11 +20,11 @@ export class Census {
    */
   ownSchema: () => Foreign = () => undefined;
   /** The routers and HTTP servers that have received a request since a caller last cleared this set. */
-  readonly asked: Set<Foreign> = new Set();
+  readonly activeRouters: Set<Foreign> = new Set();
   /** The HTTP ports whose server also accepts protocol upgrades, such as to WebSocket. */
   readonly upgradingPorts: Set<number> = new Set();
   readonly #frameworks: readonly Framework[] = [watchExpress, watchKoa, watchHono, watchFeathers].map((watch) =>
-    watch((router) => this.asked.add(router)),
+    watch((router) => this.activeRouters.add(router)),
   );
   readonly #fastifyRoutes: DeclaredRoute[] = [];
 
@@ -43,7 +43,7 @@ export class Census {
   }
 
   onRequest({ server, socket }: Foreign): void {
-    this.asked.add(server);
+    this.activeRouters.add(server);
     if (server.listenerCount("upgrade") > 0) this.upgradingPorts.add(socket.localPort);
   }
 

@@ -12,18 +12,18 @@ import { fileOf, isServer, type ProgramHost, sqliteHostOf, serverFor } from "../
 import type { Gaps } from "../discovery/hidden.ts";
 import { excerptOf } from "../first-error.ts";
 import { Findings } from "./findings.ts";
-import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
+import type { ProbeResult, ProbeRequest, EngineRefusal, PortProtocol } from "./probe-result.ts";
 import { measureRetention } from "./memory.ts";
-import { askPorts } from "./ports.ts";
-import { Probe, WORKING_US } from "./probe.ts";
-import { type Booted, replayAll } from "./replays.ts";
+import { choosePort } from "./ports.ts";
+import { Probe, BACKGROUND_WORK_US } from "./probe.ts";
+import { type WithFreshBoot, replayAll } from "./replays.ts";
 import { delayedWrites, jobsIn, placeJobs } from "./jobs.ts";
 import { distinct } from "../discovery/words.ts";
 
 const ROUNDS_MAX = 12;
 const PRINTED_MAX = 8;
 
-export async function look(request: LookRequest): Promise<Looked | Refused> {
+export async function probeApplication(request: ProbeRequest): Promise<ProbeResult | EngineRefusal> {
   const findings = new Findings(request);
   let awaitsLateWork = false;
   for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -32,7 +32,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     const setup = request.setup.filter((step) => hasSql || !fileOf(step).endsWith(".sql"));
     let refusal = null as Undecided | null;
     const consumers = new Map<string, boolean>();
-    const booted: Booted = (task) =>
+    const withFreshBoot: WithFreshBoot = (task) =>
       withNodeEngine({}, async (engine) => {
         const probe = new Probe(engine, findings.hosts(), setup, findings.unserved);
         probe.refusals.awaitsLateWork = awaitsLateWork;
@@ -42,7 +42,9 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
         // Ignore messages delivered during startup, because the systematic checks (episodes) do not repeat the startup.
         for (const name of own.keys()) own.set(name, false);
         const found = isNew ? null : await task(probe);
-        await probe.runWhile(WORKING_US, () => [...own].some(([name, isFed]) => !isFed && !consumers.get(name)));
+        await probe.runWhile(BACKGROUND_WORK_US, () =>
+          [...own].some(([name, isFed]) => !isFed && !consumers.get(name)),
+        );
         for (const [name, isFed] of own) if (!consumers.get(name)) consumers.set(name, isFed);
         const { fatal, hasAny } = probe.refusals;
         if (fatal === null && (isNew || findings.learn(probe))) return null;
@@ -53,11 +55,11 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
         else refusal ??= fatal;
         return null;
       });
-    const first = await booted((probe) => lookOnce(probe, findings, request));
+    const first = await withFreshBoot((probe) => probeOnce(probe, findings, request));
     // Forget which consumers got a message during discovery, because the final flows may lack the request that caused
     // it.
     for (const [name, isFed] of consumers) if (isFed) consumers.delete(name);
-    const looked = await withFlows(first, request, booted);
+    const looked = await withFlows(first, request, withFreshBoot);
     if (refusal !== null) {
       const { property, cause, remedy } = refusal;
       // Only an unsupported Postgres feature is returned to the caller, which can retry with another Postgres engine.
@@ -77,16 +79,20 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
   throw new UsageError(`The application still connects to new addresses after ${ROUNDS_MAX} starts.`);
 }
 
-async function withFlows(looked: Looked | null, request: LookRequest, booted: Booted): Promise<Looked | null> {
+async function withFlows(
+  looked: ProbeResult | null,
+  request: ProbeRequest,
+  withFreshBoot: WithFreshBoot,
+): Promise<ProbeResult | null> {
   const { flows, drafts = [] } = request;
   if (looked?.trouble !== null || flows === undefined) return looked;
   if (request.mayMigrate === true && looked.tables.missing.length > 0) return looked;
-  const replayed = await replayAll(flows, drafts, looked, booted);
-  const jobs = replayed && (await placeJobs({ ...looked, replayed }, booted));
+  const replayed = await replayAll(flows, drafts, looked, withFreshBoot);
+  const jobs = replayed && (await placeJobs({ ...looked, replayed }, withFreshBoot));
   return replayed && jobs && { ...looked, replayed, jobs };
 }
 
-async function lookOnce(probe: Probe, findings: Findings, request: LookRequest): Promise<Looked> {
+async function probeOnce(probe: Probe, findings: Findings, request: ProbeRequest): Promise<ProbeResult> {
   const { client } = request;
   const { trouble, layout, control } = probe;
   const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
@@ -94,15 +100,15 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
   const printed = output.length === 0 && trouble !== null ? loggedBy(probe) : output;
   const operations = client === null ? null : await operationsOf(probe, client);
   const early = jobsIn(probe);
-  const spoken: { [program: string]: Spoken } = {};
+  const spoken: { [program: string]: PortProtocol } = {};
   const unreached: Gaps = {};
   for (const [group, ports] of probe.ports) {
-    const best = client === null && trouble === null ? await askPorts(probe, group, request) : null;
+    const best = client === null && trouble === null ? await choosePort(probe, group, request) : null;
     findings.setPort(group, best?.port ?? Math.min(...ports));
     if (best !== null) spoken[group] = best.spoken;
     Object.assign(unreached, best?.gaps);
   }
-  await probe.runWhile(WORKING_US, () => trouble === null);
+  await probe.runWhile(BACKGROUND_WORK_US, () => trouble === null);
   const timeoutsMs = findings.timeoutsOf(probe);
   return {
     hosts: findings.hosts(),
@@ -124,7 +130,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     retention:
       layout.nodes.some(({ definition }) => isServer(definition)) ||
       probe.databases.some(([, files]) => files.length > 0) ||
-      probe.strays.size > 0
+      probe.unservedConnections.size > 0
         ? null
         : await retentionOf(probe, findings, spoken),
     trouble: trouble ?? probe.idleness,
@@ -134,7 +140,7 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     ),
     operations,
     // `delayedWrites` must run last, because it fires timers early.
-    unreached: { ...unreached, ...(request.flows && (await delayedWrites(probe, early, WORKING_US / 1000))) },
+    unreached: { ...unreached, ...(request.flows && (await delayedWrites(probe, early, BACKGROUND_WORK_US / 1000))) },
   };
 }
 
@@ -158,7 +164,11 @@ function loggedBy({ layout, control }: Probe): string[] {
  * Measures the memory that each standalone GET route leaves behind. Other methods are skipped, because they may
  * legitimately keep data.
  */
-async function retentionOf(probe: Probe, findings: Findings, spoken: Looked["spoken"]): Promise<Looked["retention"]> {
+async function retentionOf(
+  probe: Probe,
+  findings: Findings,
+  spoken: ProbeResult["spoken"],
+): Promise<ProbeResult["retention"]> {
   const [group, http] = Object.entries(spoken).find(([, { speaks }]) => speaks === "http") ?? [];
   if (http?.speaks !== "http") return [];
   const reads = http.requests.filter(({ method, isAlone }) => method === "GET" && isAlone);
@@ -182,7 +192,7 @@ async function operationsOf(probe: Probe, client: string): Promise<readonly unkn
   };
   control.addHost({ name: "c1", program, isSupervised: false });
   control.boot("c1", true);
-  await control.run(control.nowUs + WORKING_US);
+  await control.run(control.nowUs + BACKGROUND_WORK_US);
   const exported = module.exports;
   if (!("invoke" in exported)) {
     const crash = control.world.properties.uncaught.find(({ host }) => host === "c1");

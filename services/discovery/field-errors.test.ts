@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { complaintsIn } from "./complaints.ts";
+import { fieldErrorsIn } from "./field-errors.ts";
 import { fieldsOfSchema } from "./hints.ts";
 import { documentIn, operationsOf } from "./openapi.ts";
 
 function read(body, log = []) {
-  const complaints = complaintsIn(typeof body === "string" ? body : JSON.stringify(body), "/things", log);
+  const complaints = fieldErrorsIn(typeof body === "string" ? body : JSON.stringify(body), "/things", log);
   return complaints
     .filter(({ path }) => path.length > 0)
     .map(({ path, verdict, hint }) => [path.join("."), verdict, ...Object.values(hint)].join(" "));
@@ -121,7 +121,7 @@ test("no response and no document makes a reader throw", () => {
     ),
   }));
   const property = fc.property(value, (each) => {
-    complaintsIn(JSON.stringify(each), "/");
+    fieldErrorsIn(JSON.stringify(each), "/");
     documentIn(JSON.stringify(each));
     fieldsOfSchema(each);
     operationsOf({ servers: each, paths: { "/a": { post: each }, "/b": each } });

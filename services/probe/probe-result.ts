@@ -22,10 +22,10 @@ export {
 } from "../definition.ts";
 
 /** What a GET returns after several writes to the same path: only the last written value, or all of them. */
-export type Keeps = "last" | "all";
+export type WriteVisibility = "last" | "all";
 
 /** The result of one request. */
-export type Answer = {
+export type RequestResult = {
   /** The route's method and path pattern, such as "PUT /articles/:slug". */
   readonly route: string;
   readonly method: string;
@@ -43,7 +43,7 @@ export type Answer = {
 };
 
 /** A route that the service has, with the request that worked best. */
-export type Known = Answer & {
+export type KnownRoute = RequestResult & {
   readonly headers?: { readonly [name: string]: string };
   readonly body?: PlainJson;
   /** True if a failure of this request may be due to a guessed parameter or body, or to a missing login. */
@@ -55,7 +55,7 @@ export type Known = Answer & {
   readonly isAccepted: boolean;
   /** True if the request succeeds on its own: without a login, and without values from earlier responses. */
   readonly isAlone: boolean;
-  readonly keeps: Keeps | null;
+  readonly keeps: WriteVisibility | null;
   /**
    * True if repeating the request with the same idempotency key gets the same response, and a different key gets a
    * different response.
@@ -63,12 +63,12 @@ export type Known = Answer & {
   readonly isIdempotent: boolean;
 };
 
-export type Spoken =
+export type PortProtocol =
   | {
       readonly speaks: "http";
-      readonly requests: readonly Known[];
+      readonly requests: readonly KnownRoute[];
       /** The requests that crashed a program, at most one for each route. */
-      readonly crashes: readonly Known[];
+      readonly crashes: readonly KnownRoute[];
       /** The steps of the discovered flow, before a replay has checked them. */
       readonly steps: readonly Step[];
       /**
@@ -84,13 +84,21 @@ export type Spoken =
  * A step that was dropped from a flow because it did not get its expected status. `isSent` is false if it could not be
  * sent, as when one of its references had no value.
  */
-export type Dropped = Answer & { readonly isWrite: boolean; readonly isSent: boolean; readonly isCrash: boolean };
+export type DroppedStep = RequestResult & {
+  readonly isWrite: boolean;
+  readonly isSent: boolean;
+  readonly isCrash: boolean;
+};
 
 /**
  * The result of replaying a flow after a fresh boot. `flow` has the steps that succeeded, each with its route and
  * status.
  */
-export type Replayed = { readonly flow: Flow; readonly dropped: readonly Dropped[]; readonly isDiscovered?: true };
+export type ReplayedFlow = {
+  readonly flow: Flow;
+  readonly dropped: readonly DroppedStep[];
+  readonly isDiscovered?: true;
+};
 
 export type Retention = {
   readonly path: string;
@@ -104,7 +112,7 @@ export type Retention = {
 };
 
 /** The input of the probe, which boots an application without faults to learn about it. File names are absolute. */
-export type LookRequest = {
+export type ProbeRequest = {
   readonly programs: { readonly [name: string]: ProgramHost };
   readonly setup: readonly SetupStep[];
   /** The address at which to provide Postgres even if no program connects to it. */
@@ -135,10 +143,10 @@ export type LookRequest = {
 };
 
 /** A server that a program connects to and that Seedbed cannot provide. */
-export type Missing = { readonly address: string; readonly protocol: string | null };
+export type MissingServer = { readonly address: string; readonly protocol: string | null };
 
 /** The probe's result if the chosen Postgres engine cannot serve the application. `refusal` is the reason. */
-export type Refused = { readonly refusal: string };
+export type EngineRefusal = { readonly refusal: string };
 
 /**
  * The names of the SQL tables that the programs created, and of those that a statement needed but that did not exist.
@@ -150,26 +158,26 @@ export type Tables = {
   readonly error: string | null;
 };
 
-export type Looked = {
+export type ProbeResult = {
   /** The servers that the programs need, and the programs with their ports. */
   readonly hosts: Application["hosts"];
   /**
    * For each program, the protocol and routes of its port. Absent for a worker without a port, or if no requests were
    * sent.
    */
-  readonly spoken: { readonly [program: string]: Spoken };
+  readonly spoken: { readonly [program: string]: PortProtocol };
   /**
-   * The replayed flows: those of the `LookRequest` in order, then the discovered flows. Empty if no program speaks
+   * The replayed flows: those of the `ProbeRequest` in order, then the discovered flows. Empty if no program speaks
    * HTTP.
    */
-  readonly replayed: readonly Replayed[];
+  readonly replayed: readonly ReplayedFlow[];
   readonly jobs?: Application["jobs"];
   /**
    * The ports, routes, consumers and timers that no flow reaches, by their names in the route report, each with the
    * reason.
    */
   readonly unreached?: { readonly [name: string]: string };
-  readonly missing: readonly Missing[];
+  readonly missing: readonly MissingServer[];
   /** The addresses at which a program connected to its own HTTP port without sending HTTP. */
   readonly misdirected?: readonly string[];
   /** The routes of outside services that were called, each with the source of its response. */

@@ -1,12 +1,12 @@
 /**
- * Parses an error response, or the log of a failed request, into complaints: validation errors about fields of the
+ * Parses an error response, or the log of a failed request, into validation errors about fields of the
  * request body.
  */
 import { jsonOrText } from "../flows/session.ts";
 import type { Foreign } from "./frameworks/framework.ts";
 import { type Hint, hintIn } from "./hints.ts";
 
-export type Complaint = {
+export type FieldError = {
   /**
    * The path of the field that the error is about. Empty if no known message format matched, although the message may
    * still mention a field.
@@ -68,23 +68,25 @@ const NOT_A_NAME =
 /** Matches messages of class-validator. Their first word is always a field name, even a generic word such as "body". */
 const OF_CLASS_VALIDATOR = /^\w+ (?:must be a string|should not be empty)$/;
 /** Matches the log lines worth parsing: errors of Postgres or of JavaScript that name a value or a property. */
-const TELLING = /^ERROR |invalid input|violates|Cannot (?:read|destructure)|is not (?:a function|iterable)/;
+const INFORMATIVE_LINE = /^ERROR |invalid input|violates|Cannot (?:read|destructure)|is not (?:a function|iterable)/;
 
 /**
  * Returns the validation errors in the response body `text` and in `log`, which is searched only for known messages.
  * Error responses often repeat `requestPath`, so it is passed in order not to be mistaken for a field's path.
  */
-export function complaintsIn(text: string, requestPath: string, log: readonly string[] = []): Complaint[] {
+export function fieldErrorsIn(text: string, requestPath: string, log: readonly string[] = []): FieldError[] {
   const page = /<pre>(.*?)(?:<br>|<\/pre>)/s.exec(text)?.[1]?.replaceAll("&#39;", "'").replaceAll("&quot;", '"');
-  const told = log.filter((line) => TELLING.test(line) || EXACT.some((pattern) => pattern.test(line)));
+  const relevantLines = log.filter(
+    (line) => INFORMATIVE_LINE.test(line) || EXACT.some((pattern) => pattern.test(line)),
+  );
   const body = /^\s*</.test(text) ? (page ?? "") : jsonOrText(text);
-  const all = [...walk(body, [], "", requestPath, 0), ...told.flatMap((line) => ofSentence(line, [], EXACT))];
+  const all = [...walk(body, [], "", requestPath, 0), ...relevantLines.flatMap((line) => ofSentence(line, [], EXACT))];
   return all.slice(0, COMPLAINTS_MAX);
 }
 
-function walk(value: Foreign, path: readonly string[], key: string, requestPath: string, depth: number): Complaint[] {
+function walk(value: Foreign, path: readonly string[], key: string, requestPath: string, depth: number): FieldError[] {
   if (depth > DEPTH_MAX || value === null) return [];
-  const below = (each: Foreign, at = path, name = key): Complaint[] => walk(each, at, name, requestPath, depth + 1);
+  const below = (each: Foreign, at = path, name = key): FieldError[] => walk(each, at, name, requestPath, depth + 1);
   if (typeof value === "string") {
     const inner = /^\s*[[{]/.test(value) ? jsonOrText(value) : value;
     return typeof inner === "string"
@@ -96,8 +98,8 @@ function walk(value: Foreign, path: readonly string[], key: string, requestPath:
   const place = PATH_KEYS.map((each) => value[each]).find(
     (each) => Array.isArray(each) || (typeof each === "string" && !(each.length > 1 && requestPath.startsWith(each))),
   );
-  const said = MESSAGE_KEYS.map((each) => value[each]).find((each) => each !== undefined);
-  if (place !== undefined && (said !== undefined || value.children !== undefined)) {
+  const messageValue = MESSAGE_KEYS.map((each) => value[each]).find((each) => each !== undefined);
+  if (place !== undefined && (messageValue !== undefined || value.children !== undefined)) {
     const at = [
       ...(value.property === undefined ? [] : path),
       ...pathOf(
@@ -107,7 +109,7 @@ function walk(value: Foreign, path: readonly string[], key: string, requestPath:
           .join("."),
       ),
     ];
-    return [...ofIssue(value, at, said), ...below(value.children ?? null, at, "")];
+    return [...ofIssue(value, at, messageValue), ...below(value.children ?? null, at, "")];
   }
   return Object.entries<Foreign>(value).flatMap(([name, each]) => {
     const isMessages = Array.isArray(each) && typeof each[0] === "string";
@@ -119,15 +121,15 @@ function walk(value: Foreign, path: readonly string[], key: string, requestPath:
   });
 }
 
-/** Converts one error object of zod, ajv, Joi, express-validator or class-validator into complaints. */
-function ofIssue(issue: Foreign, path: readonly string[], said: Foreign): Complaint[] {
-  const messages = (typeof said === "object" ? Object.values(said ?? {}) : [said]).filter(
+/** Converts one error object of zod, ajv, Joi, express-validator or class-validator into field errors. */
+function ofIssue(issue: Foreign, path: readonly string[], messageValue: Foreign): FieldError[] {
+  const messages = (typeof messageValue === "object" ? Object.values(messageValue ?? {}) : [messageValue]).filter(
     (each) => typeof each === "string",
   );
-  const strays: unknown[] = [issue.keys ?? issue.params?.additionalProperty]
+  const unknownKeys: unknown[] = [issue.keys ?? issue.params?.additionalProperty]
     .flat()
     .filter((each) => typeof each === "string");
-  if (strays.length > 0) return strays.map((name) => complaint([...path, String(name)], "is not allowed"));
+  if (unknownKeys.length > 0) return unknownKeys.map((name) => fieldError([...path, String(name)], "is not allowed"));
   const choices = issue.options ?? issue.values ?? issue.params?.allowedValues;
   return messages
     .flatMap((message) => ofSentence(message, path, path.length === 0 ? NAMED : []))
@@ -150,24 +152,24 @@ function sentencesOf(text: string): string[] {
     .filter((part) => part !== "" && !/^at /.test(part));
 }
 
-function ofSentence(whole: string, path: readonly string[], patterns: readonly RegExp[]): Complaint[] {
+function ofSentence(whole: string, path: readonly string[], patterns: readonly RegExp[]): FieldError[] {
   const message = whole.slice(0, MESSAGE_CHARS_MAX);
   const [, parent = "", property] = /^(?:body(\S*) )?.*required property '([^']+)'/.exec(message) ?? [];
-  if (property !== undefined) return [complaint([...path, ...pathOf(parent), property], "is required")];
+  if (property !== undefined) return [fieldError([...path, ...pathOf(parent), property], "is required")];
   const oneOf = /must contain at least one of \[(\w+)/.exec(message)?.[1];
-  if (oneOf !== undefined) return [complaint([...path, oneOf], "is required")];
+  if (oneOf !== undefined) return [fieldError([...path, oneOf], "is required")];
   const named = path.length > 0 ? undefined : patterns.map((each) => each.exec(message)?.[1]).find(Boolean);
   const names = (named?.split(/, and |, | and | or /) ?? []).filter(
     (name, _, all) => all.length > 1 || !NOT_A_NAME.test(name) || OF_CLASS_VALIDATOR.test(message),
   );
-  if (names.length === 0) return [complaint(path, message)];
+  if (names.length === 0) return [fieldError(path, message)];
   // Lower-case the first letter: a message may capitalize a field name at the start of a sentence.
   return names.map((name) =>
-    complaint(pathOf(name.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase())), message, name),
+    fieldError(pathOf(name.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase())), message, name),
   );
 }
 
-function complaint(path: readonly string[], message: string, name = ""): Complaint {
+function fieldError(path: readonly string[], message: string, name = ""): FieldError {
   const verdicts = [
     ["unwanted", /is not allowed(?! to be)|should not exist|unrecognized key|unknown (?:field|key|argument)/i],
     ["taken", /already|taken|duplicate|unique|in use|(?<!not )exists\b/i],

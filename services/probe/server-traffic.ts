@@ -7,7 +7,7 @@ import type { Net } from "../../sim/host.ts";
 import { trafficDecoder } from "../../servers/traffic.ts";
 import { PUSHED } from "../../servers/redis/decoder.ts";
 import { Consumers } from "./consumers.ts";
-import type { Tables } from "./looked.ts";
+import type { Tables } from "./probe-result.ts";
 import { shownOf } from "../../servers/decoders.ts";
 
 const CREATION = /\bCREATE\s+(?:UNLOGGED\s+)?(?:TABLE|VIEW)\s+(?:IF\s+NOT\s+EXISTS\s+)?([\w."`$]+)/gi;
@@ -19,9 +19,9 @@ const EMPTY_REPLY = /^(?:ERR|no rows|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$|\[\
 /**
  * The score that one write or one email adds to the measure of a request's work. A read that finds something adds 1.
  */
-export const WRITE = 10;
+export const WRITE_SCORE = 10;
 
-export class TableCensus {
+export class ServerTraffic {
   readonly extensions: Set<string> = new Set();
   readonly consumers: Consumers = new Consumers();
   /** The requests that programs sent to servers, with their replies, since a caller last cleared this list. */
@@ -53,7 +53,7 @@ export class TableCensus {
       const { role, writes } = statement(request);
       return role !== "data" || EMPTY_REPLY.test(reply) || unchanged?.test(reply)
         ? sum
-        : sum + (writes.length > 0 ? WRITE : 1);
+        : sum + (writes.length > 0 ? WRITE_SCORE : 1);
     }, 0);
   }
 

@@ -4,12 +4,12 @@
  */
 import { referencesOf, type Step } from "../flows/flow.ts";
 import { type Account, accountNamed, CSRF, MAIN, OTHER, SEEDED } from "./accounts.ts";
-import type { Explorer, Visit, Visited } from "./explorer.ts";
+import type { Explorer, Visit, VisitResult } from "./explorer.ts";
 import { ENDING, ordered, type Role, roleOf } from "./order.ts";
 import type { Entity } from "./pool.ts";
 import { type Route, resourceOf } from "./routes.ts";
 import { isAccepted, isDenied } from "./search.ts";
-import type { Seeded } from "./sources.ts";
+import type { SeededAccount } from "./sources.ts";
 import { enlarged, PEER } from "./values.ts";
 import { redeemMail } from "./mails.ts";
 import { deliverEvents, isWebhook } from "./webhooks.ts";
@@ -22,11 +22,11 @@ const READS_MAX = 40;
 /** Matches paths that return no application data, such as health checks, documentation and static files. */
 const TECHNICAL = /health|ready|live(?:ness)?z?$|metrics|swagger|openapi|docs?\b|documentation|\.\w{2,4}$|^\/$|ping$/;
 
-export class Tour {
+export class RouteTraversal {
   /** For each route, the first successful request, or else the last failed request. */
-  readonly results: Map<Route, Visited> = new Map();
+  readonly results: Map<Route, VisitResult> = new Map();
   /** The GET routes that work without an account or an earlier request. */
-  readonly open: Map<Route, Visited> = new Map();
+  readonly open: Map<Route, VisitResult> = new Map();
   readonly #explorer: Explorer;
   readonly #routes: readonly Route[];
   readonly #creators: Map<Entity, Route> = new Map();
@@ -63,13 +63,13 @@ export class Tour {
    * Signs up and logs in, then sends the reads, creations, updates and actions. `tearDown` sends the destructive
    * requests.
    */
-  async build(seeded: readonly Seeded[]): Promise<void> {
+  async build(seeded: readonly SeededAccount[]): Promise<void> {
     const lists = this.#with("read").filter(({ path }) => !path.includes(":"));
     for (const route of lists) {
       const visited = await this.#visit(route, { isOptional: true });
       if (isAccepted(visited.outcome)) this.open.set(route, visited);
     }
-    await this.#enter(seeded);
+    await this.#createAccounts(seeded);
     if (this.#explorer.accounts.length > 0)
       for (const route of lists.filter((each) => !this.open.has(each))) await this.#visit(route, { isOptional: true });
     await this.#inRounds(this.#with("create"));
@@ -89,7 +89,7 @@ export class Tour {
       this.#hasEvents ||= delivered !== undefined;
     }
     await this.#inRounds(writes);
-    for (const route of writes) if (!this.#works(route)) await this.#fund(route);
+    for (const route of writes) if (!this.#works(route)) await this.#retryWithLargeAmounts(route);
     for (const route of writes) {
       const { outcome, target } = this.results.get(route)!;
       const creator = this.#creators.get(target.filled.entities.at(-1)!);
@@ -130,7 +130,7 @@ export class Tour {
   }
 
   /** Signs up two accounts and logs in with them, and also with one account from the seed data. */
-  async #enter(seeded: readonly Seeded[]): Promise<void> {
+  async #createAccounts(seeded: readonly SeededAccount[]): Promise<void> {
     const { accounts } = this.#explorer;
     const hasLogin = this.#with("login").length > 0;
     const isUsers = ({ path }: Route): boolean =>
@@ -222,7 +222,7 @@ export class Tour {
     const creator = this.#creators.get(target.filled.entities.at(-1)!);
 
     if ((isAccepted(outcome) && !needsPeer) || isDenied(outcome) || outcome.isCrash) return;
-    if (this.#hasEvents && creator && !isAccepted(outcome)) this.#explorer.journal.appendRival(step, outcome);
+    if (this.#hasEvents && creator && !isAccepted(outcome)) this.#explorer.journal.appendRaceCandidate(step, outcome);
     const spare = creator && (await this.#visit(creator, { owner: `spare ${this.#creators.size}`, isOptional: true }));
     if (spare?.created !== undefined) {
       const second = await this.#visit(route, { about: spare.created, hasPeer: true });
@@ -241,7 +241,7 @@ export class Tour {
    * If a route failed for insufficient funds, stock or the like, retries with large amounts: first in the request
    * itself, then in other requests that may top up the balance.
    */
-  async #fund(route: Route): Promise<void> {
+  async #retryWithLargeAmounts(route: Route): Promise<void> {
     const failure = this.results.get(route)?.outcome.response;
     if (!failure?.status || failure.status >= 500 || !(failure.status === 402 || SHORTAGE.test(failure.text))) return;
     const hasAmount = (each: Route, body = this.results.get(each)!.step.body ?? null): boolean =>
@@ -263,7 +263,7 @@ export class Tour {
     }
   }
 
-  async #visit(route: Route, visit: Visit = {}): Promise<Visited> {
+  async #visit(route: Route, visit: Visit = {}): Promise<VisitResult> {
     const visited = await this.#explorer.visit(route, visit);
     if (!this.#works(route)) this.results.set(route, visited);
     if (visited.created !== undefined && roleOf(route) === "create") this.#creators.set(visited.created, route);
@@ -272,7 +272,7 @@ export class Tour {
     return visited;
   }
 
-  async #redeem(origin: Route, visited: Visited): Promise<void> {
+  async #redeem(origin: Route, visited: VisitResult): Promise<void> {
     const open = this.#routes.filter(
       (each) => !this.#works(each) || each.method === "GET" || this.#redeemers.get(origin) === each,
     );
