@@ -85,7 +85,7 @@ export type ServerKind = {
    * For a protocol with its own close handshake and heartbeats: a text in the bytes that the server sends when it
    * closes a connection on its own initiative.
    */
-  readonly farewell?: string;
+  readonly closeMarker?: string;
   /** For each URL scheme, the URL that replaces a placeholder in an example `.env` file. */
   readonly urls?: { readonly [scheme: string]: string };
   /** Returns the installed server that a host with these options uses, or undefined if it uses an emulator. */

@@ -66,7 +66,7 @@ export class Fauxqs {
    * Runs `task` after all earlier tasks have finished. Only a task may send requests to fauxqs, and a task must await
    * nothing else.
    */
-  inTurn<T>(task: () => Promise<T>): Promise<T> {
+  enqueue<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last.then(task);
     this.#last = result.catch(() => {});
     return result;

@@ -1,6 +1,6 @@
 /** The server kind for S3 and SQS, which are emulated with the package fauxqs (docs/servers/aws.md). */
 import type { ServerKind, ServerNode } from "../kind.ts";
-import { Line } from "../kit/line.ts";
+import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";
 import { aws } from "./guest.ts";
 import { PORT, PORTS, SNAPSHOTS } from "./service.ts";
@@ -23,13 +23,16 @@ export const AWS: ServerKind = {
  * number, so that no object has to cross the network.
  */
 function store({ host }: StoreContext, { address }: ServerNode): Store<Numbered> {
-  const line = new Line(host, address);
+  const connection = new PersistentConnection(host, address);
   const ask = async (method: string, target: string): Promise<Numbered> => {
-    const { first, body } = await line.ask(requestBytes({ method, target, headers: {}, body: NO_BODY }), (bytes) => {
-      const responses = new Messages();
-      responses.add(bytes);
-      return responses.next();
-    });
+    const { first, body } = await connection.ask(
+      requestBytes({ method, target, headers: {}, body: NO_BODY }),
+      (bytes) => {
+        const responses = new Messages();
+        responses.add(bytes);
+        return responses.next();
+      },
+    );
     if (first[1] !== "200") throw new StoreError(`${address.host} rejected Seedbed's own request: ${body}`);
     return JSON.parse(body.toString());
   };

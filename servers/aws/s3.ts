@@ -22,11 +22,11 @@ const PLAIN =
  * The supported operations on an object that a query parameter selects. fauxqs would mistake any other for a plain read
  * or write.
  */
-const OF_OBJECT = ["PUT uploadId", "POST uploadId", "DELETE uploadId", "POST uploads", "GET attributes"];
+const OBJECT_OPERATIONS = ["PUT uploadId", "POST uploadId", "DELETE uploadId", "POST uploads", "GET attributes"];
 /**
  * Matches the access-control operations. They succeed without effect, because every client is allowed to do everything.
  */
-const OF_ACCESS = /^(?:PUT|DELETE) (?:acl|policy|cors|publicAccessBlock|ownershipControls)$/;
+const ACCESS_OPERATIONS = /^(?:PUT|DELETE) (?:acl|policy|cors|publicAccessBlock|ownershipControls)$/;
 const STORED_HEADER = /^(?:content-(?:type|language|disposition|encoding)|cache-control|x-amz-meta-.*)$/;
 /** The largest request body that fauxqs accepts. */
 const BODY_BYTES_MAX = 11 << 20;
@@ -51,14 +51,14 @@ export class S3 {
     if (request.body.length > BODY_BYTES_MAX) refuse("a request to S3 of more than 11 MiB");
     if (headers["x-amz-write-offset-bytes"] !== undefined) refuse("an append to an object of S3");
     if (host.clock.wallUs() / 1000 > expiryMs(query)) return errorResponse(403, "AccessDenied", "Request has expired");
-    if (faults.strikes("s3-slow-down")) return errorResponse(503, "SlowDown", "Please reduce your request rate.");
+    if (faults.fires("s3-slow-down")) return errorResponse(503, "SlowDown", "Please reduce your request rate.");
     const isConditional = /^P/.test(method) && (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
     if (isConditional) faults.offer("s3-conflict");
     const fault = isConditional ? faults.draw("s3-conflict") : undefined;
     const before = this.buckets.get(bucket)?.get(key);
     if (fault !== undefined) await host.timers.sleep(host.random.between(WRITE_US.min, WRITE_US.max));
-    return this.#fauxqs.inTurn(async () => {
-      if (fault === undefined || this.buckets.get(bucket)?.get(key) === before) return this.#carryOut(call, faults);
+    return this.#fauxqs.enqueue(async () => {
+      if (fault === undefined || this.buckets.get(bucket)?.get(key) === before) return this.#execute(call, faults);
       fault.onEffect();
       return errorResponse(409, "ConditionalRequestConflict", "A conflicting operation occurred. Retry the request.");
     });
@@ -85,7 +85,7 @@ export class S3 {
     }
   }
 
-  async #carryOut(call: Call, faults: Faults): Promise<Response> {
+  async #execute(call: Call, faults: Faults): Promise<Response> {
     const { method, bucket, key, query } = call;
     const operation = [method, ...[...query.keys()].filter((name) => !PLAIN.test(name))].join(" ");
     if (bucket === "") return this.#fauxqs.ask("GET", "/");
@@ -93,8 +93,8 @@ export class S3 {
     const refused = await this.#open(bucket);
     if (refused !== undefined) return refused;
     const objects = this.buckets.get(bucket)!;
-    if (OF_ACCESS.test(operation)) return DONE;
-    if (key !== "" && (operation === method || OF_OBJECT.includes(operation))) return this.#onObject(call);
+    if (ACCESS_OPERATIONS.test(operation)) return DONE;
+    if (key !== "" && (operation === method || OBJECT_OPERATIONS.includes(operation))) return this.#onObject(call);
     if (key === "" && operation === "GET") return listing(bucket, objects, query);
     if (operation === "GET location") return xmlResponse("LocationConstraint", "");
     if (operation === "POST delete") return this.#deleteObjects(call, faults);

@@ -83,7 +83,7 @@ export class Service {
 
   async #serve(request: Request, faults: Faults, isGone: () => boolean): Promise<Response> {
     const { target, headers } = request;
-    if (target.startsWith(SNAPSHOTS)) return this.#fauxqs.inTurn(() => this.#onSnapshot(request, faults.host));
+    if (target.startsWith(SNAPSHOTS)) return this.#fauxqs.enqueue(() => this.#onSnapshot(request, faults.host));
     const unsigned = headers["x-amz-target"]?.replace(/^Amazon|[._].*/g, "").toLowerCase() ?? "s3";
     const service = signedService(headers["authorization"] ?? target) ?? unsigned;
     if (service === "s3") return this.#s3.serve(request, faults);

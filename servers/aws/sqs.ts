@@ -76,10 +76,10 @@ export class Sqs {
       .split("/")
       .at(-1)!;
     if (input.QueueUrl !== undefined) input.QueueUrl = urlOf(name);
-    const refused = await this.#fauxqs.inTurn(() => this.#prepare(action, name, input));
+    const refused = await this.#fauxqs.enqueue(() => this.#prepare(action, name, input));
     if (refused !== undefined) return refused;
     if (action === "ReceiveMessage" && this.#queues.has(name)) return this.#poll(name, input, faults, isGone);
-    const response = await this.#fauxqs.inTurn(() => this.#carryOut(action, name, input, faults));
+    const response = await this.#fauxqs.enqueue(() => this.#execute(action, name, input, faults));
     if (!/Queue/.test(action)) return response;
     const text = response.body.toString().replace(/"http:\/\/sqs\.[\w-]+\.localhost/g, () => `"${origin}`);
     return { ...response, body: Buffer.from(text) };
@@ -174,7 +174,7 @@ export class Sqs {
     return { ...attributes, RedrivePolicy };
   }
 
-  async #carryOut(action: string, name: string, input: Json, faults: Faults): Promise<Response> {
+  async #execute(action: string, name: string, input: Json, faults: Faults): Promise<Response> {
     const entries: Json[] = Array.isArray(input.Entries) ? input.Entries.map(Object) : [];
     for (const each of [input, ...entries])
       if (String(each.ReceiptHandle).endsWith(COPY)) each.ReceiptHandle = each.ReceiptHandle.slice(0, -COPY.length);
@@ -210,10 +210,10 @@ export class Sqs {
     const queue = Object.assign(this.#queues.get(name)!, { isPolled: true });
     const seconds = Number(input.WaitTimeSeconds ?? queue.attributes.ReceiveMessageWaitTimeSeconds ?? 0);
     if (!(seconds >= 0 && seconds <= WAIT_SECONDS_MAX))
-      return this.#fauxqs.inTurn(() => this.#call("ReceiveMessage", input));
+      return this.#fauxqs.enqueue(() => this.#call("ReceiveMessage", input));
     const endUs = clock.monotonicUs() + seconds * 1_000_000;
     for (;;) {
-      const outcome = await this.#fauxqs.inTurn(async () => {
+      const outcome = await this.#fauxqs.enqueue(async () => {
         const response = isGone() ? json({}) : await this.#receive(name, queue, input, faults);
         const isOver = isGone() || clock.monotonicUs() >= endUs || !response.body.equals(json({}).body);
         if (isOver) return response;
@@ -245,7 +245,7 @@ export class Sqs {
     for (const message of Messages) {
       // Remove the message attributes if the client requested none. Unlike SQS, fauxqs returns them anyway.
       if (!input.MessageAttributeNames?.length) message.MessageAttributes = message.MD5OfMessageAttributes = undefined;
-      if (isFifo(name) || !faults.strikes("sqs-duplicate")) continue;
+      if (isFifo(name) || !faults.fires("sqs-duplicate")) continue;
       const atMs = nowMs + faults.host.random.below(COPY_DELAY_MS_MAX);
       queue.copies.push({ atMs, message: { ...message, ReceiptHandle: message.ReceiptHandle + COPY } });
     }

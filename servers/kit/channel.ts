@@ -16,7 +16,7 @@ export class ServerError extends Error {
   }
 }
 
-const NAP_MS = { min: 0.02, max: 2 };
+const POLL_SLEEP_MS = { min: 0.02, max: 2 };
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 const chunk = Buffer.alloc(1 << 16);
 
@@ -29,7 +29,7 @@ export function poll<T>(attempt: (elapsedMs: number) => T | undefined): T {
   for (let elapsedMs = 0; ; elapsedMs = performance.now() - startMs) {
     const result = attempt(elapsedMs);
     if (result !== undefined) return result;
-    Atomics.wait(sleeper, 0, 0, Math.min(NAP_MS.max, Math.max(NAP_MS.min, elapsedMs / 8)));
+    Atomics.wait(sleeper, 0, 0, Math.min(POLL_SLEEP_MS.max, Math.max(POLL_SLEEP_MS.min, elapsedMs / 8)));
   }
 }
 

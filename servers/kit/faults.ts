@@ -43,7 +43,7 @@ export class Faults {
    * Decides at random whether a fault of this kind affects the current request. If so, records the effect and returns
    * true.
    */
-  strikes(kind: string): boolean {
+  fires(kind: string): boolean {
     this.offer(kind);
     const fault = this.draw(kind);
     fault?.onEffect();
@@ -52,6 +52,6 @@ export class Faults {
 
   /** Returns the entry of a batch that a fault of this kind makes fail, or undefined if no fault fires. */
   failingAmong<T>(kind: string, entries: readonly T[]): T | undefined {
-    return entries.length > 0 && this.strikes(kind) ? this.host.random.pick(entries) : undefined;
+    return entries.length > 0 && this.fires(kind) ? this.host.random.pick(entries) : undefined;
   }
 }

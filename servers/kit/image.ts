@@ -9,15 +9,15 @@ import { poll } from "./channel.ts";
  */
 export class DataDirectory {
   readonly path: string;
-  readonly #give: (file: string) => void;
+  readonly #chown: (file: string) => void;
   #image: string | null = null;
   /** A cache of the image's directory listings, by relative path. */
   readonly #listings: Map<string, readonly fs.Dirent[]> = new Map();
 
-  /** The callback `give` changes a file's owner to the user that runs the server. */
-  constructor(directory: string, give: (file: string) => void) {
+  /** The callback `chown` changes a file's owner to the user that runs the server. */
+  constructor(directory: string, chown: (file: string) => void) {
     this.path = directory;
-    this.#give = give;
+    this.#chown = chown;
   }
 
   restore(image: string): void {
@@ -36,7 +36,7 @@ export class DataDirectory {
     const to = this.path + folder;
     const entries = this.#listings.get(folder) ?? fs.readdirSync(from, { withFileTypes: true });
     this.#listings.set(folder, entries);
-    if (fs.mkdirSync(to, { recursive: true, mode: 0o700 }) !== undefined) this.#give(to);
+    if (fs.mkdirSync(to, { recursive: true, mode: 0o700 }) !== undefined) this.#chown(to);
     const extra = new Set(fs.readdirSync(to));
     for (const entry of entries) {
       const file = `${to}/${entry.name}`;
@@ -48,7 +48,7 @@ export class DataDirectory {
         fs.copyFileSync(`${from}/${entry.name}`, file, fs.constants.COPYFILE_EXCL);
         // Set the modification time to 0, so that the next restore can detect any write to the file.
         fs.lutimesSync(file, 0, 0);
-        this.#give(file);
+        this.#chown(file);
       }
     }
     for (const name of extra) fs.rmSync(`${to}/${name}`, { recursive: true });
@@ -59,7 +59,7 @@ export class DataDirectory {
  * Returns `find()`, first calling `make` if that is null. A lock in `folder` ensures that only one process calls
  * `make`, while the others wait. `make` receives an empty directory, which it may rename.
  */
-export function madeOnce<T>(folder: string, find: () => T | null, make: (scratch: string) => void): T | null {
+export function createOnce<T>(folder: string, find: () => T | null, make: (scratch: string) => void): T | null {
   const lock = path.join(folder, "lock");
   const found = poll(() => {
     const existing = find();

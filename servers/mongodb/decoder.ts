@@ -20,7 +20,7 @@ const UNACKNOWLEDGED = " (unacknowledged)";
  * Matches the commands that drivers send on their own. They are shown without their contents, which keeps login
  * payloads out of traces.
  */
-const OF_DRIVER = /^(?:hello|ismaster|saslStart|saslContinue|buildInfo|endSessions|ping)$/i;
+const DRIVER_COMMANDS = /^(?:hello|ismaster|saslStart|saslContinue|buildInfo|endSessions|ping)$/i;
 /**
  * Maximum length of a command's text. It is below the limit in kit/reader.ts, so that a suffix such as the transaction
  * id is never cut off.
@@ -54,7 +54,7 @@ export function mongodb(): Protocol {
     if (length === undefined) return undefined;
     const { body, wantsReply } = parse(bytes.subarray(0, length));
     if (wantsReply) waiting.push(body);
-    if (OF_DRIVER.test(nameOf(body)))
+    if (DRIVER_COMMANDS.test(nameOf(body)))
       return wantsReply ? { length, value: { text: CONNECT, statement: () => HOUSEKEEPING } } : { length };
     const text = commandText(body);
     const cut = text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX - 1)}…` : text;

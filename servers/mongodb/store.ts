@@ -9,7 +9,7 @@ import { jsonOf } from "./json.ts";
 import { DUMP, message, RESTORE } from "./wire.ts";
 import type { ServerNode } from "../kind.ts";
 import { replyIn } from "./query.ts";
-import { Line } from "../kit/line.ts";
+import { PersistentConnection } from "../kit/persistent-connection.ts";
 import type { Snapshot, Store, StoreContext } from "../store.ts";
 
 /** A snapshot of one collection. `dumped` is the server's description of it, with the documents still encoded. */
@@ -27,7 +27,7 @@ const DOCUMENTS_MAX = 5_000;
 const LEVELS = 4;
 
 export class MongodbStore implements Store<Collections> {
-  readonly #line: Line;
+  readonly #connection: PersistentConnection;
   readonly #context: StoreContext;
   /**
    * The name and foreign keys of each collection, by path. All snapshots share these objects, so that ids are compared
@@ -39,7 +39,7 @@ export class MongodbStore implements Store<Collections> {
   #last: Collections["contents"] = new Map();
 
   constructor(context: StoreContext, { address }: ServerNode) {
-    this.#line = new Line(context.host, address);
+    this.#connection = new PersistentConnection(context.host, address);
     this.#context = context;
   }
 
@@ -130,7 +130,7 @@ export class MongodbStore implements Store<Collections> {
    * command fails.
    */
   #ask(command: Document): Promise<Document> {
-    return this.#line.ask(message(command), (received) => replyIn(received, LEVELS));
+    return this.#connection.ask(message(command), (received) => replyIn(received, LEVELS));
   }
 }
 

@@ -45,7 +45,8 @@ export function queryRequest(sql: string): Buffer {
 export function resultsIn(bytes: Buffer, count: number = 1): Result[] | undefined {
   const results: Result[] = [];
   let reply = new Reply(COMMAND.query);
-  for (let [at, left] = [0, count]; ; ) {
+  let left = count;
+  for (let at = 0; ; ) {
     const packet = packetIn(bytes.subarray(at));
     if (packet === undefined) return undefined;
     const isGreeting = at === 0 && packet.sequence === 0 && packet.payload[0] !== 0xff;

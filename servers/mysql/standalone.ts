@@ -76,35 +76,37 @@ export const STANDALONE: Standalone = {
  * Logs a client in to the real server as root, with only the capabilities that the decoder supports. Returns the
  * connection's id.
  */
-async function logIn(wires: Handshake): Promise<number> {
+async function logIn(handshake: Handshake): Promise<number> {
   const next = async (side: "fromClient" | "fromServer"): Promise<Buffer> =>
-    (await wires[side]((bytes) => packetIn(bytes)?.length)).subarray(4);
+    (await handshake[side]((bytes) => packetIn(bytes)?.length)).subarray(4);
   const greeting = await next("fromServer");
-  wires.toClient(framed([greetingOf(greeting, false)], 0));
+  handshake.toClient(framed([greetingOf(greeting, false)], 0));
   const { flags, mariadbFlags, collation, database } = loginIn(await next("fromClient"));
   const login = {
     flags: (flags & PASSED_FLAGS) | CAPABILITY.plugin,
     mariadbFlags: mariadbFlags & PASSED_MARIADB_FLAGS,
     collation,
     user: "root",
-    database: await wires.databaseFor(database),
+    database: await handshake.databaseFor(database),
   };
-  wires.toServer(framed([loginPayload(login)], 1));
+  handshake.toServer(framed([loginPayload(login)], 1));
   let reply = await next("fromServer");
   // The server requests another authentication method. With an empty password, the response is empty for any method.
   if (reply[0] === 0xfe) {
-    wires.toServer(framed([Buffer.alloc(0)], 3));
+    handshake.toServer(framed([Buffer.alloc(0)], 3));
     reply = await next("fromServer");
   }
-  wires.toClient(framed([reply], 2));
+  handshake.toClient(framed([reply], 2));
   // A client that named no database selects one later with COM_INIT_DB. Intercept that command to create the database;
   // this is safe because the client waits for the reply.
   if (database === "")
-    wires.divert(async (bytes) => {
+    handshake.divert(async (bytes) => {
       const { payload, length } = packetIn(bytes) ?? {};
-      if (length !== bytes.length || payload![0] !== COMMAND.initDatabase) return wires.toServer(bytes);
+      if (length !== bytes.length || payload![0] !== COMMAND.initDatabase) return handshake.toServer(bytes);
       const named = payload!.toString("utf8", 1);
-      wires.toServer(framed([command(COMMAND.initDatabase, await wires.databaseFor(named).catch(() => named))], 0));
+      handshake.toServer(
+        framed([command(COMMAND.initDatabase, await handshake.databaseFor(named).catch(() => named))], 0),
+      );
     });
   return greeting.readUInt32LE(greeting.indexOf(0) + 1);
 }

@@ -7,7 +7,7 @@ import { CATALOG_QUERIES } from "./statement.ts";
 import { identifier } from "./wire.ts";
 import type { ServerNode } from "../kind.ts";
 import { isBytes, loginRequest, queryRequest, resultsIn } from "./query.ts";
-import { Line } from "../kit/line.ts";
+import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { type Counts, ROWS_MAX, type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
 
 type Field = { readonly name: string; readonly isFloat: boolean; readonly isGenerated: boolean };
@@ -62,7 +62,7 @@ const CATALOG = [
 ];
 
 export class MysqlStore implements Store<Tables> {
-  readonly #line: Line;
+  readonly #connection: PersistentConnection;
   readonly #locksQuery: string;
   readonly #context: StoreContext;
   /**
@@ -77,7 +77,9 @@ export class MysqlStore implements Store<Tables> {
   constructor(context: StoreContext, { address, isStandalone }: ServerNode) {
     this.#locksQuery = isStandalone ? USER_LOCKS : NAMED_LOCKS;
     const login = Buffer.concat([loginRequest(), queryRequest(SETTINGS)]);
-    this.#line = new Line(context.host, address, () => this.#line.ask(login, (bytes) => resultsIn(bytes, 2)));
+    this.#connection = new PersistentConnection(context.host, address, () =>
+      this.#connection.ask(login, (bytes) => resultsIn(bytes, 2)),
+    );
     this.#context = context;
   }
 
@@ -218,13 +220,13 @@ export class MysqlStore implements Store<Tables> {
   async #ask(statements: readonly string[]): Promise<Result[]> {
     return statements.length === 0
       ? []
-      : this.#line.ask(queryRequest(statements.join(";\n")), (bytes) => resultsIn(bytes));
+      : this.#connection.ask(queryRequest(statements.join(";\n")), (bytes) => resultsIn(bytes));
   }
 
   #checked(results: Result[]): Result[] {
     const error = results.at(-1)?.error;
     if (!error) return results;
-    this.#line.close();
+    this.#connection.close();
     throw new StoreError(`MySQL rejected Seedbed's own query: ${error.message}`);
   }
 }

@@ -4,7 +4,7 @@ import { encoded, message, messagesIn, PROTOCOL_3_0 } from "./wire.ts";
 import { Fields } from "./decoder.ts";
 import type { ServerNode } from "../kind.ts";
 import { STORE_CLIENT } from "./real/catalog.ts";
-import { Line } from "../kit/line.ts";
+import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { ROWS_MAX, type Snapshot, type StoreContext, StoreError, valueIn } from "../store.ts";
 
 type Values = readonly (string | null)[];
@@ -74,7 +74,7 @@ const NAMES = `SELECT table_schema, table_name FROM information_schema.tables WH
 export class Database {
   /** The database to name in the next login, or null to let the server choose. */
   name: string | null;
-  readonly #line: Line;
+  readonly #connection: PersistentConnection;
   readonly #engine: NonNullable<ServerNode["definition"]["engine"]>;
   readonly #context: StoreContext;
   /**
@@ -90,9 +90,9 @@ export class Database {
   /** The connection logs in as the superuser, so that row security hides no rows. */
   constructor(context: StoreContext, { address, definition }: ServerNode, name: string | null) {
     this.name = name;
-    this.#line = new Line(context.host, address, () => {
+    this.#connection = new PersistentConnection(context.host, address, () => {
       const named = this.name === null ? [] : ["database", encoded(this.name), "application_name", STORE_CLIENT];
-      return this.#line.ask(message("", PROTOCOL_3_0, "user", "postgres", ...named, ""), resultsIn);
+      return this.#connection.ask(message("", PROTOCOL_3_0, "user", "postgres", ...named, ""), resultsIn);
     });
     this.#engine = definition.engine ?? "pglite";
     this.#context = context;
@@ -140,7 +140,7 @@ export class Database {
     if (drops.length > 0) await this.#query(drops);
     if (stale.length === 0) return;
     this.#last = wanted.contents;
-    if (this.#engine !== "seedbed") return void (await this.#query(unguarded(stale)));
+    if (this.#engine !== "seedbed") return void (await this.#query(refillingWithoutTriggers(stale)));
     this.#order = [...new Set([...this.#order, ...wanted.contents.keys()])].filter((path) => wanted.contents.has(path));
     for (let tries = this.#order.length * this.#order.length; ; tries--) {
       const all = this.#order.map((path) => wanted.contents.get(path)!);
@@ -161,7 +161,7 @@ export class Database {
 
   /** Closes the connection, and waits briefly for the server to notice. The next query reconnects. */
   close(): Promise<void> {
-    this.#line.close();
+    this.#connection.close();
     return this.#context.host.timers.sleep(CLOSE_US);
   }
 
@@ -204,12 +204,12 @@ export class Database {
   async #query(statements: readonly string[]): Promise<Result[]> {
     const answer = await this.#ask(statements);
     if (typeof answer !== "string") return answer;
-    this.#line.close();
+    this.#connection.close();
     throw new StoreError(`Postgres rejected Seedbed's own query: ${answer}`);
   }
 
   #ask(statements: readonly string[]): Promise<Result[] | string> {
-    return this.#line.ask(message("Q", encoded(statements.join(";\n"))), resultsIn);
+    return this.#connection.ask(message("Q", encoded(statements.join(";\n"))), resultsIn);
   }
 }
 
@@ -226,7 +226,7 @@ function refilling(all: readonly Contents[]): string[] {
  * into tables, because REFRESH cannot restore stale rows. Editing the catalogue is safe because only Seedbed uses this
  * server.
  */
-function unguarded(all: readonly Contents[]): string[] {
+function refillingWithoutTriggers(all: readonly Contents[]): string[] {
   const guards = (isOn: boolean): string[] => [
     `UPDATE pg_class SET relhastriggers = ${isOn} WHERE oid IN (SELECT tgrelid FROM pg_trigger WHERE tgenabled IN ('A', 'R'))`,
     ...all.flatMap(({ table: { path, isPopulated } }) =>

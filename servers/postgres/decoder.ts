@@ -76,7 +76,9 @@ export function postgres(): Protocol {
   let isStarted = false;
   const statements = new Map<string, string>();
   const sent: Request[] = [];
-  let [results, rows, columns]: [string[], string[], string[]] = [[], [], []];
+  let results: string[] = [];
+  let rows: string[] = [];
+  let columns: string[] = [];
   let error: Response["error"];
   let code: string | undefined;
   let executes = false;

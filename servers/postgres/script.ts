@@ -4,7 +4,7 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Script, ServerNode, Variables } from "../kind.ts";
 import { exchange } from "../kit/exchange.ts";
-import { Line } from "../kit/line.ts";
+import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { type Command, commandsOf } from "./psql.ts";
 import { type Login, type Reply, repliesIn, startupOf } from "./query.ts";
 import { SETUP_CLIENT } from "./real/roles.ts";
@@ -54,12 +54,12 @@ export async function runScript(host: Host, server: ServerNode, script: Script):
     if (error instanceof UsageError) return { error: error.message };
     throw error;
   } finally {
-    loader.line.close();
+    loader.connection.close();
   }
 }
 
 class Loader {
-  readonly line: Line;
+  readonly connection: PersistentConnection;
   readonly #script: Script;
   readonly #hasOneDatabase: boolean;
   readonly #variables: Map<string, string> = new Map();
@@ -69,8 +69,8 @@ class Loader {
     this.#script = script;
     this.#login = login;
     this.#hasOneDatabase = definition.engine !== "installed";
-    this.line = new Line(host, address, async () => {
-      const [reply] = await this.line.ask(startupOf(this.#login), repliesIn);
+    this.connection = new PersistentConnection(host, address, async () => {
+      const [reply] = await this.connection.ask(startupOf(this.#login), repliesIn);
       if (reply!.error !== undefined) throw new UsageError(reply!.error.text);
     });
   }
@@ -106,7 +106,7 @@ class Loader {
       if (others.length > 1 || /=|:\/\//.test(database ?? ""))
         throw new UsageError("\\connect supports only the name of a database and of a user.");
       this.#login = { ...this.#login, ...(database && { database }), ...(user && { user }) };
-      this.line.close();
+      this.connection.close();
     } else if (["i", "include", "ir", "include_relative"].includes(meta)) {
       if (depth >= INCLUDES_MAX)
         throw new UsageError(`files include each other more than ${INCLUDES_MAX} levels deep.`);
@@ -133,7 +133,7 @@ class Loader {
     const isOfDatabase = /^(?:create|drop) database\b/.test(words);
     if (isOfDatabase && this.#hasOneDatabase) return undefined;
     const data = rows === undefined ? [] : [message("d", Buffer.from(rows, "latin1")), message("c")];
-    const [reply] = await this.line.ask(Buffer.concat([message("Q", sql), ...data]), repliesIn);
+    const [reply] = await this.connection.ask(Buffer.concat([message("Q", sql), ...data]), repliesIn);
     if (reply!.error === undefined) return reply;
     const { code, text } = reply!.error;
     const stops = this.#variables.get("ON_ERROR_STOP");

@@ -62,30 +62,30 @@ export const STANDALONE: Standalone = {
   },
 };
 
-async function logIn(wires: Handshake): Promise<number> {
+async function logIn(handshake: Handshake): Promise<number> {
   const lengthAt = (at: number) => (bytes: Buffer) => (bytes.length < at + 4 ? undefined : at + bytes.readInt32BE(at));
-  const startup = await wires.fromClient(lengthAt(0));
+  const startup = await handshake.fromClient(lengthAt(0));
   const version = startup.readInt32BE(4);
   if (NEGOTIATIONS.includes(version)) {
-    wires.toClient(Buffer.from("N"));
-    return logIn(wires);
+    handshake.toClient(Buffer.from("N"));
+    return logIn(handshake);
   }
   // Forward a first message that is not a login, such as a cancel request, unchanged.
   if (version >> 16 !== 3) {
-    wires.toServer(startup);
+    handshake.toServer(startup);
     return 0;
   }
   const texts = textsOf(startup, Number.POSITIVE_INFINITY, 8).slice(0, -1);
   const given = new Map(texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1] ?? ""] as const] : [])));
   const user = decoded(given.get("user") ?? "postgres");
   // Ignore a failure, because the application may already have created the role itself, with fewer privileges.
-  if (user !== "postgres") await wires.once(`CREATE ROLE ${quoted(user)} SUPERUSER LOGIN`).catch(() => {});
+  if (user !== "postgres") await handshake.once(`CREATE ROLE ${quoted(user)} SUPERUSER LOGIN`).catch(() => {});
   const named = decoded(given.get("database") ?? "") || (user === "postgres" ? "" : user);
-  given.set("database", encoded(await wires.databaseFor(named)));
-  wires.toServer(message("", version, ...[...given].flat(), ""));
+  given.set("database", encoded(await handshake.databaseFor(named)));
+  handshake.toServer(message("", version, ...[...given].flat(), ""));
   for (;;) {
-    const reply = await wires.fromServer(lengthAt(1));
-    wires.toClient(reply);
+    const reply = await handshake.fromServer(lengthAt(1));
+    handshake.toClient(reply);
     if ("KE".includes(typeOf(reply))) return typeOf(reply) === "K" ? reply.readInt32BE(5) : 0;
   }
 }

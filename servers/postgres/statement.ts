@@ -85,13 +85,11 @@ function statementOf(node: Node): Statement {
 }
 
 function usesOf(root: Node): Statement {
-  const [relations, changed, writes, queries, names]: [string[], string[], string[], string[], string[]] = [
-    [],
-    [],
-    [],
-    [],
-    [],
-  ];
+  const relations: string[] = [];
+  const changed: string[] = [];
+  const writes: string[] = [];
+  const queries: string[] = [];
+  const names: string[] = [];
   let locks = false;
   let isUnknown = false;
   const lastOf = (path: readonly Node[] = []): string[] =>

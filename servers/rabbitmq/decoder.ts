@@ -24,7 +24,7 @@ type ChannelState = {
 const BODY_BYTES_MAX = 1_000;
 const WITH_CONTENT = /^basic\.(?:publish|deliver|return|get-ok)$/;
 const ONE_WAY = /^(?:publish|ack|nack|reject|recover-async|\S+(?:tune|close|cancel)-ok)\b| \((?:no-wait|ignored)\)$/;
-const OF_DRIVER = /^(?:AMQP|connection\.|channel\.|confirm\.|qos|\w+\.declare)/;
+const DRIVER_COMMANDS = /^(?:AMQP|connection\.|channel\.|confirm\.|qos|\w+\.declare)/;
 
 export function isAmqp(bytes: Buffer): boolean {
   return bytes.toString("latin1", 0, PROTOCOL_HEADER.length) === PROTOCOL_HEADER;
@@ -139,7 +139,7 @@ function routeOf({ exchange, routingKey }: Method): string {
  * queues it reaches.
  */
 function statementOf(request: string): Statement {
-  return OF_DRIVER.test(request)
+  return DRIVER_COMMANDS.test(request)
     ? HOUSEKEEPING
     : { ...UNKNOWN, writes: /^(?:publish|\w+\.bind)/.test(request) ? [ALL] : [] };
 }

@@ -9,7 +9,7 @@ export const RABBITMQ: ServerKind = {
   port: AMQP_PORT,
   host: "rabbitmq",
   detection: { recognizes: isAmqp, ports: [AMQP_PORT, AMQPS_PORT] },
-  farewell: "CONNECTION_FORCED",
+  closeMarker: "CONNECTION_FORCED",
   urls: { amqp: "amqp://localhost", amqps: "amqps://localhost" },
   program: ({ definition: { argv = [] } }) => {
     if (argv.length > 0) throw new UsageError(`The server rabbitmq has no flags, but its argv is ${quoted(argv)}.`);

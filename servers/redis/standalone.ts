@@ -37,13 +37,13 @@ export const STANDALONE: Standalone = {
     return at === bytes.length;
   },
   untracked: /^(?:B[LRZ](?:M?POP|MOVE)|XREAD.* BLOCK |[PS]?(?:UN)?SUBSCRIBE|SCRIPT )/i,
-  logIn: async (wires) => {
-    const first = await wires.fromClient((bytes) => commandEnd(bytes, 0));
+  logIn: async (handshake) => {
+    const first = await handshake.fromClient((bytes) => commandEnd(bytes, 0));
     const words = [respAt(first, 0, LEAVES, 1)?.value].flat().map(String);
     // Rewrite any login to the default user, which has no password and therefore accepts any.
     const at = /^hello$/i.test(words[0]!) ? 2 : 0;
     const login = commandOf(words.toSpliced(at + 1, 2, "default", "any"), "latin1");
-    wires.toServer(/^auth$/i.test(words[at] ?? "") ? Buffer.from(login, "latin1") : first);
+    handshake.toServer(/^auth$/i.test(words[at] ?? "") ? Buffer.from(login, "latin1") : first);
     return 0;
   },
 };

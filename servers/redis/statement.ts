@@ -4,7 +4,7 @@
  */
 import { ALL, EMPTY, HOUSEKEEPING, type Statement, UNKNOWN, wordsOf } from "../kit/statement.ts";
 
-const OF_DRIVER = wordsOf("AUTH HELLO CLIENT INFO PING QUIT SELECT");
+const DRIVER_COMMANDS = wordsOf("AUTH HELLO CLIENT INFO PING QUIT SELECT");
 const BLOCKING = wordsOf("BZPOPMIN BRPOPLPUSH BLMOVE");
 const READS =
   wordsOf(`GET MGET GETRANGE STRLEN EXISTS TYPE TTL PTTL WATCH HGET HMGET HGETALL HEXISTS HKEYS HVALS HLEN LRANGE
@@ -14,18 +14,18 @@ const WRITES =
   HMSET HDEL HINCRBY LPUSH RPUSH LPOP RPOP LREM LTRIM SADD SREM SPOP ZADD ZREM ZINCRBY XADD`);
 const APPENDS = wordsOf("LPUSH RPUSH XADD");
 /** The commands whose arguments are all keys. For other commands, only the first argument is treated as a key. */
-const OF_MANY = wordsOf("MGET EXISTS WATCH DEL UNLINK");
+const MULTI_KEY_COMMANDS = wordsOf("MGET EXISTS WATCH DEL UNLINK");
 const ROLES: { readonly [name: string]: Statement["role"] } = { MULTI: "begin", EXEC: "commit", DISCARD: "rollback" };
 
 export function redisStatement([given = "", ...args]: readonly string[]): Statement {
   const name = given.toUpperCase();
   // Blocking pops on Bull or BullMQ queues count as housekeeping, because an idle worker polls regardless of the
   // requests under test.
-  if (OF_DRIVER.has(name) || (BLOCKING.has(name) && args[0]?.includes("bull"))) return HOUSEKEEPING;
+  if (DRIVER_COMMANDS.has(name) || (BLOCKING.has(name) && args[0]?.includes("bull"))) return HOUSEKEEPING;
   if (Object.hasOwn(ROLES, name)) return { ...EMPTY, role: ROLES[name]! };
   const keys = name.startsWith("EVAL")
     ? args.slice(2, 2 + Number(args[1]))
-    : OF_MANY.has(name)
+    : MULTI_KEY_COMMANDS.has(name)
       ? args
       : args.slice(0, 1);
   const places = [ALL, ...new Set(keys.map((key) => key.split(/[:\d]/, 1)[0]!.toLowerCase()))];

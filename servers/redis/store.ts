@@ -10,7 +10,7 @@ import type { ServerNode } from "../kind.ts";
 import { STORE_CLIENT } from "./emulator/client.ts";
 import { commandOf } from "./resp.ts";
 import { redisAnswerAt } from "./query.ts";
-import { Line } from "../kit/line.ts";
+import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError, valueIn } from "../store.ts";
 
 type Key = {
@@ -39,20 +39,20 @@ const TYPES: { readonly [type: string]: readonly [read: readonly string[], write
  * because the rest is the library's bookkeeping.
  */
 const QUEUE = /^\{?bull(?:mq)?\}?:[^:]+:/;
-const OF_EACH_QUEUE = ["id", "meta", "stalled-check"];
+const QUEUE_MARKER_KEYS = ["id", "meta", "stalled-check"];
 const UNFINISHED = /:(?:wait|paused|active|prioritized)$/;
 const DELAYED = /:(?:delayed|waiting-children)$/;
 const JOBS = { due: "unfinished jobs", delayed: "delayed jobs" };
 
 export class RedisStore implements Store<Keys> {
-  readonly #line: Line;
+  readonly #connection: PersistentConnection;
   readonly #server: string;
   readonly #onLeftOut: StoreContext["onLeftOut"];
   #last: Keys["keys"] = new Map();
 
   constructor({ host, onLeftOut }: StoreContext, { address }: ServerNode) {
     this.#server = address.host;
-    this.#line = new Line(host, address);
+    this.#connection = new PersistentConnection(host, address);
     this.#onLeftOut = onLeftOut;
   }
 
@@ -114,7 +114,7 @@ export class RedisStore implements Store<Keys> {
     const replies: PlainJson[] = [];
     let at = 0;
     let error = undefined as string | undefined;
-    await this.#line.ask(
+    await this.#connection.ask(
       Buffer.from(commands.map((words) => commandOf(words, "latin1")).join(""), "latin1"),
       (bytes) => {
         while (replies.length < commands.length) {
@@ -153,7 +153,7 @@ function collectionsOf(keys: Keys["keys"], onLeftOut: StoreContext["onLeftOut"])
   const collections = new Map<string, Collection & { readonly rows: Row[] }>();
   for (const key of keys.values()) {
     const queue = QUEUE.exec(key.name)?.[0];
-    const isJobs = queue !== undefined && OF_EACH_QUEUE.some((each) => keys.has(`${key.db} ${queue}${each}`));
+    const isJobs = queue !== undefined && QUEUE_MARKER_KEYS.some((each) => keys.has(`${key.db} ${queue}${each}`));
     if (isJobs) onLeftOut(`${decoded(queue)}* in Redis (of a Bull queue, only the number of unfinished jobs counts)`);
     const isDelayed = isJobs && DELAYED.test(key.name);
     if (isJobs && !isDelayed && !UNFINISHED.test(key.name)) continue;

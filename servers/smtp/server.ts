@@ -18,7 +18,7 @@ export function smtpServer(argv: readonly string[], onMail?: (mail: Mail) => voi
   const isTls = argv.includes(SMTP_TLS);
   return (host) =>
     void host.net.listen(SMTP_PORT, (connection) => {
-      const greet = (): unknown => host.timers.after(0, () => say(connection, GREETING));
+      const greet = (): unknown => host.timers.after(0, () => sendReply(connection, GREETING));
       // In SMTP the server sends the greeting first. With implicit TLS, it must wait until it has replied to the
       // client's TLS hello.
       const write = (hello: Uint8Array): boolean => {
@@ -26,18 +26,18 @@ export function smtpServer(argv: readonly string[], onMail?: (mail: Mail) => voi
         return connection.write(hello);
       };
       const secured = (): ConnectionHandlers =>
-        terminate({ ...connection, write }, converse(connection, null, onMail), "any");
+        terminate({ ...connection, write }, sessionHandlers(connection, null, onMail), "any");
       const startTls = (): void => {
         handlers = secured();
       };
-      let handlers = isTls ? secured() : converse(connection, startTls, onMail);
+      let handlers = isTls ? secured() : sessionHandlers(connection, startTls, onMail);
       if (!isTls) greet();
       return { onData: (bytes) => handlers.onData(bytes), onEnd: () => connection.end() };
     });
 }
 
 /** Returns the handlers for an SMTP conversation. `startTls` is null if the connection already uses TLS. */
-function converse(
+function sessionHandlers(
   connection: Connection,
   startTls: (() => void) | null,
   onMail?: (mail: Mail) => void,
@@ -80,13 +80,13 @@ function converse(
       rest = lines.pop()!.slice(-LINE_CHARS_MAX);
       for (const line of lines) {
         const reply = replyTo(line);
-        if (reply !== undefined) say(connection, reply);
+        if (reply !== undefined) sendReply(connection, reply);
         if (reply?.startsWith("221")) return connection.end();
       }
     },
   };
 }
 
-function say(connection: Connection, reply: string): void {
+function sendReply(connection: Connection, reply: string): void {
   connection.write(Buffer.from(`${reply}\r\n`));
 }

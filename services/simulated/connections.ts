@@ -28,14 +28,14 @@ export class Connections {
       const to = layout.route(host.name, wanted);
       const peer = layout.nodes.find(({ name }) => name === to.host)?.definition;
       if (to.host === host.name || peer === undefined) return host.net.connect(to, handlers, options);
-      const farewell = "server" in peer ? SERVERS[peer.server].farewell : undefined;
+      const closeMarker = "server" in peer ? SERVERS[peer.server].closeMarker : undefined;
       const token = {};
       this.peers.add(to.host);
       this.#waiting.add(token);
       this.#open.add(token);
       const connected = host.net.connect(
         to,
-        (connection) => this.#watch(token, connection, handlers, farewell),
+        (connection) => this.#watch(token, connection, handlers, closeMarker),
         options,
       );
       connected.catch(() => this.#lose(token));
@@ -77,12 +77,12 @@ export class Connections {
     token: object,
     connection: Connection,
     make: Parameters<Net["connect"]>[1],
-    farewell?: string,
+    closeMarker?: string,
   ): ConnectionHandlers {
     this.#waiting.delete(token);
     let isEnding = false;
     /**
-     * The last bytes that the server has sent, in which to look for its shutdown notice (`farewell`). Once found, that
+     * The last bytes that the server sent, in which to look for its shutdown notice, `closeMarker`. Once found, that
      * notice.
      */
     let tail = "";
@@ -105,7 +105,7 @@ export class Connections {
         isEnding = true;
         // A client ends its connection when it misses the server's heartbeats, so an end after a silence counts as a
         // loss.
-        if (farewell !== undefined && this.#host.clock.monotonicUs() - receivedUs > REACTION_US) this.#lose(token);
+        if (closeMarker !== undefined && this.#host.clock.monotonicUs() - receivedUs > REACTION_US) this.#lose(token);
         connection.end();
       },
       close: ending(connection.close),
@@ -117,10 +117,10 @@ export class Connections {
         this.#receivedUs = this.#host.clock.monotonicUs();
         receivedUs = this.#receivedUs;
         this.#waiting.delete(token);
-        if (farewell !== undefined) {
+        if (closeMarker !== undefined) {
           tail += Buffer.from(bytes).toString("latin1");
-          tail = tail.includes(farewell) ? farewell : tail.slice(-farewell.length);
-          if (tail === farewell) this.#lose(token);
+          tail = tail.includes(closeMarker) ? closeMarker : tail.slice(-closeMarker.length);
+          if (tail === closeMarker) this.#lose(token);
         }
         return handlers.onData(bytes);
       },

@@ -8,7 +8,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { runAs } from "../../runtime/guards/guards.ts";
 import { writableCacheOf } from "../../runtime/guests/project/cache.ts";
-import { madeOnce } from "../../servers/kit/image.ts";
+import { createOnce } from "../../servers/kit/image.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
 import {
@@ -135,7 +135,7 @@ function findOrBuild(
       throw new Error(`Running the setup for a template failed with exit code ${status}: ${stderr.slice(-1000)}`);
     if (fs.existsSync(path.join(scratch, MANIFEST))) fs.renameSync(scratch, folder);
   };
-  const template = madeOnce(home, find, build);
+  const template = createOnce(home, find, build);
   fs.utimesSync(home, new Date(), new Date());
   return template === null || template.steps === 0 ? undefined : template;
 }

@@ -36,14 +36,14 @@ export function load(mongod: Mongod, collections: readonly Document[]): void {
     const indexes = (each.get("indexes") as Document[]).filter((index) => index.get("name") !== "_id_");
     mongod.mainDatabase ??= $db;
     if (removed === undefined) {
-      mongod.demand(new Map([["create", name], ...(each.get("options") as Document), ["$db", $db]]));
-      if (indexes.length > 0) mongod.demand({ createIndexes: name, indexes, $db });
+      mongod.sendOrThrow(new Map([["create", name], ...(each.get("options") as Document), ["$db", $db]]));
+      if (indexes.length > 0) mongod.sendOrThrow({ createIndexes: name, indexes, $db });
     } else if (removed.length > 0) {
       const q = document({ _id: document({ $in: removed }) });
-      mongod.demand({ delete: name, deletes: [document({ q, limit: 0 })], $db });
+      mongod.sendOrThrow({ delete: name, deletes: [document({ q, limit: 0 })], $db });
     }
     for (const documents of batchesOf(each.get("documents") as Document[]))
-      mongod.demand({ insert: name, documents, bypassDocumentValidation: true, $db });
+      mongod.sendOrThrow({ insert: name, documents, bypassDocumentValidation: true, $db });
   }
 }
 
@@ -87,11 +87,11 @@ function everything(
   command: { readonly [name: string]: Value | undefined },
   levels?: number,
 ): Document[] {
-  let cursor = mongod.demand(command, levels).get("cursor");
+  let cursor = mongod.sendOrThrow(command, levels).get("cursor");
   const batches = [at(cursor, "firstBatch") as Document[]];
   while (numberOf(at(cursor, "id")) !== 0) {
     const collection = (at(cursor, "ns") as string).replace(/^[^.]*\./, "");
-    cursor = mongod.demand({ getMore: at(cursor, "id"), collection, $db: command["$db"] }, levels).get("cursor");
+    cursor = mongod.sendOrThrow({ getMore: at(cursor, "id"), collection, $db: command["$db"] }, levels).get("cursor");
     batches.push(at(cursor, "nextBatch") as Document[]);
   }
   return batches.flat();

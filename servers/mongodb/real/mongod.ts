@@ -9,7 +9,7 @@ import { at, binary, type Document, document, long, type Value } from "../bson.t
 import { Framer, isOk, message, nameOf, parse } from "../wire.ts";
 import { Channel, poll, ServerError } from "../../kit/channel.ts";
 import { isAlive } from "../../kit/image.ts";
-import { Keeper } from "../../kit/keeper.ts";
+import { ProcessSupervisor } from "../../kit/process-supervisor.ts";
 
 export const SYSTEM_DATABASES: readonly string[] = ["admin", "config", "local"];
 /** For each write command, the name of the field that holds its statements. */
@@ -52,7 +52,7 @@ export class Mongod {
   readonly installed: Installed;
   /** The first database that the current run has used, or null if there is none yet. */
   mainDatabase: string | null = null;
-  readonly #keeper: Keeper = new Keeper("mongodb", "KILL");
+  readonly #supervisor: ProcessSupervisor = new ProcessSupervisor("mongodb", "KILL");
   #channel: Channel | null = null;
   #hello: Document = new Map();
   #runs = 0;
@@ -76,7 +76,7 @@ export class Mongod {
   start(): void {
     if (++this.#runs % RUNS_MAX === 0) this.#kill();
     if (this.#channel === null) this.#launch();
-    for (const $db of this.databases()) this.demand({ dropDatabase: 1, $db });
+    for (const $db of this.databases()) this.sendOrThrow({ dropDatabase: 1, $db });
     this.mainDatabase = null;
   }
 
@@ -90,7 +90,7 @@ export class Mongod {
    * writes is kept.
    */
   killSessions(): void {
-    if (this.#sessions.size > 0) this.demand({ killSessions: [...this.#sessions.values()] });
+    if (this.#sessions.size > 0) this.sendOrThrow({ killSessions: [...this.#sessions.values()] });
   }
 
   /**
@@ -110,7 +110,7 @@ export class Mongod {
 
   /** Returns the sorted names of all databases except the system databases. */
   databases(): string[] {
-    const all = this.demand({ listDatabases: 1, nameOnly: true }).get("databases") as Document[];
+    const all = this.sendOrThrow({ listDatabases: 1, nameOnly: true }).get("databases") as Document[];
     return all
       .map((each) => each.get("name") as string)
       .filter((name) => !SYSTEM_DATABASES.includes(name))
@@ -135,7 +135,7 @@ export class Mongod {
   }
 
   /** Runs one of Seedbed's own commands, and returns the reply. Throws ServerError if the reply reports any error. */
-  demand(fields: { readonly [name: string]: Value | undefined } | Document, levels?: number): Document {
+  sendOrThrow(fields: { readonly [name: string]: Value | undefined } | Document, levels?: number): Document {
     const command = fields instanceof Map ? fields : document({ ...fields, $db: fields["$db"] ?? "admin" });
     const reply = this.send(command, levels);
     const error = isOk(reply) ? (reply.get("writeErrors") as Document[] | undefined)?.[0] : reply;
@@ -147,26 +147,29 @@ export class Mongod {
     if (this.#channel === null) return;
     this.#channel.close();
     this.#channel = null;
-    this.#keeper.stop("KILL");
+    this.#supervisor.stop("KILL");
   }
 
   #launch(): void {
-    const keeper = this.#keeper;
-    const [data, socket] = ["data", "mongod.sock"].map((name) => path.join(keeper.directory, name)) as [string, string];
+    const supervisor = this.#supervisor;
+    const [data, socket] = ["data", "mongod.sock"].map((name) => path.join(supervisor.directory, name)) as [
+      string,
+      string,
+    ];
     for (const each of [data, socket]) fs.rmSync(each, { recursive: true, force: true });
     fs.mkdirSync(data);
-    keeper.give(data);
-    const pid = keeper.start([path.join(this.installed.folder, "mongod"), `--bind_ip=${socket}`, ...FLAGS]);
+    supervisor.chown(data);
+    const pid = supervisor.start([path.join(this.installed.folder, "mongod"), `--bind_ip=${socket}`, ...FLAGS]);
     const awaitStart = (isDone: () => boolean): void =>
       void poll((elapsedMs) => {
         if (isDone()) return true;
         if (elapsedMs < START_MS_MAX && isAlive(pid) && !hasFailed()) return undefined;
-        const user = keeper.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
+        const user = supervisor.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
         const remedy = `Check the installation in ${this.installed.folder}.${user}`;
-        const error = new ServerError(`MongoDB did not start: ${keeper.logTail}`, remedy);
+        const error = new ServerError(`MongoDB did not start: ${supervisor.logTail}`, remedy);
         this.#channel?.close();
         this.#channel = null;
-        keeper.stop("KILL");
+        supervisor.stop("KILL");
         throw error;
       });
     const log: string[] = [];
@@ -174,14 +177,16 @@ export class Mongod {
     // still seem alive.
     const hasFailed = (): boolean => log.some((line) => !line.startsWith("{") || /"s":"F"|"exitCode"/.test(line));
     awaitStart(
-      () => log.push(...keeper.newLines()) > 0 && log.some((line) => line.includes("Waiting for connections")),
+      () => log.push(...supervisor.newLines()) > 0 && log.some((line) => line.includes("Waiting for connections")),
     );
     this.#channel = Channel.connect(socket);
     const members = [document({ _id: 0, host: socket })];
-    this.demand({ replSetInitiate: document({ _id: "seedbed", members, writeConcernMajorityJournalDefault: false }) });
-    awaitStart(() => this.demand({ hello: 1 }).get("isWritablePrimary") === true);
-    this.#hello = this.demand({ hello: 1 });
-    this.demand({ setDefaultRWConcern: 1, defaultWriteConcern: document({ w: 1 }) });
+    this.sendOrThrow({
+      replSetInitiate: document({ _id: "seedbed", members, writeConcernMajorityJournalDefault: false }),
+    });
+    awaitStart(() => this.sendOrThrow({ hello: 1 }).get("isWritablePrimary") === true);
+    this.#hello = this.sendOrThrow({ hello: 1 });
+    this.sendOrThrow({ setDefaultRWConcern: 1, defaultWriteConcern: document({ w: 1 }) });
     // Make the planner's sampling deterministic. An error is ignored, because only versions that sample at random have
     // this parameter.
     this.send(document({ setParameter: 1, internalQuerySamplingBySequentialScan: true, $db: "admin" }));

@@ -5,8 +5,8 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { poll, ServerError } from "../../kit/channel.ts";
-import { DataDirectory, isAlive, madeOnce } from "../../kit/image.ts";
-import { Keeper } from "../../kit/keeper.ts";
+import { DataDirectory, isAlive, createOnce } from "../../kit/image.ts";
+import { ProcessSupervisor } from "../../kit/process-supervisor.ts";
 import { Backend } from "./backend.ts";
 import type { InstalledMysql } from "./installed.ts";
 import { flagsFor } from "./settings.ts";
@@ -56,7 +56,7 @@ export class Daemon {
   readonly installed: InstalledMysql;
   /** The first database that a program has connected to in this run. */
   mainDatabase: string | undefined;
-  readonly #keeper: Keeper = new Keeper("mysql", "KILL");
+  readonly #supervisor: ProcessSupervisor = new ProcessSupervisor("mysql", "KILL");
   readonly #data: DataDirectory;
   readonly #backends: Set<Backend> = new Set();
   #own: Backend | null = null;
@@ -65,7 +65,9 @@ export class Daemon {
 
   constructor(installed: InstalledMysql) {
     this.installed = installed;
-    this.#data = new DataDirectory(path.join(this.#keeper.directory, "data"), (file) => this.#keeper.give(file));
+    this.#data = new DataDirectory(path.join(this.#supervisor.directory, "data"), (file) =>
+      this.#supervisor.chown(file),
+    );
   }
 
   /**
@@ -81,7 +83,7 @@ export class Daemon {
       this.save(scratch);
       fs.renameSync(scratch, image);
     };
-    return madeOnce(home, () => (fs.existsSync(image) ? image : null), make)!;
+    return createOnce(home, () => (fs.existsSync(image) ? image : null), make)!;
   }
 
   start(image: string, flags: readonly string[]): void {
@@ -98,7 +100,7 @@ export class Daemon {
 
   stop(signal: "KILL" | "TERM" = "KILL"): void {
     for (const backend of this.#backends) this.disconnect(backend);
-    if (this.#isRunning) this.#keeper.stop(signal);
+    if (this.#isRunning) this.#supervisor.stop(signal);
     [this.#isRunning, this.#own, this.mainDatabase] = [false, null, undefined];
   }
 
@@ -109,7 +111,7 @@ export class Daemon {
   }
 
   connect(): Backend {
-    const backend = new Backend(path.join(this.#keeper.directory, "socket"));
+    const backend = new Backend(path.join(this.#supervisor.directory, "socket"));
     this.#backends.add(backend);
     return backend;
   }
@@ -152,43 +154,43 @@ export class Daemon {
     const { folder } = this.installed;
     this.#data.remove();
     const program = initializerOf(this.installed);
-    if (this.#keeper.run([...program, ...this.#places(), ...flagsFor(this.installed)])) return;
-    const user = this.#keeper.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
+    if (this.#supervisor.run([...program, ...this.#places(), ...flagsFor(this.installed)])) return;
+    const user = this.#supervisor.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
     throw new ServerError(
-      `${path.basename(program[0]!)} failed: ${this.#keeper.logTail}`,
+      `${path.basename(program[0]!)} failed: ${this.#supervisor.logTail}`,
       `Check the installation in ${folder}.${user}`,
     );
   }
 
   #places(): string[] {
-    return [`--datadir=${this.#data.path}`, `--tmpdir=${this.#keeper.directory}`];
+    return [`--datadir=${this.#data.path}`, `--tmpdir=${this.#supervisor.directory}`];
   }
 
   #launch(given: readonly string[]): void {
-    const keeper = this.#keeper;
+    const supervisor = this.#supervisor;
     const listening = [
       "--skip-networking",
-      `--socket=${keeper.directory}/socket`,
-      `--pid-file=${keeper.directory}/pid`,
+      `--socket=${supervisor.directory}/socket`,
+      `--pid-file=${supervisor.directory}/pid`,
     ];
     // Remove the socket's lock file, because MySQL refuses to start if the process id in it is in use.
-    fs.rmSync(`${keeper.directory}/socket.lock`, { force: true });
+    fs.rmSync(`${supervisor.directory}/socket.lock`, { force: true });
     const flags = [...this.#places(), ...listening, ...flagsFor(this.installed, given)];
-    const pid = keeper.start([this.installed.server, "--no-defaults", ...flags]);
+    const pid = supervisor.start([this.installed.server, "--no-defaults", ...flags]);
     this.#isRunning = true;
     const errors: string[] = [];
     const isReady = poll((elapsedMs) => {
-      const lines = keeper.newLines();
+      const lines = supervisor.newLines();
       errors.push(...lines.flatMap((line) => /\[ERROR\](?: \[\S+\])* (.*)/.exec(line)?.[1] ?? []));
       if (lines.some((line) => line.includes("ready for connections"))) return true;
       // Make the supervising shell run a program, which reaps the server if it has exited. Until then, `isAlive` would
       // still report it as alive.
-      if (errors.length > 0 || elapsedMs > SLOW_START_MS) keeper.run(["sleep", "0.05"]);
+      if (errors.length > 0 || elapsedMs > SLOW_START_MS) supervisor.run(["sleep", "0.05"]);
       return elapsedMs > START_MS_MAX || !isAlive(pid) ? false : undefined;
     });
     if (!isReady)
       throw new ServerError(
-        `MySQL did not start: ${errors[0]?.replaceAll(keeper.directory, "…") ?? keeper.logTail}`,
+        `MySQL did not start: ${errors[0]?.replaceAll(supervisor.directory, "…") ?? supervisor.logTail}`,
         "Check the flags of the server, and its installation.",
       );
     this.#own = this.connect();

@@ -139,7 +139,8 @@ export function codeOf(text: string, escapes: boolean = true): string {
 
 /** Returns the offset of the function argument that follows the one at `from`, or -1 if there is none. */
 function nextArgument(code: string, from: number): number {
-  for (let [at, depth] = [from, 0]; at < code.length && depth >= 0; at++) {
+  let depth = 0;
+  for (let at = from; at < code.length && depth >= 0; at++) {
     if (code[at] === "," && depth === 0) return at + 1;
     depth += code[at] === "(" ? 1 : code[at] === ")" ? -1 : 0;
   }

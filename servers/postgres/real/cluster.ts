@@ -7,8 +7,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Installed } from "../../../runtime/packages/installed.ts";
 import { poll, ServerError } from "../../kit/channel.ts";
-import { DataDirectory, isAlive, madeOnce } from "../../kit/image.ts";
-import { Keeper } from "../../kit/keeper.ts";
+import { DataDirectory, isAlive, createOnce } from "../../kit/image.ts";
+import { ProcessSupervisor } from "../../kit/process-supervisor.ts";
 import { Backend } from "./backend.ts";
 import { catalogSql, OWN_DATABASE, padded, TURN_FILE, type Turn, turnText, WAKE_FILE } from "./catalog.ts";
 import { configuration } from "./settings.ts";
@@ -37,12 +37,12 @@ const COPIES = [
 ];
 const START_MS_MAX = 60_000;
 /** The real time before which the log is not checked, because no backend can have logged a wait that early. */
-const ANNOUNCED_MS = 1;
+const LOG_CHECK_DELAY_MS = 1;
 /** The real time without a reply after which Seedbed queries what a backend is waiting for. */
 const SILENT_MS = 2_000;
 const SLEEP_US_MAX = 1e14;
 /** The wait events for another session that Postgres does not log, each with its description for an error message. */
-const UNANNOUNCED: { readonly [event: string]: string } = {
+const UNLOGGED_WAITS: { readonly [event: string]: string } = {
   SafeSnapshot: "a deferrable transaction waits for others",
   BufferPin: "VACUUM waits for an open cursor",
   ProcSignalBarrier: "a database is dropped or moved while a session waits for a lock",
@@ -61,7 +61,7 @@ export function imageName({ folder, version, major }: Installed): string {
 export class Cluster {
   readonly installed: Installed;
   readonly data: DataDirectory;
-  readonly #keeper: Keeper = new Keeper("postgres", "QUIT");
+  readonly #supervisor: ProcessSupervisor = new ProcessSupervisor("postgres", "QUIT");
   readonly #backends: Set<Backend> = new Set();
   #own: Backend | null = null;
   #turnFile: number | null = null;
@@ -70,7 +70,9 @@ export class Cluster {
 
   constructor(installed: Installed) {
     this.installed = installed;
-    this.data = new DataDirectory(path.join(this.#keeper.directory, "data"), (file) => this.#keeper.give(file));
+    this.data = new DataDirectory(path.join(this.#supervisor.directory, "data"), (file) =>
+      this.#supervisor.chown(file),
+    );
   }
 
   /**
@@ -80,7 +82,7 @@ export class Cluster {
   emptyImage(cache: string): string {
     const home = path.join(cache, imageName(this.installed));
     const image = path.join(home, "data");
-    return madeOnce(
+    return createOnce(
       home,
       () => (fs.existsSync(image) ? image : null),
       (scratch) => {
@@ -100,7 +102,7 @@ export class Cluster {
    * Stops the server. The default signal skips the checkpoint, so that few files change and the next restore is fast.
    */
   stop(signal: "QUIT" | "INT" = "QUIT"): void {
-    if (this.#isRunning) this.#keeper.stop(signal);
+    if (this.#isRunning) this.#supervisor.stop(signal);
     for (const backend of this.#backends) backend.abandon();
     if (this.#turnFile !== null) fs.closeSync(this.#turnFile);
     this.#backends.clear();
@@ -114,7 +116,7 @@ export class Cluster {
   }
 
   connect(parameters: { readonly [name: string]: string }, version?: number): Backend {
-    const backend = new Backend(path.join(this.#keeper.directory, ".s.PGSQL.5432"), parameters, version);
+    const backend = new Backend(path.join(this.#supervisor.directory, ".s.PGSQL.5432"), parameters, version);
     this.#backends.add(backend);
     return backend;
   }
@@ -146,7 +148,7 @@ export class Cluster {
   watch({ pid }: Backend): (elapsedMs: number) => Block | undefined {
     let silentMs = SILENT_MS;
     return (elapsedMs) => {
-      if (elapsedMs < ANNOUNCED_MS) return undefined;
+      if (elapsedMs < LOG_CHECK_DELAY_MS) return undefined;
       for (const line of this.#newLines()) {
         const [, own, seconds, lock] =
           /^(\d+) LOG: {2}(?:seedbed sleep (\S+)|process \d+ still waiting for (.*) after)/.exec(line) ?? [];
@@ -157,11 +159,11 @@ export class Cluster {
         // Skip a stale log line. A backend that a signal has woken logs its wait twice, so the line may describe an
         // earlier wait.
         if (holders.length === 0) continue;
-        this.#keeper.freeze(pid);
+        this.#supervisor.freeze(pid);
         return { on: "lock", lock: lock!, holders };
       }
       if (elapsedMs < silentMs) return undefined;
-      const wait = this.#unannouncedWaitOf(pid, silentMs > 4 * SILENT_MS);
+      const wait = this.#unloggedWaitOf(pid, silentMs > 4 * SILENT_MS);
       silentMs += SILENT_MS;
       if (wait !== undefined)
         throw new ServerError(`Seedbed cannot simulate that ${wait}`, "Avoid it in the scenario.");
@@ -177,7 +179,7 @@ export class Cluster {
     this.#newLines();
     if (signal !== null) process.kill(pid, signal);
     else fs.writeFileSync(path.join(this.data.path, WAKE_FILE), padded(turn), { flag: "r+" });
-    this.#keeper.thaw(pid);
+    this.#supervisor.thaw(pid);
   }
 
   /** Returns and clears the calls of pg_cancel_backend and pg_terminate_backend that the server has logged. */
@@ -187,7 +189,7 @@ export class Cluster {
   }
 
   #newLines(): readonly string[] {
-    const lines = this.#keeper.newLines();
+    const lines = this.#supervisor.newLines();
     for (const line of lines) {
       const [, signal, pid] = /^\d+ LOG: {2}seedbed (cancel|terminate) (\d+)/.exec(line) ?? [];
       if (signal !== undefined) this.#signals.push({ signal: signal as Signal["signal"], pid: Number(pid) });
@@ -199,41 +201,44 @@ export class Cluster {
    * Describes the backend's wait if it is one that Postgres does not log. Lock waits count only with `countsLocks`,
    * because on a busy machine an ordinary lock wait may be seen just before it is logged.
    */
-  #unannouncedWaitOf(pid: number, countsLocks: boolean): string | undefined {
+  #unloggedWaitOf(pid: number, countsLocks: boolean): string | undefined {
     const event = `CASE wait_event_type WHEN 'Lock' THEN 'Lock' ELSE wait_event END`;
     const [found = ""] = this.query(`SELECT ${event} FROM pg_stat_get_activity(${pid})`);
-    return found === "Lock" && !countsLocks ? undefined : UNANNOUNCED[found];
+    return found === "Lock" && !countsLocks ? undefined : UNLOGGED_WAITS[found];
   }
 
   #initialize(): void {
     const { folder, major } = this.installed;
     this.data.remove();
     const initdb = [path.join(folder, "initdb"), "-D", "data", ...INITDB];
-    if (!CHARACTER_TYPES.some((type) => this.#keeper.run([...initdb, `--lc-ctype=${type}`]))) {
-      const user = this.#keeper.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
-      throw new ServerError(`initdb failed: ${this.#keeper.logTail}`, `Check the installation in ${folder}.${user}`);
+    if (!CHARACTER_TYPES.some((type) => this.#supervisor.run([...initdb, `--lc-ctype=${type}`]))) {
+      const user = this.#supervisor.owner === undefined ? "" : ' As root, Seedbed runs it as the user "nobody".';
+      throw new ServerError(
+        `initdb failed: ${this.#supervisor.logTail}`,
+        `Check the installation in ${folder}.${user}`,
+      );
     }
     this.#launch([], "template1");
     for (const sql of [catalogSql(major), "VACUUM FREEZE ANALYZE", ...COPIES]) this.query(sql);
   }
 
   #launch(settings: readonly (readonly [string, string])[], database: string): void {
-    const keeper = this.#keeper;
-    keeper.write("data/postgresql.conf", configuration(settings, this.installed.major));
-    keeper.write(`data/${WAKE_FILE}`, padded(-1));
-    this.#turnFile = fs.openSync(keeper.write(`data/${TURN_FILE}`, ""), "r+");
+    const supervisor = this.#supervisor;
+    supervisor.write("data/postgresql.conf", configuration(settings, this.installed.major));
+    supervisor.write(`data/${WAKE_FILE}`, padded(-1));
+    this.#turnFile = fs.openSync(supervisor.write(`data/${TURN_FILE}`, ""), "r+");
     this.setTurn({ transactionUs: 0, statementUs: 0, nowUs: 0, bootUs: 0, pid: 0, name: 0 });
-    const pid = keeper.start([path.join(this.installed.folder, "postgres"), "-D", "data"]);
+    const pid = supervisor.start([path.join(this.installed.folder, "postgres"), "-D", "data"]);
     this.#isRunning = true;
     const isReady = poll((elapsedMs) => {
-      const lines = keeper.newLines();
+      const lines = supervisor.newLines();
       if (lines.some((line) => line.includes("ready to accept connections"))) return true;
       return elapsedMs > START_MS_MAX || !isAlive(pid) || lines.some((line) => line.includes("FATAL: "))
         ? false
         : undefined;
     });
     if (!isReady) {
-      const log = keeper.logTail.replace(/(?:\d{4}-\S+ \S+ \w+ \[\d+\]|\d+) (?=[A-Z]+:)/g, "");
+      const log = supervisor.logTail.replace(/(?:\d{4}-\S+ \S+ \w+ \[\d+\]|\d+) (?=[A-Z]+:)/g, "");
       throw new ServerError(`Postgres did not start: ${log}`, "Check the flags of the server, and its installation.");
     }
     this.#own = this.connect({ user: "postgres", database });

@@ -3,7 +3,7 @@
  * simulation.
  */
 import { TIME_KEYWORDS } from "./catalog.ts";
-import { ANNOUNCING, INERT, storedName, TIMEOUTS, type Timeouts, timeoutUs } from "./settings.ts";
+import { LOCK_WAIT_LOGGING, INERT, storedName, TIMEOUTS, type Timeouts, timeoutUs } from "./settings.ts";
 
 export type Statement = {
   /** The SQL as the program sent it. */
@@ -21,7 +21,7 @@ export type Statement = {
 export type Token = { readonly text: string; readonly at: number };
 
 const KEYWORDS = Object.keys(TIME_KEYWORDS).join("|");
-const SETTINGS = [...TIMEOUTS, ...Object.keys(ANNOUNCING)].join("|");
+const SETTINGS = [...TIMEOUTS, ...Object.keys(LOCK_WAIT_LOGGING)].join("|");
 /** Matches any word that may require rewriting or refusal. Most statements contain none, and need no tokenizing. */
 const TRIGGERS = new RegExp(
   `\\b(?:${KEYWORDS}|${SETTINGS}|listen|copy|reset|discard|extension|subscription|system|tablespace|lo_[ie][mx]port` +

@@ -24,7 +24,7 @@ export type Timeouts = { readonly [name in (typeof TIMEOUTS)[number]]?: number }
  * The settings that make a backend log a lock wait almost at once, after its deadlock check. Seedbed detects waits from
  * that log line.
  */
-export const ANNOUNCING: { readonly [name: string]: string } = {
+export const LOCK_WAIT_LOGGING: { readonly [name: string]: string } = {
   deadlock_timeout: "1ms",
   log_lock_waits: "on",
   log_min_messages: "log",
@@ -37,7 +37,7 @@ export const ANNOUNCING: { readonly [name: string]: string } = {
  * socket.
  */
 export const FIXED: { readonly [name: string]: string } = {
-  ...ANNOUNCING,
+  ...LOCK_WAIT_LOGGING,
   listen_addresses: "",
   port: "5432",
   log_destination: "stderr",
@@ -88,7 +88,7 @@ export function timeoutsOf(major: number): readonly (keyof Timeouts)[] {
  */
 export function storedName(given: string, major: number): string {
   const name = given.toLowerCase();
-  const isInert = Object.hasOwn(ANNOUNCING, name) || timeoutsOf(major).some((each) => each === name);
+  const isInert = Object.hasOwn(LOCK_WAIT_LOGGING, name) || timeoutsOf(major).some((each) => each === name);
   return isInert ? INERT + name : given;
 }
 
@@ -103,7 +103,7 @@ export function timeoutUs(value: string): number | null {
 export function configuration(given: readonly (readonly [string, string])[], major: number): string {
   const own = [
     ...timeoutsOf(major).map((name) => [name, "0"] as const),
-    ...Object.entries({ ...ANNOUNCING, deadlock_timeout: "1s" }),
+    ...Object.entries({ ...LOCK_WAIT_LOGGING, deadlock_timeout: "1s" }),
     ...given,
   ].map(([name, value]) => [storedName(name, major), value] as const);
   // Force synchronous I/O, because since version 18 separate worker processes read files by default.

@@ -9,7 +9,7 @@ import { Faults } from "../../kit/faults.ts";
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
 import { AmqpError } from "./errors.ts";
-import { strike } from "./faults.ts";
+import { injectFault } from "./faults.ts";
 import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
 import { type Stored, Vhost } from "./vhost.ts";
@@ -38,7 +38,7 @@ export class Broker {
   constructor(host: Host, options: Options) {
     this.host = host;
     this.faults = new Faults(host, (fault) => {
-      strike(this, fault, [...this.connections]);
+      injectFault(this, fault, [...this.connections]);
       this.settle();
     });
     this.faults.offer("rabbitmq-close");

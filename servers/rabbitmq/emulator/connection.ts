@@ -65,7 +65,7 @@ export class Connection {
   /** True while the connection waits for a declaration to become durable. Its input and output are paused meanwhile. */
   #isWaiting = false;
   #hasEnded = false;
-  #hasHeard = false;
+  #hasReceived = false;
   #hasSent = false;
   /** The timer of the next heartbeat check, or of the deadline for the handshake or the close. */
   #timer: Timer;
@@ -98,7 +98,7 @@ export class Connection {
       onData: (bytes) =>
         then(() => {
           this.#input = Buffer.concat([this.#input, bytes]);
-          this.#hasHeard = true;
+          this.#hasReceived = true;
         }),
       onDrain: () => {
         this.#backlogBytes = 0;
@@ -205,7 +205,7 @@ export class Connection {
       this.#drop();
     } else if (this.#state === "closing") {
       if (name === "connection.close-ok") this.#drop();
-    } else if (frame.channel === 0 && name === this.#state) this.#shakeHands(method!);
+    } else if (frame.channel === 0 && name === this.#state) this.#handleHandshake(method!);
     else if (frame.channel > 0 && this.isOpen) this.#toChannel(frame, method);
     else if (name === "connection.update-secret") throw unsupported(name);
     else if (method === undefined) throw new AmqpError("UNEXPECTED_FRAME", "content is not on an open channel");
@@ -216,7 +216,7 @@ export class Connection {
       );
   }
 
-  #shakeHands(method: Method): void {
+  #handleHandshake(method: Method): void {
     if (method.name === "connection.start-ok") {
       const capabilities = fieldIn(method.peer, "capabilities");
       this.acceptsCancel =
@@ -234,7 +234,7 @@ export class Connection {
         );
       this.#limits = { channelMax, frameMax };
       this.#timer.cancel();
-      if (heartbeat > 0) this.#beat(heartbeat * 500_000, 0);
+      if (heartbeat > 0) this.#scheduleHeartbeat(heartbeat * 500_000, 0);
       this.#state = "connection.open";
     } else {
       this.#vhost = this.#broker.vhost(method.vhost);
@@ -266,14 +266,14 @@ export class Connection {
    * Schedules the next heartbeat check, which runs twice per negotiated interval. A client that has sent nothing for
    * two whole intervals is disconnected.
    */
-  #beat(everyUs: number, silences: number): void {
+  #scheduleHeartbeat(everyUs: number, silences: number): void {
     this.#timer = this.#broker.after(everyUs, () => {
-      const hasHeard = this.#hasHeard || this.#isWaiting;
-      if (!hasHeard && silences >= 3) return this.#drop("it has missed its heartbeats");
+      const hasReceived = this.#hasReceived || this.#isWaiting;
+      if (!hasReceived && silences >= 3) return this.#drop("it has missed its heartbeats");
       if (!this.#hasSent) this.#socket.write(Buffer.from(encodeFrame(FRAME.heartbeat, 0, ""), "latin1"));
-      this.#hasHeard = false;
+      this.#hasReceived = false;
       this.#hasSent = false;
-      this.#beat(everyUs, hasHeard ? 0 : silences + 1);
+      this.#scheduleHeartbeat(everyUs, hasReceived ? 0 : silences + 1);
     });
   }
 

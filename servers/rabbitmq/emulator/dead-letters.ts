@@ -17,7 +17,7 @@ import type { Message } from "./routing.ts";
 export type Reason = "rejected" | "expired";
 
 /** Publishes a rejected or expired message to its queue's dead-letter exchange, or drops it if there is none. */
-export function giveUp(message: Message, from: Queue, reason: Reason): void {
+export function deadLetterOrDrop(message: Message, from: Queue, reason: Reason): void {
   const { vhost } = from;
   const hasExchange = from.text("x-dead-letter-exchange") !== undefined;
   vhost.broker.log(`${hasExchange ? "dead-letters" : "drops"} a message of ${from.name} (${reason})`, message.body);

@@ -13,11 +13,11 @@ import type { Consumer } from "./queue.ts";
 const HOLD_US = { min: 10_000, max: 250_000 };
 
 /** Injects the fault into one random target: one of the given connections, or one of their consumers. */
-export function strike({ host }: Broker, fault: ActiveFault, among: readonly Connection[]): void {
-  const strikes = among.flatMap((connection) => strikesOn(connection, fault));
-  if (strikes.length === 0) return;
+export function injectFault({ host }: Broker, fault: ActiveFault, among: readonly Connection[]): void {
+  const injections = among.flatMap((connection) => injectionsFor(connection, fault));
+  if (injections.length === 0) return;
   fault.onEffect();
-  host.random.pick(strikes)();
+  host.random.pick(injections)();
 }
 
 /**
@@ -28,7 +28,7 @@ export function aimAtDelivery(broker: Broker, connection: Connection, isHeld: ()
   const fault = broker.faults.draw("rabbitmq-close", "rabbitmq-cancel");
   if (fault === undefined) return;
   broker.after(broker.host.random.between(HOLD_US.min, HOLD_US.max), () => {
-    if (broker.faults.active.has(fault) && isHeld()) strike(broker, fault, [connection]);
+    if (broker.faults.active.has(fault) && isHeld()) injectFault(broker, fault, [connection]);
   });
 }
 
@@ -41,7 +41,7 @@ export function canBeCancelled({ queue, isNotified }: Consumer): boolean {
 }
 
 /** Returns one action for each way in which the fault can be injected into this connection. */
-function strikesOn(connection: Connection, { kind }: ActiveFault): (() => void)[] {
+function injectionsFor(connection: Connection, { kind }: ActiveFault): (() => void)[] {
   if (kind === "rabbitmq-close" && connection.isOpen)
     return [() => connection.fail(new AmqpError("CONNECTION_FORCED", "Closed via management plugin"))];
   if (kind !== "rabbitmq-cancel") return [];

@@ -112,7 +112,7 @@ export class Publishes {
     const tag = ++this.#lastTag;
     const due = queues.some((queue) => queue.keeps(message)) ? this.#due.stored : this.#due.others;
     this.#unconfirmed.add(tag);
-    if (!broker.faults.strikes("rabbitmq-late-confirms")) due.push(tag);
+    if (!broker.faults.fires("rabbitmq-late-confirms")) due.push(tag);
     else broker.after(broker.host.random.between(1, CONFIRM_DELAY_US_MAX), () => due.push(tag));
   }
 

@@ -2,7 +2,7 @@
 import type { Timer } from "../../../sim/host.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
 import type { QueueDefinition } from "./arguments.ts";
-import { giveUp, type Reason } from "./dead-letters.ts";
+import { deadLetterOrDrop, type Reason } from "./dead-letters.ts";
 import type { Message } from "./routing.ts";
 import type { Vhost } from "./vhost.ts";
 
@@ -181,6 +181,6 @@ export class Queue {
 
   #discard(entry: Entry, reason?: Reason): void {
     this.vhost.broker.storage.remove(entry);
-    if (reason !== undefined) giveUp(entry.message, this, reason);
+    if (reason !== undefined) deadLetterOrDrop(entry.message, this, reason);
   }
 }

@@ -40,7 +40,7 @@ export class AppendOnlyFile {
   #isSynced = true;
   #lastSyncMs = 0;
   #postponedMs: number | null = null;
-  trouble: string | null = null;
+  writeError: string | null = null;
 
   private constructor({ options, log }: Loading, name: string) {
     this.#options = options;
@@ -112,15 +112,15 @@ export class AppendOnlyFile {
     const bytes = Buffer.from(this.#text, "latin1");
     try {
       // After a failed write, truncate the file, because it may end with a partial command.
-      if (this.trouble !== null) fs.ftruncateSync(this.#file, this.#size);
+      if (this.writeError !== null) fs.ftruncateSync(this.#file, this.#size);
       for (let written = 0; written < bytes.length; ) written += fs.writeSync(this.#file, bytes, written);
     } catch (error) {
       if (this.#options.appendfsync === "always") throw error;
-      this.trouble = (error as Error).message;
-      this.#log(`Error writing to the AOF file: ${this.trouble}`);
+      this.writeError = (error as Error).message;
+      this.#log(`Error writing to the AOF file: ${this.writeError}`);
       return false;
     }
-    this.trouble = null;
+    this.writeError = null;
     this.#size += bytes.length;
     this.#text = "";
     this.#isSynced = false;

@@ -48,7 +48,7 @@ export class Redis implements Listener {
   /**
    * The error of the latest failed write to the append-only file, or null. Write commands are refused while it is set.
    */
-  trouble: string | null = null;
+  writeError: string | null = null;
   /** The server's Lua scripts, or null while no Lua engine is loaded. */
   scripts: Scripts | null = null;
   readonly #parts: RedisParts;
@@ -97,7 +97,7 @@ export class Redis implements Listener {
     this.#enter(() => {
       for (const database of this.databases) database.removeExpired();
     });
-    this.waiting.endLate(this.#parts.nowMs());
+    this.waiting.timeOutExpired(this.#parts.nowMs());
     this.#settle();
     return this.waiting.nextDeadlineMs;
   }
@@ -160,8 +160,8 @@ export class Redis implements Listener {
   checkAllowed(client: Client, command: Command, name: string): void {
     if (this.isReplica && !this.isLoading && command.flags.includes("write"))
       throw new RedisError("READONLY You can't write against a read only replica.");
-    if (this.trouble !== null && command.flags.includes("write"))
-      throw new RedisError(`MISCONF Errors writing to the AOF file: ${this.trouble}`);
+    if (this.writeError !== null && command.flags.includes("write"))
+      throw new RedisError(`MISCONF Errors writing to the AOF file: ${this.writeError}`);
     if (client.protocol === 2 && client.isSubscribed && !command.flags.includes("subscribed"))
       throw new RedisError(
         `ERR Can't execute '${name.toLowerCase()}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,

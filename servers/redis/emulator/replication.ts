@@ -117,7 +117,7 @@ export class Replication {
         if (isReplica) return ["slave", address, primary.port, "connected", offset];
         return ["master", offset, [[address, String(replica.port), String(offset)]]];
       }),
-      changed("hello", (reply, { isReplica }) => withFact(reply, "role", isReplica ? "replica" : "master")),
+      changed("hello", (reply, { isReplica }) => withField(reply, "role", isReplica ? "replica" : "master")),
       changed("info", (reply, redis) => withLines(reply, /role:master\r\n.*/, this.#infoOf(redis))),
       changed("publish", (reply, redis, [channel, message]) => {
         if (!redis.isReplica) publish(this.replica.redis.clients, channel!, message!);
@@ -135,7 +135,7 @@ export class Replication {
 }
 
 /** Returns a reply to HELLO with the field `name` set to `value`. */
-export function withFact(reply: Reply, name: string, value: string): Reply {
+export function withField(reply: Reply, name: string, value: string): Reply {
   const { pairs } = reply as { readonly pairs: readonly (readonly [Reply, Reply])[] };
   return { kind: "map", pairs: pairs.map(([key, usual]) => [key, key === name ? value : usual]) };
 }

@@ -7,7 +7,7 @@ import { type Command, reads } from "./command.ts";
 import { COMMANDS } from "./commands/index.ts";
 import { RedisError, wrongArity } from "./errors.ts";
 import { Redis, type RedisParts } from "./redis.ts";
-import { type Node, type Replication, withFact, withLines } from "./replication.ts";
+import { type Node, type Replication, withField, withLines } from "./replication.ts";
 import { OK, type Reply } from "./reply.ts";
 
 const SHARED = /^(?:ping|auth|quit|client\|.*|p?(?:un)?subscribe)$/;
@@ -25,7 +25,7 @@ export class Sentinel {
     const hello = COMMANDS.get("hello")!;
     const info = COMMANDS.get("info")!;
     const own: { readonly [name: string]: Command } = {
-      hello: { ...hello, run: (...given) => withFact(hello.run(...given), "mode", "sentinel") },
+      hello: { ...hello, run: (...given) => withField(hello.run(...given), "mode", "sentinel") },
       info: reads(-1, (call) => withLines(info.run(call, ["server"]), /redis_mode:.*/, ["redis_mode:sentinel"])),
       role: reads(1, () => ["sentinel", this.#known]),
       sentinel: reads(-2, (_, args) => this.#answer(args)),

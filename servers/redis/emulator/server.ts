@@ -123,8 +123,8 @@ function settle(): void {
   } catch (error) {
     end(error);
   }
-  for (const { redis } of replication?.nodes ?? []) redis.trouble = null;
-  primary().trouble = file?.trouble ?? null;
+  for (const { redis } of replication?.nodes ?? []) redis.writeError = null;
+  primary().writeError = file?.writeError ?? null;
   for (const [socket, text] of pending) socket.write(text, "latin1");
   pending.clear();
   for (const socket of closing.splice(0)) socket.end();
@@ -149,7 +149,7 @@ function schedule(): void {
 
 function tick(): void {
   primary().tick();
-  replication?.replica.redis.waiting.endLate(Date.now());
+  replication?.replica.redis.waiting.timeOutExpired(Date.now());
   tickedMs = primary().nowMs();
   settle();
 }

@@ -43,7 +43,7 @@ export class Waiting {
   }
 
   /** Sends a null array to each blocked client whose timeout has expired, and unblocks it. */
-  endLate(nowMs: number): void {
+  timeOutExpired(nowMs: number): void {
     for (const waiter of [...this.#waiters.values()]) {
       if (waiter.deadlineMs > nowMs) continue;
       this.#waiters.delete(waiter.client);

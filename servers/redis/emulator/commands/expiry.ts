@@ -22,7 +22,7 @@ export function timeOf(text: string, unit: TimeUnit, nowMs: number, name: string
 }
 
 /** Like `timeOf`, but rejects an argument that is not positive, as commands that write a value do. */
-export function lastingTimeOf(text: string, unit: TimeUnit, nowMs: number, name: string): number {
+export function positiveTimeOf(text: string, unit: TimeUnit, nowMs: number, name: string): number {
   if (integerOf(text) <= 0) throw invalid(name);
   return timeOf(text, unit, nowMs, name);
 }

@@ -9,7 +9,7 @@ import { OK, type Reply } from "../reply.ts";
 import { IS_OLDER_REPRO, VERSION } from "../version.ts";
 
 /** The settings with constant values that CONFIG GET reports, because clients query them. */
-const FACTS: { readonly [name: string]: string } = {
+const CONSTANT_SETTINGS: { readonly [name: string]: string } = {
   databases: "16",
   maxmemory: "0",
   "maxmemory-policy": "noeviction",
@@ -37,7 +37,7 @@ export const SERVER: Commands = {
     -3,
     ({ redis }, patterns) => {
       const { replicated: _, ...options } = redis.options;
-      const all = Object.entries({ ...FACTS, ...options });
+      const all = Object.entries({ ...CONSTANT_SETTINGS, ...options });
       const asked = all.filter(([name]) => patterns.some((pattern) => matches(pattern.toLowerCase(), name)));
       return { kind: "map", pairs: inHashOrder(asked.map(([name, value]) => [name, String(value)] as const)) };
     },
@@ -86,7 +86,7 @@ function info({ redis, nowMs }: Call, args: readonly string[]): Reply {
     Persistence: {
       loading: Number(redis.isLoading),
       aof_enabled: Number(redis.options.appendonly === "yes"),
-      aof_last_write_status: redis.trouble === null ? "ok" : "err",
+      aof_last_write_status: redis.writeError === null ? "ok" : "err",
     },
     Stats: {},
     Replication: { role: "master", connected_slaves: 0 },

@@ -75,7 +75,8 @@ function claimIdle(call: Call, [key, name, consumer, idle, start, ...rest]: read
   }
   const place = requireGroup(call, key!, name!);
   const ids = pendingFrom(place.group, first).map(([id]) => id);
-  const [claimed, deleted]: [Reply[], Reply[]] = [[], []];
+  const claimed: Reply[] = [];
+  const deleted: Reply[] = [];
   for (let i = 0; i < countMax * ATTEMPTS_PER_ENTRY && claimed.length + deleted.length < countMax; i++) {
     const id = ids.shift();
     if (id === undefined) break;

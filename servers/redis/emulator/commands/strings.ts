@@ -5,7 +5,7 @@ import { addLongDoubles } from "../long-double.ts";
 import { addIntegers, integerOf, notAFloat, notAnInteger, parseBigInteger, parseDouble } from "../numbers.ts";
 import { OK, type Reply } from "../reply.ts";
 import { pairsOf } from "./arguments.ts";
-import { lastingTimeOf, type TimeUnit } from "./expiry.ts";
+import { positiveTimeOf, type TimeUnit } from "./expiry.ts";
 import { IS_OLDER_REPRO } from "../version.ts";
 
 const BYTES_MAX = 512 * 1024 * 1024 - 1024; // Maximum string size: just below Redis's 512 MiB, because of V8's string limit and the reply's header.
@@ -118,7 +118,7 @@ function parseOptions(args: readonly string[], allowed: readonly (keyof SetOptio
 
 function set({ db, nowMs, replicate }: Call, [key, value, ...rest]: readonly string[]): Reply {
   const options = parseOptions(rest, ["nx", "xx", "keepttl", "get"]);
-  const expiry = options.time === undefined ? null : lastingTimeOf(options.time[1], options.time[0], nowMs, "set");
+  const expiry = options.time === undefined ? null : positiveTimeOf(options.time[1], options.time[0], nowMs, "set");
   const old = options.get ? (db.find("string", key!) ?? null) : null;
   const isThere = db.get(key!) !== undefined;
   if (options.nx ? isThere : options.xx && !isThere) return old;
@@ -131,7 +131,7 @@ function set({ db, nowMs, replicate }: Call, [key, value, ...rest]: readonly str
 }
 
 function setWithTime(call: Call, [key, value]: [string, string], time: string, unit: TimeUnit, name: string): Reply {
-  const expiry = lastingTimeOf(time, unit, call.nowMs, name);
+  const expiry = positiveTimeOf(time, unit, call.nowMs, name);
   call.db.set(key, value);
   call.db.expireAt(key, expiry);
   call.replicate(["SET", key, value, "PXAT", String(expiry)]);
@@ -144,7 +144,7 @@ function getAndExpire({ db, nowMs, replicate }: Call, [key, ...rest]: readonly s
   if (value === undefined) return null;
   replicate();
   if (options.time !== undefined) {
-    const expiry = lastingTimeOf(options.time[1], options.time[0], nowMs, "getex");
+    const expiry = positiveTimeOf(options.time[1], options.time[0], nowMs, "getex");
     if (expiry <= nowMs) {
       db.delete(key!);
       replicate(["DEL", key!]);

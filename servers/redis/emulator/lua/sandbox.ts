@@ -20,14 +20,14 @@ local globals = setmetatable({}, {
 visible._G = globals
 
 function visible.loadstring(source, name)
-  -- Redis loads no bytecode. After a space, Lua takes it for text.
+  -- Redis refuses bytecode. A leading space makes Lua parse it as source text, which fails.
   if type(source) == "string" and source:byte() == 27 and not isOlderRepro then source = " " .. source end
   local chunk, problem = loadstring(source, name)
   if chunk then return setfenv(chunk, globals) end
   return nil, problem
 end
 
--- redis.call raises a table, and pcall gives its message.
+-- redis.call raises its error as a table. As in Redis, pcall returns only the message from that table.
 local function withMessage(ok, ...)
   local problem = ...
   if not ok and type(problem) == "table" and type(problem.err) == "string" then return false, problem.err end
@@ -96,7 +96,7 @@ if not isOlderRepro then
   function string.byte(text, first, last) return byte(text, clamp(first), clamp(last)) end
   function string.find(text, pattern, first, isPlain) return find(text, pattern, clamp(first), isPlain) end
   function string.match(text, pattern, first) return match(text, pattern, clamp(first)) end
-  -- A bound such as 1e10 keeps its low 32 bits.
+  -- As in Redis, math.random uses only the low 32 bits of a bound such as 1e10.
   local random, tobit = math.random, visible.bit.tobit
   local function low(...) if select("#", ...) > 0 then return tobit((math.modf(...))), low(select(2, ...)) end end
   function math.random(...) return random(low(...)) end

@@ -10,7 +10,7 @@ export type Parse<T> = (received: Buffer) => T | undefined;
 
 const ANSWER_US_MAX = 60_000_000;
 
-export class Line {
+export class PersistentConnection {
   readonly #host: Host;
   readonly #to: Address;
   readonly #greet: () => Promise<unknown>;

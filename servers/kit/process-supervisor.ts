@@ -42,7 +42,7 @@ const PARENT_BYTES_MAX = 60;
 const LOG_TAIL = 600;
 const EXIT_MS_MAX = 2_000;
 
-export class Keeper {
+export class ProcessSupervisor {
   readonly directory: string;
   /** The user "nobody" if Seedbed runs as root, because servers refuse to run as root. Otherwise undefined. */
   readonly owner: Owner | undefined = process.getuid?.() === 0 ? nobody() : undefined;
@@ -57,7 +57,7 @@ export class Keeper {
     this.directory = fs.mkdtempSync(path.join(this.#parent(), `seedbed-${name}-`));
     this.write("log", "");
     this.#log = fs.openSync(path.join(this.directory, "log"), "r+");
-    this.give(this.directory);
+    this.chown(this.directory);
     const shell = spawn("/bin/sh", ["-c", SCRIPT, "seedbed-keeper", this.directory, signal], {
       ...this.owner,
       cwd: this.directory,
@@ -135,12 +135,12 @@ export class Keeper {
   write(name: string, text: string): string {
     const file = path.join(this.directory, name);
     fs.writeFileSync(file, text);
-    this.give(file);
+    this.chown(file);
     return file;
   }
 
   /** Changes a file's owner to the user that runs the server. */
-  give(file: string): void {
+  chown(file: string): void {
     if (this.owner !== undefined) fs.lchownSync(file, this.owner.uid, this.owner.gid);
   }
 
