@@ -112,7 +112,16 @@ export type {
 
 /**
  * Reduces the failure in a repro file to a small run that fails in the same way, and writes that run as a new repro.
- * After a limit or an abort it returns the smallest run so far. Rejects with UsageError for invalid input.
+ * After a limit or an abort it returns the smallest run so far.
+ *
+ * @throws {UsageError} If the file or an option is invalid.
+ * @example
+ * ```ts
+ * import { shrinkRepro } from "seedbed";
+ *
+ * const result = await shrinkRepro("failure.json", { timeLimitMs: 60_000 });
+ * console.log(result.kind === "shrunk" ? result.file : result.reason);
+ * ```
  */
 export async function shrinkRepro(file: string, options?: ShrinkOptions): Promise<ShrinkResult> {
   return (await import("./cli/library/shrink.ts")).shrinkRepro(file, options);
@@ -120,7 +129,16 @@ export async function shrinkRepro(file: string, options?: ShrinkOptions): Promis
 
 /**
  * Finds which faults the failure in a repro file needs, and which event decided it. It runs the repro a few hundred
- * times, so shrink it first. Rejects with UsageError for invalid input, and with the signal's reason after an abort.
+ * times, so shrink it first. After an abort, it rejects with the signal's reason.
+ *
+ * @throws {UsageError} If the file or an option is invalid.
+ * @example
+ * ```ts
+ * import { explainRepro } from "seedbed";
+ *
+ * const result = await explainRepro("failure.json");
+ * console.log(result.kind === "explained" ? result.lines.join("\n") : result.reason);
+ * ```
  */
 export async function explainRepro(file: string, options?: ExplainOptions): Promise<ExplainResult> {
   return (await import("./cli/library/explain.ts")).explainRepro(file, options);
@@ -135,8 +153,17 @@ export async function mergeShards(folders: readonly string[], options?: MergeOpt
 }
 
 /**
- * Writes the self-contained HTML report of a repro file, or of the folder of a finished campaign. Rejects with
- * UsageError for invalid input, and with the signal's reason after an abort.
+ * Writes the self-contained HTML report of a repro file, or of the folder of a finished campaign. After an abort, it
+ * rejects with the signal's reason.
+ *
+ * @throws {UsageError} If the target or an option is invalid.
+ * @example
+ * ```ts
+ * import { writeReport } from "seedbed";
+ *
+ * const { file, verdict } = await writeReport("failure.json");
+ * console.log(`${verdict}: see ${file}`);
+ * ```
  */
 export async function writeReport(target: string, options?: ReportOptions): Promise<ReportResult> {
   return (await import("./cli/library/report.ts")).writeReport(target, options);

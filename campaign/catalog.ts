@@ -36,8 +36,16 @@ export type Selection = {
 };
 
 /**
- * Loads scenarios by name, glob or file. Throws UsageError for an argument that matches nothing, and for two scenarios
- * with the same name. The list is empty only if `grep` excludes every scenario.
+ * Loads scenarios by name, glob or file. The list is empty only if `grep` excludes every scenario.
+ *
+ * @throws {UsageError} If an argument matches nothing, or two scenarios have the same name.
+ * @example
+ * ```ts
+ * import { selectScenarios } from "seedbed";
+ *
+ * const selected = await selectScenarios({ arguments: ["kv", "crdt*"] });
+ * for (const { scenario } of selected) console.log(scenario.name, scenario.title);
+ * ```
  */
 export async function selectScenarios(selection: Selection): Promise<Cataloged[]> {
   const chosen = new Map<string, Cataloged>();
@@ -65,7 +73,21 @@ export async function selectScenarios(selection: Selection): Promise<Cataloged[]
   return selected;
 }
 
-/** Loads a built-in scenario, such as "kv", for a script to build on. Rejects with UsageError for an unknown name. */
+/**
+ * Loads a built-in scenario, such as "kv", to run it or to build a script on it.
+ *
+ * @throws {UsageError} If no built-in scenario has this name.
+ * @example
+ * ```ts
+ * import { builtIn, scripted } from "seedbed";
+ *
+ * export const isolated = scripted("isolated", await builtIn("kv"), async (t) => {
+ *   t.isolate("n1");
+ *   await t.sleep(2_000_000);
+ *   t.heal();
+ * });
+ * ```
+ */
 export async function builtIn(name: string): Promise<Scenario> {
   if (LISTED.some((each) => each.name === name)) return (await selectScenarios({ arguments: [name] }))[0]!.scenario;
   throw new UsageError(`There is no built-in scenario ${quoted(name)}. Run seedbed list for their names.`);

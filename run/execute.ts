@@ -29,8 +29,19 @@ import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { collectWarnings } from "./warnings.ts";
 
 /**
- * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
- * functions is not thrown: it fails the run with `scenario-error`.
+ * Runs a scenario once, in this process. The same input gives the same result. An error in the scenario's own functions
+ * is not thrown: it fails the run with `scenario-error`.
+ *
+ * @throws {SettingError} If a setting is unknown or has an invalid value.
+ * @throws {PlanError} If the given fault plan is invalid. `seedbed/nemesis` exports this class.
+ * @throws {UsageError} If other input is invalid.
+ * @example
+ * ```ts
+ * import { builtIn, run } from "seedbed";
+ *
+ * const result = await run(await builtIn("kv"), { seed: "1", settings: { hasFaults: false } });
+ * console.log(result.verdict); // held
+ * ```
  */
 export async function run(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunResult> {
   return (await execute(scenario, input, options)).result;

@@ -23,11 +23,23 @@ import type { Check } from "./scenario.ts";
 const READ_THE_END: ReadonlySet<string> = new Set(["final-set", "total-queue", "convergence"]);
 
 /**
- * Checks that the history is linearizable under a model, such as "register" or "kv". Throws TypeError for an unknown
- * model or option.
+ * Checks that the history is linearizable under a model, such as "register" or "kv".
+ *
+ * @throws {TypeError} If the model or an option is unknown.
+ * @example
+ * ```ts
+ * import { type Check, linearizable } from "seedbed";
+ *
+ * // For the `checks` of a scenario whose operations are "read", "write" and "cas" on several keys.
+ * export const checks: Check[] = [linearizable("kv")];
+ * ```
  */
 export function linearizable(model: string, options?: ModelOptions): Check;
-/** Checks that the history is linearizable under a model of your own (docs/simulation/models.md). */
+/**
+ * Checks that the history is linearizable under a model of your own (docs/simulation/models.md).
+ *
+ * @throws {TypeError} If a model of your own is malformed, or is given an unknown option.
+ */
 export function linearizable<State>(model: PlainModel<State> | ModelBase<State>, options?: ModelOptions): Check;
 export function linearizable(model: string | object, options: ModelOptions = {}): Check {
   if (typeof model === "object") return underPlainModel(model as PlainModel, options);
@@ -43,8 +55,18 @@ export function linearizable(model: string | object, options: ModelOptions = {})
 }
 
 /**
- * Checks the history with a named checker, such as "bank" or "set-full". Throws TypeError for an unknown model or
- * option.
+ * Checks the history with a named checker, such as "bank" or "set-full".
+ *
+ * @throws {TypeError} If the model or an option is unknown.
+ * @example
+ * ```ts
+ * import { type Check, satisfies } from "seedbed";
+ *
+ * // For the `checks` of a scenario whose transactions append to lists and read them.
+ * export const checks: Check[] = [
+ *   satisfies("list-append", { "consistency-models": "snapshot-isolation" }),
+ * ];
+ * ```
  */
 export function satisfies(model: string, options: ModelOptions = {}): Check {
   const checker = requireModel("satisfies", model, options);

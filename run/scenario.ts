@@ -127,7 +127,24 @@ export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> 
   readonly isTraced?: boolean;
 };
 
-/** Verifies the history after a run. `check` must be synchronous. */
+/**
+ * Verifies the history after a run. `check` must be synchronous.
+ *
+ * @example
+ * ```ts
+ * import { type Check, invalidVerdict, pairOperations, validVerdict } from "seedbed";
+ *
+ * export const noOverdraft: Check = {
+ *   name: "no-overdraft",
+ *   check: ({ history }) => {
+ *     const reads = pairOperations(history).filter(({ f, isPending }) => f === "read" && !isPending);
+ *     const negative = reads.find(({ output }) => Number(output) < 0);
+ *     if (negative === undefined) return validVerdict("no-overdraft", reads.length);
+ *     return invalidVerdict("no-overdraft", reads.length, ["A balance was negative."], [negative]);
+ *   },
+ * };
+ * ```
+ */
 export type Check<S extends SettingsSpec = SettingsSpec> = {
   /** The name of the property in reports. */
   readonly name: string;
@@ -441,7 +458,41 @@ export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Sce
 /** `T`, with `S` inferred only from the `settings` field and not from the functions that read settings. */
 export type Declaring<S extends SettingsSpec, T> = { readonly settings?: S } & T;
 
-/** Validates a scenario and returns it. Throws a TypeError that names the first unknown or invalid field. */
+/**
+ * Defines a test: the program of each node, the clients and their operations, the faults to inject, and the checks.
+ * Export the result from a file, and pass that file to `seedbed campaign`. If a ready workload of `seedbed/workloads`
+ * fits your system, it needs less code.
+ *
+ * @throws {TypeError} If a field is unknown or invalid. The message names the first such field.
+ * @example
+ * ```ts
+ * import { linearizable, rpc, scenario } from "seedbed";
+ *
+ * const api = rpc<{ increment(): number }>(7000, ["increment"]);
+ *
+ * export const counter = scenario({
+ *   name: "counter",
+ *   title: "increments are linearizable",
+ *   nodeNames: ["n1"],
+ *   node: () => (host) => {
+ *     let total = 0;
+ *     api.serve(host, { increment: () => ++total });
+ *   },
+ *   client: (host) => ({
+ *     invoke: async () => ({ type: "ok", result: await api.client(host, "n1").increment() }),
+ *   }),
+ *   operations: (random, { clients }) =>
+ *     Array.from({ length: 100 }, () => ({
+ *       process: random.below(clients.length),
+ *       afterUs: random.between(1_000, 200_000),
+ *       f: "inc",
+ *       value: 1,
+ *     })),
+ *   faults: { kinds: ["partition", "loss", "delay"] },
+ *   checks: [linearizable("counter")],
+ * });
+ * ```
+ */
 export function scenario<const S extends SettingsSpec = NoSettings>(
   definition: Declaring<S, Omit<ScenarioDefinition<NoInfer<S>>, "floors"> & { readonly floors?: Partial<Floors> }>,
 ): Scenario;

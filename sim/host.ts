@@ -20,6 +20,22 @@ export type PlainData =
 /**
  * The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. The second
  * signature allows it to return any value, such as a handle for scripts.
+ *
+ * @example
+ * ```ts
+ * import { jsonCodec, type Program } from "seedbed";
+ *
+ * // Replies to each ping with a pong.
+ * export const responder: Program = (host) => {
+ *   const socket = host.net.open({
+ *     port: 7000,
+ *     codec: jsonCodec<{ type: "ping" | "pong" }>(),
+ *     onMessage: (message, from) => {
+ *       if (message.type === "ping") socket.send(from, { type: "pong" });
+ *     },
+ *   });
+ * };
+ * ```
  */
 export type Program = ((host: Host) => void | Promise<void>) | ((host: Host) => void);
 

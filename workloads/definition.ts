@@ -89,7 +89,23 @@ const PASSED = [
   "hasProductionLimits",
 ] as const;
 
-/** The fields that every workload takes. `Functions` is the type of the functions that its participant supplies. */
+/**
+ * The fields that every workload takes. `Functions` is the type of the functions that its participant supplies.
+ *
+ * @example
+ * ```ts
+ * import { redisServer } from "seedbed/guests";
+ * import { keyValue } from "seedbed/workloads";
+ *
+ * // Tests an unmodified Node module, which connects to redis://db and exports `read` and `write`.
+ * export const store = keyValue({
+ *   servers: { db: redisServer },
+ *   participant: "./store.cjs",
+ *   faults: { also: { participants: ["kill"] } },
+ *   edition: "0.10",
+ * });
+ * ```
+ */
 export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
   /**
    * Selects the defaults that a release recommends. Set it in every new test. With "0.8", `stress` and

@@ -35,6 +35,24 @@ export type ElectionDefinition = Definition<ElectionFunctions> & HolderGuarantee
 /**
  * Builds a scenario that tests leader election. It checks that there is one leader at a time (within `overlapUs`), that
  * no term has two leaders, and that there is exactly one leader after healing.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { startReplica } from "seedbed/raft";
+ * import { election } from "seedbed/workloads";
+ *
+ * export const leader = election({
+ *   participant: async (host, { peers }) => {
+ *     const members = [host.name, ...peers].sort();
+ *     const machine = { initial: () => ({}), apply: () => null };
+ *     const replica = await startReplica(host, { members, port: 7000, ...machine });
+ *     return { isLeader: () => replica.leader() === host.name, token: () => replica.status().term };
+ *   },
+ *   overlapUs: 2_000_000,
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function election(definition: ElectionDefinition): Scenario {
   return assemble(definition, {

@@ -64,6 +64,41 @@ export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
 /**
  * Builds a scenario that tests a lock. It checks that there is one holder at a time (within `overlapUs`), that fencing
  * tokens increase, and that each participant gets the lock after healing.
+ *
+ * @throws {UsageError} If a field is unknown or invalid. Also if nothing could be checked: `holdUs` must exceed
+ * `overlapUs`, and `participants` must be 1 or exceed `permits`.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { lock } from "seedbed/workloads";
+ *
+ * const api = rpc<{ lease(): boolean }>(7000, ["lease"]);
+ *
+ * export const lease = lock({
+ *   server: (host) => {
+ *     let freeAtUs = 0;
+ *     api.serve(host, {
+ *       lease: () => {
+ *         if (host.clock.monotonicUs() < freeAtUs) return false;
+ *         freeAtUs = host.clock.monotonicUs() + 500_000;
+ *         return true;
+ *       },
+ *     });
+ *   },
+ *   participant: (host) => ({
+ *     acquire: async () => {
+ *       // The holder counts from before its request, and leaves a margin for clock drift.
+ *       const endUs = host.clock.monotonicUs() + 400_000;
+ *       return (await api.client(host, "n1").lease()) && { endUs };
+ *     },
+ *     holds: ({ endUs }: { endUs: number }) => host.clock.monotonicUs() < endUs,
+ *     release: () => {}, // The lease expires by itself.
+ *   }),
+ *   guarantee: "lease",
+ *   overlapUs: 100_000,
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
   const { overlapUs, permits = 1, participants = permits + 2, withinUs = WITHIN_US } = definition ?? {};

@@ -20,6 +20,22 @@ export type MembershipDefinition = Definition<MembershipFunctions>;
 /**
  * Builds a scenario that tests group membership. After healing, all participants must see each other. One is then
  * killed, and must disappear from every view.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { productionOptions, startMembership } from "seedbed/membership";
+ * import { membership } from "seedbed/workloads";
+ *
+ * export const gossip = membership({
+ *   participant: async (host, { peers }) => {
+ *     const node = await startMembership(host, productionOptions(peers));
+ *     const alive = () => node.members().filter(({ status }) => status === "alive");
+ *     return { view: () => alive().map(({ name }) => name) };
+ *   },
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function membership(definition: MembershipDefinition): Scenario {
   const ask = (participant: Participant<MembershipFunctions>) =>

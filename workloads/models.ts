@@ -77,6 +77,28 @@ export type KeyValueDefinition = Definition<KeyValueFunctions> & {
 /**
  * Builds a scenario that tests a key-value store. It checks that reads and writes of a few keys are linearizable, or
  * sequentially or eventually consistent.
+ *
+ * @throws {UsageError} If a field is unknown or invalid, or `hasCas` is combined with "eventual" or "read-your-writes".
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { keyValue } from "seedbed/workloads";
+ *
+ * type Store = { read(key: string): string | undefined; write(key: string, value: string): void };
+ * const api = rpc<Store>(7000, ["read", "write"]);
+ *
+ * export const store = keyValue({
+ *   server: (host) => {
+ *     const values = new Map<string, string>();
+ *     api.serve(host, {
+ *       read: (key) => values.get(key),
+ *       write: (key, value) => void values.set(key, value),
+ *     });
+ *   },
+ *   participant: (host) => api.client(host, "n1"),
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function keyValue(definition: KeyValueDefinition): Scenario {
   const { guarantee = "linearizable", hasCas = false } = definition ?? {};
@@ -160,6 +182,24 @@ export type SetFunctions = {
 /**
  * Builds a scenario that tests a set. Once an element is acknowledged or read, every later read must return it. For
  * eventual consistency, use `replicas`.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { set } from "seedbed/workloads";
+ *
+ * const api = rpc<{ add(tag: string): void; read(): string[] }>(7000, ["add", "read"]);
+ *
+ * export const tags = set({
+ *   server: (host) => {
+ *     const stored = new Set<string>();
+ *     api.serve(host, { add: (tag) => void stored.add(tag), read: () => [...stored] });
+ *   },
+ *   participant: (host) => api.client(host, "n1"),
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function set(definition: Definition<SetFunctions>): Scenario {
   return assemble(definition, {
@@ -204,6 +244,24 @@ export type CounterFunctions = {
 /**
  * Builds a scenario that tests a counter. Each read must lie between the sum of the acknowledged additions and the sum
  * of the attempted additions.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { counter } from "seedbed/workloads";
+ *
+ * const api = rpc<{ add(amount: number): number; read(): number }>(7000, ["add", "read"]);
+ *
+ * export const visits = counter({
+ *   server: (host) => {
+ *     let total = 0;
+ *     api.serve(host, { add: (amount) => (total += amount), read: () => total });
+ *   },
+ *   participant: (host) => api.client(host, "n1"),
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function counter(definition: Definition<CounterFunctions>): Scenario {
   const add = (value: number): Step => ({ f: "add", value });
@@ -250,6 +308,21 @@ export type UniqueIdsDefinition = Definition<IdFunctions> & {
 /**
  * Builds a scenario that tests an id generator: no id may be returned twice. If ids depend on the time, add the clock
  * faults, which are off by default.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { uniqueIds } from "seedbed/workloads";
+ *
+ * export const ids = uniqueIds({
+ *   participant: (host) => {
+ *     let count = 0;
+ *     // The boot's number keeps ids unique after a restart has reset the count.
+ *     return { generate: () => `${host.name}-${host.boot.incarnation}-${count++}` };
+ *   },
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
   const isIncreasing = definition?.guarantee === "increasing";

@@ -91,6 +91,25 @@ const WORDS = { offered: "publishes", refused: "is refused", published: null, he
 /**
  * Builds a scenario that tests publish/subscribe. Subscribers must receive only published messages, as often as the
  * guarantee says, and each must receive messages again after healing.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { productionOptions, startMembership } from "seedbed/membership";
+ * import { pubSub } from "seedbed/workloads";
+ *
+ * export const news = pubSub({
+ *   participant: async (host, { peers }) => {
+ *     const { multicast } = await startMembership(host, productionOptions(peers));
+ *     return {
+ *       publish: (message) => multicast.send("news", new TextEncoder().encode(message)),
+ *       subscribe: (hear) => multicast.subscribe("news", ({ payload }) => hear(payload)),
+ *     };
+ *   },
+ *   guarantee: "best-effort",
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function pubSub(definition: PubSubDefinition): Scenario {
   const { guarantee = "best-effort", isOrdered = false, withinUs = WITHIN_US } = definition ?? {};

@@ -78,6 +78,44 @@ const hung: WeakSet<ScenarioContext> = new WeakSet();
 /**
  * Builds a scenario that tests a job queue. Jobs must be handled as often as the guarantee says, and none may stay
  * stuck after healing.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { queue } from "seedbed/workloads";
+ *
+ * type Jobs = { add(job: string): void; next(): string | undefined; finish(job: string): void };
+ * const api = rpc<Jobs>(7000, ["add", "next", "finish"]);
+ *
+ * export const jobs = queue({
+ *   server: (host) => {
+ *     // A job stays here until it is finished, so several workers may get it.
+ *     const open = new Set<string>();
+ *     api.serve(host, {
+ *       add: (job) => void open.add(job),
+ *       next: () => open.values().next().value,
+ *       finish: (job) => void open.delete(job),
+ *     });
+ *   },
+ *   participant: (host) => {
+ *     const server = api.client(host, "n1");
+ *     return {
+ *       enqueue: (job) => server.add(job),
+ *       work: async (handle) => {
+ *         for (;;) {
+ *           const job = await server.next();
+ *           if (job === undefined) await host.timers.sleep(100_000);
+ *           else await handle(job).then(() => server.finish(job));
+ *         }
+ *       },
+ *     };
+ *   },
+ *   guarantee: "at-least-once",
+ *   jobUs: 10_000,
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function queue(definition: QueueDefinition): Scenario {
   const { guarantee = "at-least-once", jobUs = 1_000_000, hasHangingJobs } = definition ?? {};

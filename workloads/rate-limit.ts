@@ -52,6 +52,35 @@ const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", un
 /**
  * Builds a scenario that tests a rate limiter. It must admit no more calls than its limit allows, and must admit each
  * participant again after healing.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { rateLimit } from "seedbed/workloads";
+ *
+ * const api = rpc<{ admit(): boolean }>(7000, ["admit"]);
+ *
+ * export const limiter = rateLimit({
+ *   server: (host) => {
+ *     let admitted: number[] = [];
+ *     api.serve(host, {
+ *       admit: () => {
+ *         const nowUs = host.clock.monotonicUs();
+ *         admitted = admitted.filter((timeUs) => nowUs - timeUs < 1_000_000);
+ *         if (admitted.length >= 5) return false;
+ *         admitted.push(nowUs);
+ *         return true;
+ *       },
+ *     });
+ *   },
+ *   participant: (host) => api.client(host, "n1"),
+ *   limit: 5,
+ *   windowUs: 1_000_000,
+ *   guarantee: "sliding-window",
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function rateLimit(definition: RateLimitDefinition): Scenario {
   const { limit, windowUs, guarantee = "any", withinUs = WITHIN_US, timeoutUs = TIMEOUT_US } = definition ?? {};

@@ -109,6 +109,27 @@ function lastEdit(f: string, remainder = 0): (id: number) => Step {
 /**
  * Builds a scenario that tests eventually consistent replicas. After healing, all replicas must agree without a further
  * edit, and contain each acknowledged edit once.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { orSet, Replica, textCodec } from "seedbed/crdt";
+ * import { replicas } from "seedbed/workloads";
+ *
+ * const type = orSet(textCodec);
+ *
+ * export const tags = replicas({
+ *   participant: async (host, { peers }) => {
+ *     const replica = await Replica.start(host, { type, peers, port: 7900 });
+ *     return {
+ *       edit: (item) => replica.update((state, actor) => type.add(state.seen, actor, item)),
+ *       read: () => type.values(replica.state.store),
+ *     };
+ *   },
+ *   guarantee: "durable",
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function replicas(definition: ReplicasDefinition): Scenario {
   const { guarantee, durableAfterUs, hasItemUpdates } = definition ?? {};

@@ -53,6 +53,30 @@ type Micro = readonly ["append" | "r", string, PlainJson];
 /**
  * Builds a scenario that tests transactions, which append to lists and read them. The history must show no anomaly that
  * the isolation level forbids.
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { type TransactionStep, transactions } from "seedbed/workloads";
+ *
+ * const api = rpc<{ transact(steps: readonly TransactionStep[]): number[][] }>(7000, ["transact"]);
+ *
+ * export const database = transactions({
+ *   server: (host) => {
+ *     const lists = new Map<string, number[]>();
+ *     const execute = (step: TransactionStep): number[] => {
+ *       const list = lists.get(step.key) ?? [];
+ *       if (step.f === "append") lists.set(step.key, [...list, step.value]);
+ *       return list;
+ *     };
+ *     api.serve(host, { transact: (steps) => steps.map(execute) });
+ *   },
+ *   participant: (host) => api.client(host, "n1"),
+ *   guarantee: "strict-serializable",
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function transactions(definition: TransactionsDefinition): Scenario {
   const { guarantee = "serializable" } = definition ?? {};

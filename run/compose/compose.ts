@@ -79,7 +79,21 @@ type Refuse = (what: string) => never;
 
 /**
  * Returns a scenario in which every node runs the programs of all parts. Each part keeps its clients, workload,
- * monitors, checks and floor. Throws TypeError if the parts cannot run together.
+ * monitors, checks and floor.
+ *
+ * @throws {TypeError} If the parts cannot run together.
+ * @example
+ * ```ts
+ * import { builtIn, compose } from "seedbed";
+ *
+ * export const both = compose({
+ *   name: "both",
+ *   title: "a store and a CRDT on the same machines",
+ *   parts: { store: await builtIn("kv"), counters: await builtIn("crdt-counters") },
+ *   // The parts disagree on how long faults last, so the composition must decide.
+ *   settings: { chaosUs: { kind: "choice", of: [5_000_000], about: "how long faults last" } },
+ * });
+ * ```
  */
 export function compose(composition: Definition): Scenario {
   const refuse: Refuse = (what) => {

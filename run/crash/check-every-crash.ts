@@ -30,8 +30,32 @@ export type CrashCheck<System, Note extends PlainData = PlainData> = {
 
 /**
  * Runs the workload once. Then runs recovery and `verify` in each disk state that a kill or a power loss can leave at
- * any point of the workload, or of such a recovery. Stops at the first failure, and shrinks it. Rejects with UsageError
- * if the check fails without a crash, or would check nothing.
+ * any point of the workload, or of such a recovery. Stops at the first failure, and shrinks it.
+ *
+ * @throws {UsageError} If one of the three functions is missing, or the check fails without a crash, or it would check
+ * nothing.
+ * @example
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { checkEveryCrash } from "seedbed";
+ *
+ * const report = await checkEveryCrash({
+ *   program: async (host) => {
+ *     const file = await host.disk.open("/log", { create: true });
+ *     await host.disk.syncDir("/");
+ *     return file;
+ *   },
+ *   workload: async (file, note) => {
+ *     await file.append(Uint8Array.of(42));
+ *     await file.sync();
+ *     note("saved");
+ *   },
+ *   verify: async (file, notes) => {
+ *     if (notes.includes("saved")) assert.equal((await file.read({ offset: 0, length: 1 }))[0], 42);
+ *   },
+ * });
+ * console.log(report.verdict); // held
+ * ```
  */
 export async function checkEveryCrash<System, Note extends PlainData = PlainData>(
   check: CrashCheck<System, Note>,

@@ -40,6 +40,20 @@ export type ScriptOptions = {
  * Returns a system for a script: `count` nodes n1, n2, … with the same program, or named nodes with one program each,
  * which may be a `guest`. With `search` they get partitions, loss, delays, pauses and crashes. Spread the result to
  * change any of its fields.
+ *
+ * @throws {TypeError} If there is no node, or a node's program is not a function.
+ * @example
+ * ```ts
+ * import { cluster, scripted } from "seedbed";
+ * import { productionOptions, startMembership } from "seedbed/membership";
+ *
+ * // The result of a node's program is its handle, which the script gets from `t.peek` and `t.on`.
+ * const nodes = cluster(3, (host) => startMembership(host, productionOptions(["n1"])));
+ *
+ * export const joins = scripted("joins", nodes, async (t) => {
+ *   await t.until("n3 knows all members", () => t.peek("n3")?.members().length === 3);
+ * });
+ * ```
  */
 export function cluster<Handle>(count: number, start: StartNode<Handle>): Cluster<Record<string, Awaited<Handle>>>;
 export function cluster<Handles>(
@@ -89,6 +103,26 @@ const argumentsSchema = z.object({
  * checks follow. If it has none, and the script never looks at a host, the run is unknown. Shrinking keeps all steps.
  * `name` has only lower-case letters, digits and hyphens, and does not begin with a hyphen. The types of handles are
  * inferred from a `cluster`. For the servers of a ready workload, write `scripted<Record<string, Handle>>(…)`.
+ *
+ * @throws {TypeError} If an argument is invalid, or `system` is itself a script or an application.
+ * @example
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { cluster, rpc, scripted } from "seedbed";
+ *
+ * const api = rpc<{ ping(): string }>(7000, ["ping"]);
+ * const pair = cluster({
+ *   server: (host) => api.serve(host, { ping: () => "pong" }),
+ *   caller: (host) => api.client(host, "server"),
+ * });
+ *
+ * export const reconnects = scripted("reconnects", pair, async (t) => {
+ *   t.isolate("server");
+ *   await assert.rejects(t.on("caller", (client) => client.ping()), { code: "unreachable" });
+ *   t.heal();
+ *   assert.equal(await t.on("caller", (client) => client.ping()), "pong");
+ * });
+ * ```
  */
 export function scripted<Handles = Record<string, unknown>>(
   name: string,

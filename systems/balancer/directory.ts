@@ -83,7 +83,23 @@ export function isServiceName(text: string): boolean {
 
 /**
  * Starts a service directory, which publishes this node's backends and lists those of all nodes. Invalid registrations
- * are logged and left out. Throws RangeError if the node already has a directory.
+ * are logged and left out.
+ *
+ * @throws {RangeError} If an option is invalid, or the node already has a directory.
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed";
+ * import { startDirectory, startProxy } from "seedbed/balancer";
+ * import { productionOptions, startMembership } from "seedbed/membership";
+ *
+ * // Each node offers its own web server, and balances connections across those of all nodes.
+ * export const node: Program = async (host) => {
+ *   const membership = await startMembership(host, productionOptions(["n1"]));
+ *   const own = () => [{ service: "web", host: host.name, port: 9001, weight: 1 }];
+ *   const directory = startDirectory(host, { membership, own });
+ *   startProxy(host, { port: 8080, backends: () => directory.backendsOf("web") });
+ * };
+ * ```
  */
 export function startDirectory(host: Host, { membership, own, pollUs = 200_000, ...rest }: DirectoryParts): Directory {
   demandLike("directory", { membership, own }, { membership: { kv: {}, routes: {} }, own: Function });

@@ -35,8 +35,23 @@ export type TcpProxy = {
 };
 
 /**
- * Forwards each connection on the port to a backend. Throws NetError EADDRINUSE if the port is taken, and RangeError
- * for an invalid option.
+ * Starts a TCP proxy, which forwards each connection on the port to a backend.
+ *
+ * @throws {NetError} With the code EADDRINUSE if the port is taken.
+ * @throws {RangeError} If an option is invalid.
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed";
+ * import { startProxy } from "seedbed/balancer";
+ *
+ * export const front: Program = (host) => {
+ *   const backends = [
+ *     { host: "web1", port: 9001, weight: 3 },
+ *     { host: "web2", port: 9001, weight: 1 },
+ *   ];
+ *   startProxy(host, { port: 8080, backends: () => backends });
+ * };
+ * ```
  */
 export function startProxy(host: Host, { port, backends, options: overrides = {}, ...rest }: ProxyParts): TcpProxy {
   demandLike("proxy", { port, backends }, { port: 0, backends: Function });

@@ -145,7 +145,11 @@ export function encodeState<S, O>(type: CrdtType<S, O>, state: S): Uint8Array {
   return writer.finish();
 }
 
-/** Decodes a state. Throws DecodeError for any bytes that `encodeState` would not produce for this type. */
+/**
+ * Decodes a state that `encodeState` encoded.
+ *
+ * @throws {DecodeError} For any bytes that `encodeState` would not produce for this type.
+ */
 export function decodeState<S, O>(type: CrdtType<S, O>, bytes: Uint8Array): S {
   const reader = new ByteReader(bytes);
   readHeader(reader, KIND_STATE, type);
@@ -193,8 +197,21 @@ export function addToDelta<S, O>(type: CrdtType<S, O>, delta: S, state: S, op: O
 }
 
 /**
- * Validates and applies an operation. Throws CrdtError if it is invalid, and leaves the state unchanged. A null
- * operation is a no-op.
+ * Validates an operation, and applies it to the state. A null operation is a no-op.
+ *
+ * @throws {CrdtError} If the operation is invalid, and the state is then unchanged. After the code "missing-dots",
+ * retry the operation once its dependencies have arrived.
+ * @example
+ * ```ts
+ * import { applyValidated, pnCounter, pnCounterAdd, pnCounterValue } from "seedbed/crdt";
+ *
+ * const here = pnCounter.create();
+ * const there = pnCounter.create();
+ * const op = pnCounterAdd(here, "alice", 3); // Prepares the operation, and changes nothing.
+ * applyValidated(pnCounter, here, op);
+ * applyValidated(pnCounter, there, op);
+ * console.log(pnCounterValue(there)); // 3
+ * ```
  */
 export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O | null): void {
   if (op === null) return;
@@ -212,7 +229,25 @@ export function demandFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal:
   validateAndDecode(type, state, op, isCausal);
 }
 
-/** Merges another state, or throws CrdtError and leaves the state as it was. */
+/**
+ * Validates `other`, and merges it into `state`. `other` is not modified.
+ *
+ * @throws {CrdtError} If the two states cannot be merged. `state` is then unchanged.
+ * @example
+ * ```ts
+ * import * as crdt from "seedbed/crdt";
+ *
+ * const type = crdt.pnCounter;
+ * const alice = type.create();
+ * const bob = type.create();
+ * crdt.applyValidated(type, alice, crdt.pnCounterAdd(alice, "alice", 3));
+ * crdt.applyValidated(type, bob, crdt.pnCounterAdd(bob, "bob", -1));
+ *
+ * const bytes = crdt.encodeState(type, bob); // Bob sends these bytes to Alice.
+ * crdt.mergeValidated(type, alice, crdt.decodeState(type, bytes));
+ * console.log(crdt.pnCounterValue(alice)); // 2
+ * ```
+ */
 export function mergeValidated<S, O>(type: CrdtType<S, O>, state: S, other: S): void {
   const found = type.validateMerge(state, other);
   if (found !== null) throw new CrdtError(found);

@@ -64,6 +64,21 @@ type Overloads<Entry, Kinds> = Kinds extends [[infer Kind, infer Result], ...inf
  * It waits while the disk is full, retries failed reads, and exits the process on other disk errors. If it finds damage
  * that a crash cannot explain, it rejects and leaves the files unchanged. Each boot writes a new snapshot, so opening
  * waits until there is space for that next to the stored files.
+ *
+ * @throws {RangeError} If `folder` or `bytesMax` is invalid, or the folder is already in use on this host.
+ * @example
+ * ```ts
+ * import { openJournal, type Program } from "seedbed";
+ *
+ * export const store: Program = async (host) => {
+ *   const values = new Map<string, string>();
+ *   const journal = await openJournal<[string, string]>(host, {
+ *     apply: ([key, value]) => values.set(key, value),
+ *     snapshot: () => values,
+ *   });
+ *   await journal.append(["colour", "green"]); // The record is now durable, and in `values`.
+ * };
+ * ```
  */
 export function openJournal<Entry, Result = unknown>(
   host: Host,

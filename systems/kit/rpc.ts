@@ -93,6 +93,25 @@ const ERROR_LENGTH_MAX = 1_000;
  *
  * A call of a method `read` takes two round trips: the messages "rpc-hello", "rpc-ticket", "read" with `args`, and
  * "read-reply" with `value`. Each retry begins with "rpc-hello" again.
+ *
+ * @throws {RangeError} If `port`, `timeoutUs` or `repliesMax` is not a positive integer.
+ * @example
+ * ```ts
+ * import { type Program, rpc, RpcError } from "seedbed";
+ *
+ * const api = rpc<{ add(a: number, b: number): number }>(7000, ["add"]);
+ *
+ * export const server: Program = (host) => api.serve(host, { add: (a, b) => a + b });
+ *
+ * export const client: Program = async (host) => {
+ *   try {
+ *     host.log(`The sum is ${await api.client(host, "n1").add(1, 2)}.`);
+ *   } catch (error) {
+ *     if (!(error instanceof RpcError)) throw error;
+ *     host.log(`The call failed: ${error.code}`); // "unreachable", "thrown" or "unknown"
+ *   }
+ * };
+ * ```
  */
 export function rpc<M extends Methods<M>>(
   port: number,

@@ -219,7 +219,24 @@ export type KvNotice =
   /** The keys that changed since the previous notification, each with its current value. */
   | { readonly kind: "changed"; readonly entries: readonly KvReading[] };
 
-/** An eventually consistent map, of which every node has a durable copy. */
+/**
+ * An eventually consistent map, of which every node has a durable copy.
+ *
+ * @example
+ * ```ts
+ * import type { MembershipKv } from "seedbed/membership";
+ *
+ * // Sets the colour unless this node has one. Nodes that do so concurrently keep all their values.
+ * export async function setDefault(kv: MembershipKv, colour: string): Promise<boolean> {
+ *   const { value, context } = kv.read("theme");
+ *   if (value.registers.has("colour")) return false;
+ *   const result = await kv.requestOp("theme", context, [
+ *     { kind: "assign", field: "colour", value: colour },
+ *   ]);
+ *   return result.kind === "ok";
+ * }
+ * ```
+ */
 export type MembershipKv = {
   /** All keys with this prefix, sorted. */
   keys(prefix?: string): readonly string[];
@@ -228,8 +245,10 @@ export type MembershipKv = {
   /**
    * Changes the fields of one key in one transaction. With a context, the change applies only if the key is unchanged
    * on this node since that read; an empty context requires that the key does not exist. Resolves once the change is
-   * durable at this node, and replicates it asynchronously. Rejects with CrdtError, and changes nothing, for an
-   * argument of a wrong type, such as a member that is not a string or an amount that is not an integer.
+   * durable at this node, and replicates it asynchronously.
+   *
+   * @throws {CrdtError} If an argument has a wrong type, such as a member that is not a string or an amount that is not
+   * an integer. Nothing changes.
    */
   requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult>;
   /**

@@ -17,7 +17,21 @@ import { warnOfUnknown } from "../kit/unknown-options.ts";
 /**
  * Starts all layers of membership, by default on the datagram ports 7100 to 7105, and resolves when they run. The node
  * then joins the cluster through its contacts, the nodes saved on its disk, or a node that contacts it. A disk failure
- * ends the process. Rejects with RangeError for invalid options, and for a folder that is already in use.
+ * ends the process.
+ *
+ * @throws {RangeError} If an option is invalid, or a folder is already in use on this host.
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed";
+ * import { productionOptions, startMembership } from "seedbed/membership";
+ *
+ * export const node: Program = async (host) => {
+ *   const membership = await startMembership(host, productionOptions(["n1", "n2"]));
+ *   membership.onMembers((members) => {
+ *     for (const { name, status } of members) host.log(`${name} is ${status}.`);
+ *   });
+ * };
+ * ```
  */
 export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   const checked = checkedOptions(options);

@@ -7,7 +7,17 @@ const SECOND = 1_000_000;
 
 /**
  * Returns options for a real cluster: a node joins within a second and detects failures with SWIM, and a value of the
- * map may have up to 1 MiB.
+ * map may have up to 1 MiB. `contacts` are the host names through which the node joins the cluster.
+ *
+ * @example
+ * ```ts
+ * import { type MembershipOptions, productionOptions } from "seedbed/membership";
+ *
+ * export const options: MembershipOptions = {
+ *   ...productionOptions(["n1", "n2"]),
+ *   tags: { role: "web", zone: "eu-1" },
+ * };
+ * ```
  */
 export function productionOptions(contacts: readonly string[]): MembershipOptions {
   return membershipOptions({

@@ -13,14 +13,21 @@ import { type JoinOptions, type ReplicaOptions, settingsOf } from "./replica/opt
 /** One member of a replicated state machine. Any member accepts commands, reads and membership changes. */
 export type Replica<State, Command, Result> = {
   /**
-   * Applies a command of JSON data at most once, and resolves with a copy of what `apply` returned. Rejects with what
-   * `apply` threw, or with ReplicaError. A TypeError means either that the command is not JSON data and was not
-   * applied, or that it was applied but `structuredClone` cannot copy its result.
+   * Applies a command of JSON data at most once, and resolves with a copy of what `apply` returned. If `apply` throws,
+   * it rejects with that error.
+   *
+   * @throws {ReplicaError} With the code "indeterminate" if the command may or may not take effect. With "unavailable"
+   * or "too-large" if it certainly does not.
+   * @throws {TypeError} If the command is not JSON data and was not applied, or if it was applied but `structuredClone`
+   * cannot copy its result.
    */
   submit(command: Command): Promise<Result>;
   /**
    * Performs a linearizable read, and resolves with a copy of the query's result. `query` must be synchronous, and must
    * not change the state.
+   *
+   * @throws {ReplicaError} With the code "unavailable" if no leader confirms the read within `timeoutUs`, or this
+   * member is not serving calls.
    */
   read<T>(query: (state: State) => T): Promise<T>;
   /** Returns the host name of the leader, or null if this member knows none. */
@@ -32,8 +39,9 @@ export type Replica<State, Command, Result> = {
   transferLeadership(to: string): boolean;
   /**
    * Runs the query on this member's local state, without contacting a quorum, and returns a copy of the result. The
-   * result may be stale, and after a restart even older than an earlier result. Throws ReplicaError if this member is
-   * not serving calls.
+   * result may be stale, and after a restart even older than an earlier result.
+   *
+   * @throws {ReplicaError} With the code "unavailable" if this member is not serving calls.
    */
   readLocal<T>(query: (state: State) => T): T;
   /** Returns this member's current role, leader, term and applied index. */
@@ -51,8 +59,11 @@ export type Replica<State, Command, Result> = {
   members(): ReplicaMember[];
   /**
    * Adds a host that was started with `join` and an empty folder. Resolves when the host has caught up and is a voter.
-   * Like `removeMember` and `replaceMember`, it requires `canChange`, and rejects with ReplicaError, or with RangeError
-   * for an invalid name.
+   * It requires `canChange`. `removeMember` and `replaceMember` have the same requirement and the same errors.
+   *
+   * @throws {ReplicaError} With the code "indeterminate" if the change may still complete. Otherwise the group has not
+   * changed: "unavailable" means that a retry may succeed, and "refused" that it will not.
+   * @throws {RangeError} If the name is invalid.
    */
   addMember(name: string): Promise<void>;
   /**
@@ -74,9 +85,26 @@ export type Replica<State, Command, Result> = {
 };
 
 /**
- * Starts a member of a replicated state machine: recovers its state from the host's disk, and joins its group. Rejects
- * with RangeError for invalid options. It also resolves if the member cannot participate yet, and `status()` then gives
- * the reason.
+ * Starts a member of a replicated state machine: recovers its state from the host's disk, and joins its group. It also
+ * resolves if the member cannot participate yet, and `status()` then gives the reason.
+ *
+ * @throws {RangeError} If an option is invalid, or the folder is already in use on this host.
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed";
+ * import { startReplica } from "seedbed/raft";
+ *
+ * export const member: Program = async (host) => {
+ *   const replica = await startReplica(host, {
+ *     members: ["n1", "n2", "n3"],
+ *     port: 7000,
+ *     initial: () => ({ total: 0 }),
+ *     apply: (state, amount: number) => (state.total += amount),
+ *   });
+ *   await replica.submit(5);
+ *   host.log(`The total is ${await replica.read((state) => state.total)}.`);
+ * };
+ * ```
  */
 export async function startReplica<State, Command, Result>(
   host: Host,

@@ -38,8 +38,40 @@ const shortness = (definition: WorkloadDefinition): Setting =>
 const PROBES = share(400_000, "a write is sent only after a read has succeeded, so that few get no answer");
 
 /**
- * Calls your own functions with generated arguments, and checks their results against a model, an assertion or ordinary
- * checks (docs/simulation/models.md).
+ * Builds a scenario that tests any API. It calls your own functions with generated arguments, and checks their results
+ * against a model, an assertion or ordinary checks (docs/simulation/models.md).
+ *
+ * @throws {UsageError} If a field is unknown or invalid.
+ * @example
+ * ```ts
+ * import { rpc } from "seedbed";
+ * import { workload } from "seedbed/workloads";
+ *
+ * const api = rpc<{ reserve(seat: number): boolean; count(): number }>(7000, ["reserve", "count"]);
+ *
+ * export const seats = workload({
+ *   server: (host) => {
+ *     const taken = new Set<number>();
+ *     api.serve(host, {
+ *       reserve: (seat) => !taken.has(seat) && taken.add(seat).has(seat),
+ *       count: () => taken.size,
+ *     });
+ *   },
+ *   participant: (host) => api.client(host, "n1"),
+ *   writes: { reserve: (random) => [random.below(50)] },
+ *   reads: { count: () => [] },
+ *   model: {
+ *     initial: (): number[] => [],
+ *     reserve: (taken, seat) => {
+ *       if (taken.includes(seat)) return false;
+ *       taken.push(seat);
+ *       return true;
+ *     },
+ *     count: (taken) => taken.length,
+ *   },
+ *   edition: "0.10",
+ * });
+ * ```
  */
 export function workload<Functions = UntypedFunctions, State = Untyped>(
   definition: WorkloadDefinition<Functions, State>,

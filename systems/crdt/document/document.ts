@@ -77,6 +77,23 @@ const ASYNC_UPDATE = "An update cannot be an async function or return a promise.
 /**
  * One replica of a shared document, which is a record of CRDT fields. Each instance writes as a new actor, so a save
  * can be loaded any number of times.
+ *
+ * @example
+ * ```ts
+ * import { CrdtDocument, crdtRecord, fugueText } from "seedbed/crdt";
+ *
+ * const note = crdtRecord({ title: fugueText });
+ * const laptop = new CrdtDocument(note);
+ * laptop.fields.title.push("Shopping");
+ * const phone = CrdtDocument.load(note, laptop.save());
+ *
+ * // Both devices edit while they are offline, and then exchange their changes.
+ * laptop.fields.title.push(" list");
+ * phone.fields.title.insert(0, "My ");
+ * laptop.receive(phone.changesSince(laptop.version()));
+ * phone.receive(laptop.changesSince(phone.version()));
+ * console.log(phone.read().title); // My Shopping list
+ * ```
  */
 export class CrdtDocument<F extends RecordFields> {
   /** The editor of each field. Outside `update`, each edit is an update of its own. */
@@ -91,7 +108,12 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #listeners: Listeners = new Listeners();
   readonly #recorders: Set<Recorder> = new Set();
 
-  /** Creates an empty document. Throws TypeError for a field whose type has no editor. */
+  /**
+   * Creates an empty document.
+   *
+   * @throws {TypeError} If `type` is not a `crdtRecord`, a field's type has no editor, or an option is unknown.
+   * @throws {CrdtError} With the code "out-of-range" if `logBytesMax` is not an integer from 0.
+   */
   constructor(type: RecordType<F>, { logBytesMax = 65_536, random, earlier = [], ...rest }: DocumentOptions = {}) {
     if (type?.fields === undefined) throw new TypeError("A document needs the result of crdtRecord({ … }).");
     for (const name of Object.keys(rest))
@@ -221,8 +243,10 @@ export class CrdtDocument<F extends RecordFields> {
   /**
    * Applies changes or a save, in any order and any number of times. Returns false if some of the changes must wait for
    * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields.
-   * Damaged bytes, or bytes of any other record, throw DecodeError and change nothing. If a field's type refuses an
-   * update, this throws CrdtError, and only the updates before that one stay applied.
+   *
+   * @throws {DecodeError} If the bytes are damaged, or belong to any other record. Nothing changes.
+   * @throws {CrdtError} If a field's type refuses an update. Only the updates before that one stay applied.
+   * @throws {TypeError} If it is called inside `update`.
    */
   receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
     if (this.#states.isUpdating) throw new TypeError("A document cannot receive changes inside an update.");

@@ -42,7 +42,24 @@ type Waiter = { readonly sequence: number; readonly copies: number; readonly don
 /** Maximum size in bytes of a state that the replica accepts in a transfer from a peer. */
 const STATE_BYTES_MAX = 1 << 30;
 
-/** A durable replica of one object that replicates deltas. */
+/**
+ * A replica of one CRDT on a host. It stores its updates on disk, and sends them to its peers as deltas.
+ *
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed";
+ * import { orSet, Replica, textCodec } from "seedbed/crdt";
+ *
+ * const tags = orSet(textCodec);
+ *
+ * export const node: Program = async (host) => {
+ *   const replica = await Replica.start(host, { type: tags, peers: ["n1", "n2", "n3"], port: 7900 });
+ *   // Resolves once the update is durable here and on one peer.
+ *   await replica.update((state, actor) => tags.add(state.seen, actor, "urgent"), 1);
+ *   host.log(`The tags are ${tags.values(replica.state.store).join(", ")}.`);
+ * };
+ * ```
+ */
 export class Replica<S, O> {
   /** The actor name that this boot of the replica uses for its updates. */
   readonly actor: Actor;
@@ -82,7 +99,11 @@ export class Replica<S, O> {
     this.#contents.observe("start");
   }
 
-  /** Recovers from disk and starts replicating by deltas. Rejects with RangeError for invalid options. */
+  /**
+   * Recovers from disk and starts replicating by deltas.
+   *
+   * @throws {RangeError} If an option is invalid, or the folder is already in use on this host.
+   */
   static async start<S, O>(
     host: ReplicaHost,
     options: RequiredOptions<S, O> & Partial<ReplicaOptions<S, O>>,
@@ -151,9 +172,11 @@ export class Replica<S, O> {
 
   /**
    * Applies the operation that `prepare` returns. The update is visible immediately. Resolves to its id once it is
-   * durable locally and on `copies` peers, or to null if `prepare` returned null. Rejects with CrdtError
-   * "out-of-range", or in operations mode with "missing-dots" if the operation depends on updates that this replica
-   * lacks. Rejects with RangeError if there are fewer peers than `copies`.
+   * durable locally and on `copies` peers, or to null if `prepare` returned null.
+   *
+   * @throws {CrdtError} With the code "out-of-range" for an invalid operation. In operations mode, with "missing-dots"
+   * if the operation depends on updates that this replica lacks.
+   * @throws {RangeError} If there are fewer peers than `copies`.
    */
   async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);

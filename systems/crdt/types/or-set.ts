@@ -67,7 +67,25 @@ export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
 
 const OWNERS = new OwnerCache<OrSetEntry<unknown>>((entry) => entry.adds);
 
-/** An observed-remove set: an add wins over a concurrent remove. */
+/**
+ * An observed-remove set: an add wins over a concurrent remove.
+ *
+ * @example
+ * ```ts
+ * import { applyValidated, copyState, mergeValidated, orSet, textCodec } from "seedbed/crdt";
+ *
+ * const tags = orSet(textCodec);
+ * const alice = tags.create();
+ * applyValidated(tags, alice, tags.add(alice.seen, "alice", "urgent"));
+ * const bob = copyState(tags, alice);
+ *
+ * // Alice removes the tag while Bob adds it again.
+ * applyValidated(tags, alice, tags.remove(alice.store, "urgent"));
+ * applyValidated(tags, bob, tags.add(bob.seen, "bob", "urgent"));
+ * mergeValidated(tags, alice, bob);
+ * console.log(tags.values(alice.store)); // [ 'urgent' ]
+ * ```
+ */
 export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
   const store = orSetStore(codec);
   const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => copyOut(codec, entry.value));

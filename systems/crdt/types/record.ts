@@ -20,7 +20,25 @@ export type RecordType<F extends RecordFields = RecordFields> = CrdtType<RecordS
   readonly fields: F;
 };
 
-/** A record of other types, for a `CrdtDocument` or a replica. The order of the fields does not matter. */
+/**
+ * Combines CRDT types into a record with named fields, for a `CrdtDocument` or a replica. The order of the fields does
+ * not matter.
+ *
+ * @throws {TypeError} If a field is not a CRDT type.
+ * @example
+ * ```ts
+ * import { CrdtDocument, crdtRecord, fugueText, orSet, pnCounter, textCodec } from "seedbed/crdt";
+ *
+ * const post = crdtRecord({ text: fugueText, tags: orSet(textCodec), likes: pnCounter });
+ * const document = new CrdtDocument(post);
+ * document.update(({ text, tags, likes }) => {
+ *   text.push("Hello");
+ *   tags.add("news");
+ *   likes.add(1);
+ * });
+ * console.log(document.read()); // { text: 'Hello', tags: [ 'news' ], likes: 1 }
+ * ```
+ */
 export function crdtRecord<F extends RecordFields>(fields: F): RecordType<F>;
 export function crdtRecord(fields: RecordFields): RecordType {
   const names = Object.keys(fields).sort(compareText);

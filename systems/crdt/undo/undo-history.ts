@@ -13,7 +13,22 @@ export type UndoOptions = {
   readonly stepsMax?: number;
 };
 
-/** Records the local updates of a document, and undoes them without affecting other users' edits. */
+/**
+ * Records the local updates of a document, and undoes them without affecting other users' edits.
+ *
+ * @example
+ * ```ts
+ * import { CrdtDocument, crdtRecord, fugueText, UndoHistory } from "seedbed/crdt";
+ *
+ * const document = new CrdtDocument(crdtRecord({ title: fugueText }));
+ * const history = new UndoHistory(document);
+ * document.fields.title.push("Buy");
+ * history.endStep();
+ * document.fields.title.push(" milk");
+ * history.undo();
+ * console.log(document.read().title); // Buy
+ * ```
+ */
 export class UndoHistory<F extends RecordFields = RecordFields> {
   readonly #document: Internals;
   readonly #recorder: Recorder;
@@ -29,7 +44,12 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
    */
   #inverseTo: Step[] | null = null;
 
-  /** Starts recording the document's local updates. They form one step until `endStep`, `undo` or `redo` is called. */
+  /**
+   * Starts recording the document's local updates. They form one step until `endStep`, `undo` or `redo` is called.
+   *
+   * @throws {TypeError} If `document` is not a `CrdtDocument`, an option is unknown, or `origins` is not an array.
+   * @throws {CrdtError} With the code "out-of-range" if `stepsMax` is not a positive integer.
+   */
   constructor(document: CrdtDocument<F>, { origins, stepsMax = 100, ...rest }: UndoOptions = {}) {
     const internals = internalsOf(document);
     if (internals === undefined) throw new TypeError("An undo history needs a CrdtDocument.");

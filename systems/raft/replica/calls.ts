@@ -18,7 +18,24 @@ import type { Settings } from "./options.ts";
  */
 export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "refused";
 
-/** The error with which a call of a replica fails. */
+/**
+ * The error with which a call of a replica fails.
+ *
+ * @example
+ * ```ts
+ * import { type Replica, ReplicaError } from "seedbed/raft";
+ *
+ * export async function deposit(account: Replica<{ total: number }, number, number>, amount: number) {
+ *   try {
+ *     return await account.submit(amount);
+ *   } catch (error) {
+ *     // A retry after "indeterminate" could deposit the amount twice.
+ *     if (error instanceof ReplicaError && error.code === "unavailable") return account.submit(amount);
+ *     throw error;
+ *   }
+ * }
+ * ```
+ */
 export class ReplicaError extends Error {
   /** The kind of failure, which also determines whether the call may still take effect. */
   readonly code: ReplicaErrorCode;

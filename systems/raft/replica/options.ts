@@ -43,7 +43,25 @@ export type ReplicaOptions<State, Command, Result> = {
   readonly raft?: Partial<RaftOptions>;
 };
 
-/** The options of `startReplica` for a member that is added to a running group. They imply `canChange`. */
+/**
+ * The options of `startReplica` for a member that is added to a running group. They imply `canChange`.
+ *
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed";
+ * import { startReplica } from "seedbed/raft";
+ *
+ * // The program of n4. It joins when a member that has `canChange` calls `addMember("n4")`.
+ * export const newcomer: Program = async (host) => {
+ *   await startReplica(host, {
+ *     join: ["n1", "n2", "n3"],
+ *     port: 7000,
+ *     initial: () => ({ total: 0 }),
+ *     apply: (state, amount: number) => (state.total += amount),
+ *   });
+ * };
+ * ```
+ */
 export type JoinOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
   /**
    * The host names of some current members. A host with an empty disk waits until it is added by a group that contains
