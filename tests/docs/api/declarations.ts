@@ -5,6 +5,7 @@ import * as ts from "typescript/unstable/sync";
 import { TEXT_FLAGS } from "../../compatibility/read-api.ts";
 import { hasPrivateModifier, isForeign } from "../../compatibility/symbols.ts";
 import { readPage, repository } from "../pages.ts";
+import { withoutMargin } from "./comment.ts";
 import { OPAQUE } from "./contents.ts";
 
 export type Member = { readonly code: string; readonly doc: string; readonly members: readonly Member[] };
@@ -19,7 +20,7 @@ type Node = ast.Node &
 
 /** Returns the exports with these names. For "*", it returns all of them, in the order of their sources. */
 export function exportsOf({ program, checker }: ts.Project, file: string, names: string): ts.Symbol[] {
-  const module = checker.getSymbolAtLocation(program.getSourceFile(path.join(repository, file))!)!;
+  const module = checker.getSymbolAtLocation(program.getSourceFile(path.resolve(repository, file))!)!;
   const all = checker.getExportsOfModule(module).map((symbol) => resolved(checker, symbol));
   const placeOf = ({ declarations: [first] }: ts.Symbol): string => `${first!.path} ${1e6 + first!.resolve()!.pos}`;
   return names.split(/\s+/).flatMap((name) => {
@@ -39,7 +40,9 @@ export function entryOf({ checker }: ts.Project, symbol: ts.Symbol): Entry {
     .filter((used) => used.id !== symbol.id && !(used.flags & ts.SymbolFlags.TypeParameter) && !isForeign(used))
     .filter((used) => !OPAQUE.includes(used.name));
   const parts = nodes.map((node) => memberOf(checker, node));
-  return { ...parts[0]!, name: symbol.name, code: parts.map(({ code }) => code).join("\n"), uses };
+  // Each overload of a function may have a comment of its own.
+  const doc = parts.map((part) => part.doc).join("\n\n");
+  return { ...parts[0]!, name: symbol.name, code: parts.map(({ code }) => code).join("\n"), doc, uses };
 }
 
 /** Reads the exported declarations of a Go file. It relies on the layout of gofmt, so that it needs no Go toolchain. */
@@ -61,7 +64,7 @@ function memberOf(checker: ts.Checker, node: Node): Member {
   const comment = /\/\*\*((?:(?!\*\/).)*)\*\/(?:\n *\/\/[^\n]*)*\n? *$/s.exec(
     owner.getFullText().slice(0, owner.getLeadingTriviaWidth()),
   );
-  const doc = (comment?.[1] ?? "").replace(/^ *\* ?/gm, "").trim();
+  const doc = withoutMargin(comment?.[1] ?? "");
   const records = recordsIn(node);
   let code = node.getText().slice(0, (implementationOf(node)?.getStart() ?? node.end) - node.getStart());
   for (const record of records)

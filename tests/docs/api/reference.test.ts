@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { pageNames, readPage } from "../pages.ts";
+import { parseComment } from "./comment.ts";
 import { referencePages } from "./reference.ts";
 
 let pages: Map<string, string>;
@@ -22,7 +23,17 @@ test.each([
   ["host", "- `below(bound: number): number`\\\n  An integer from 0 to bound - 1.\n"],
   ["scenarios", "- `interruptsWork?: boolean`"],
   ["workloads", '- `guarantee?: "at-least-once" | '],
+  ["raft", "\n\n**Throws** `RangeError`: If an option is invalid"],
+  ["raft", "\n\n  **Throws** `ReplicaError`: With the code"],
+  ["workloads", '**Example**\n\n```ts\nimport { uniqueIds } from "seedbed/workloads";\n\nexport const'],
   ["go", "\tRelease(ctx context.Context, grant G) error\n"],
 ])("the page %s has %j", (name, text) => {
   expect(pages.get(`docs/api/${name}.md`)).toContain(text);
 });
+
+test.each(["Adds.\n@example\nadd(1, 2);", "Adds. @throws {RangeError} If it overflows.", "Adds.\n@throws RangeError"])(
+  "the malformed tag in %j is refused",
+  (text) => {
+    expect(() => parseComment(text)).toThrow("above a fenced ts block");
+  },
+);
