@@ -20,7 +20,7 @@ test("every listed TypeScript export and member has a doc comment", () => {
 });
 
 test.each([
-  ["host", "- `below(bound: number): number`\\\n  An integer from 0 to bound - 1.\n"],
+  ["host", "- `below(bound: number): number`\\\n  Returns a random integer from 0 to `bound` - 1.\n"],
   ["scenarios", "- `interruptsWork?: boolean`"],
   ["workloads", '- `guarantee?: "at-least-once" | '],
   ["raft", "\n\n**Throws** `RangeError`: If an option is invalid"],
