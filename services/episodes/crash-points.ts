@@ -87,8 +87,8 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
 }
 
 /**
- * Returns the synchronous statements (of SQLite) before which to kill the program, since a request cannot be suspended
- * there. These are the first ones after each commit or other kind of message.
+ * Returns the statements of an embedded database before which to kill the program, since a request cannot be
+ * suspended there. These are the first ones after each commit or other kind of message.
  */
 function synchronousPointsOf({ executor, solo, onGap, isExhaustive }: Context): number[] {
   const messages = messagesOf(solo);

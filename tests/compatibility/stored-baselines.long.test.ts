@@ -37,12 +37,12 @@ test("a baseline of the core is not compared, until the printed command has rene
 test("every seed of a user's baseline has its recorded input", async () => {
   const file = path.join(cwd, "correct.scenario.mjs");
   const { readBaselineFile, samplesIn } = await importCompiled("campaign/costs/baseline-file.js");
-  const { drawer } = await importCompiled("campaign/costs/pairs.js");
+  const { baselineRunMaker } = await importCompiled("campaign/costs/pairs.js");
   const { scenarios } = readBaselineFile(path.join(cwd, "workloads.baseline.json"));
   const changed = [];
   for (const saved of scenarios) {
     expect(saved.seeds.length).toBeGreaterThanOrEqual(10);
-    const draw = await drawer({ name: saved.name, file }, saved, { settings: {}, kinds: null });
+    const draw = await baselineRunMaker({ name: saved.name, file }, saved, { settings: {}, kinds: null });
     for (const sample of samplesIn(saved)) if (draw(sample) === null) changed.push(`${saved.name} ${sample.seed}`);
   }
   expect(scenarios.length).toBeGreaterThanOrEqual(4);
