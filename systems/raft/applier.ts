@@ -21,6 +21,7 @@ export class Applier {
   readonly #stateMachine: StateMachine | DurableMachine;
   #inFlight: Promise<void> | null = null;
   #isHeld = false;
+  #isInCall = false;
 
   constructor(stateMachine: StateMachine | DurableMachine) {
     this.#stateMachine = stateMachine;
@@ -41,10 +42,15 @@ export class Applier {
   get isBusy(): boolean {
     return this.#inFlight !== null;
   }
+  /** True while the state machine's `snapshot` or `restore` is on the call stack, so that its state may be partial. */
+  get isInCall(): boolean {
+    return this.#isInCall;
+  }
 
   /**
    * Applies committed entries until none is left or a call returns a promise. `onLate` is called when that promise has
-   * resolved, so that the caller can continue.
+   * resolved, so that the caller can continue. An entry counts as applied only after `apply` has returned, so the
+   * caller must not call this again from inside `apply`.
    */
   advance({ commit, log }: Pick<RaftCore, "commit" | "log">, onLate: () => void, isPaused?: () => boolean): void {
     while (this.#index < commit && this.#inFlight === null && !this.#isHeld && isPaused?.() !== true) {
@@ -80,7 +86,8 @@ export class Applier {
     };
     const machine = this.#stateMachine;
     if (isDurable(machine)) return { ...snapshotOf([]), isMarker: true };
-    const state = this.#inFlight?.then(() => machine.snapshot()) ?? machine.snapshot();
+    const take = (): ReturnType<StateMachine["snapshot"]> => this.#call(() => machine.snapshot());
+    const state = this.#inFlight?.then(take) ?? take();
     return state instanceof Promise ? this.#holdUntil(state.then(snapshotOf)) : snapshotOf(state);
   }
 
@@ -94,11 +101,25 @@ export class Applier {
     if (snapshot.isMarker === true && !isDurable(machine))
       throw new Error("This log continues a state that is stored on disk. A state machine in memory cannot use it.");
     const load = (): void | Promise<void> => (isDurable(machine) ? install?.() : machine.restore(state));
-    await this.#holdUntil(Promise.resolve(this.#inFlight).then(load));
-    this.#index = snapshot.index;
-    this.#term = snapshot.term;
-    this.#hash = appliedHash;
+    const loaded = Promise.resolve(this.#inFlight).then(() => this.#call(load));
+    // Move to the snapshot's index before the hold ends. Otherwise an input in between would apply entries that the
+    // restored state already includes.
+    const moveToSnapshot = (): void => {
+      this.#index = snapshot.index;
+      this.#term = snapshot.term;
+      this.#hash = appliedHash;
+    };
+    await this.#holdUntil(loaded.then(moveToSnapshot));
     return configuration;
+  }
+
+  #call<T>(method: () => T): T {
+    this.#isInCall = true;
+    try {
+      return method();
+    } finally {
+      this.#isInCall = false;
+    }
   }
 
   async #holdUntil<T>(done: Promise<T>): Promise<T> {

@@ -7,6 +7,9 @@
  * node, and the next boot recovers. A disk that cannot be trusted keeps the node out of the group, unless it is
  * repaired or rejoins as a new member (boot.ts).
  *
+ * The state machine and the callbacks of reads may call the node. Such a call reaches the core at once, but no entry is
+ * applied, no read served and no snapshot taken until the callback has returned.
+ *
  * With a DurableMachine, the core's snapshots are only markers with the metadata (stored-state.ts), and the state is
  * transferred outside the core (image-sender.ts, image-receiver.ts).
  *
@@ -135,6 +138,10 @@ export class RaftNode {
   #install: Snapshot | null = null;
   /** The configuration whose members were last passed to the transport. */
   #group: Configuration | null = null;
+  /** True while the node processes the core's outputs, which calls the state machine and the callbacks of reads. */
+  #isProcessing = false;
+  /** True if an event is scheduled to process the outputs of inputs that were made from inside a callback. */
+  #isResumeDue = false;
   #isFlushing = false;
   #isStopped = false;
   #isClosed = false;
@@ -272,10 +279,7 @@ export class RaftNode {
     return this.#snapshotIndex;
   }
 
-  /**
-   * Schedules a snapshot that includes at least the entries applied so far. Do not call this from the state machine's
-   * `apply`.
-   */
+  /** Schedules a snapshot that includes at least the entries whose `apply` has returned. */
   requestSnapshot(): void {
     this.#runInput(() => {
       this.#requestedIndex = this.#applier.index;
@@ -415,8 +419,35 @@ export class RaftNode {
   }
 
   #processOutputs(input: RaftInput, change: RaftLogChange | null): void {
-    const core = this.#core;
     if (this.#turns.hasSubscribers) this.#publishTurn(input);
+    if (this.#isProcessing || this.#applier.isInCall) {
+      this.#resumeLater();
+      return;
+    }
+    this.#isProcessing = true;
+    try {
+      this.#drainOutputs(change);
+    } finally {
+      this.#isProcessing = false;
+    }
+  }
+
+  /**
+   * Processes the core's outputs in a later event. Inside a callback, that would apply the current entry a second time,
+   * or show a half-applied command to a read or a snapshot.
+   */
+  #resumeLater(): void {
+    if (this.#isResumeDue) return;
+    this.#isResumeDue = true;
+    const resume = (): void => {
+      this.#isResumeDue = false;
+      this.#resume();
+    };
+    this.#host.timers.after(0, resume, { sync: true });
+  }
+
+  #drainOutputs(change: RaftLogChange | null): void {
+    const core = this.#core;
     for (const mark of core.takeMarks()) this.#host.mark(mark);
     this.#install ??= core.takeInstall();
     this.#followConfiguration();

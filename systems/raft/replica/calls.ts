@@ -197,7 +197,10 @@ export class Calls {
         else call.term = 0;
       });
     } else if (node.isLeader) {
-      if (call.term === 0 && node.propose(data) !== 0) call.term = term;
+      if (call.term !== 0) return;
+      // Mark the command as sent first, because a callback that runs inside `propose` may end the call.
+      call.term = term;
+      if (node.propose(data) === 0) call.term = 0;
     } else if (!node.isLeaderBlocked) this.#forward(node, number, call, data);
   }
 

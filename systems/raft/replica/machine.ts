@@ -16,6 +16,7 @@ import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
 import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
 import type { Calls } from "./calls.ts";
 import type { ReplicaOptions } from "./options.ts";
+import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
 
 type Definition<State, Command> = Pick<ReplicaOptions<State, Command, unknown>, "initial" | "apply" | "stateCodec">;
@@ -65,18 +66,20 @@ export class Machine<State, Command> implements StateMachine {
   apply({ data }: Entry): number {
     if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
     const { from, number, command } = JSON.parse(this.#decoder.decode(data));
+    const outcome = this.#execute(command);
+    if (from === this.id) this.#calls.finish(number, () => resultOf(outcome));
+    return 0;
+  }
+
+  /** Calls the user's `apply` for one command. */
+  #execute(command: Command): Outcome {
     try {
-      const result = this.#definition.apply(this.state, command);
-      if (from === this.id) this.#calls.finish(number, () => result);
+      return { result: this.#definition.apply(this.state, command) };
     } catch (error) {
       // Pass the error to the caller instead of crashing. Every member gets the same error, and a crash would repeat at
       // each boot, because the command stays in the log.
-      if (from === this.id)
-        this.#calls.finish(number, () => {
-          throw error;
-        });
+      return { error };
     }
-    return 0;
   }
 
   #applyRoster({ from, number, roster }: RosterEntry): number {
