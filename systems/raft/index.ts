@@ -1,8 +1,10 @@
 /** `seedbed/raft`: a replicated state machine on any Host. See docs/simulation/replication.md. */
 export type { RaftOptions } from "./options.ts";
 export { type Replica, startReplica } from "./replica.ts";
+export type { CallOptions } from "./replica/call-options.ts";
 export { ReplicaError, type ReplicaErrorCode } from "./replica/calls.ts";
 export type { ReplicaMember } from "./replica/group.ts";
 export type { ReplicaStatus } from "./replica/notices.ts";
 export { type JoinOptions, REPLICA_DEFAULTS, type ReplicaOptions } from "./replica/options.ts";
+export type { AppliedEvent } from "./replica/watchers.ts";
 export type { StateCodec } from "./replica-json.ts";

@@ -4,11 +4,13 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { demand, withFolders } from "../kit/demands.ts";
+import { type CallOptions, optionsOf } from "./replica/call-options.ts";
 import { copyOfResult, ReplicaError } from "./replica/calls.ts";
 import type { ReplicaMember } from "./replica/group.ts";
 import { Member } from "./replica/member.ts";
 import type { ReplicaStatus } from "./replica/notices.ts";
 import { type JoinOptions, type ReplicaOptions, settingsOf } from "./replica/options.ts";
+import type { AppliedEvent } from "./replica/watchers.ts";
 
 /** One member of a replicated state machine. Any member accepts commands, reads and membership changes. */
 export type Replica<State, Command, Result> = {
@@ -21,6 +23,8 @@ export type Replica<State, Command, Result> = {
    * @throws {TypeError} If the command is not JSON data and was not applied, or if it was applied but `structuredClone`
    * cannot copy its result.
    */
+  submit(command: Command, options?: CallOptions): Promise<Result>;
+  /** `submit` without options. This signature lets the method be a callback, as for `map`. */
   submit(command: Command): Promise<Result>;
   /**
    * Performs a linearizable read, and resolves with a copy of the query's result. `query` must be synchronous, and must
@@ -29,6 +33,8 @@ export type Replica<State, Command, Result> = {
    * @throws {ReplicaError} With the code "unavailable" if no leader confirms the read within `timeoutUs`, or this
    * member is not serving calls.
    */
+  read<T>(query: (state: State) => T, options?: CallOptions): Promise<T>;
+  /** `read` without options. This signature lets the method be a callback, as for `map`. */
   read<T>(query: (state: State) => T): Promise<T>;
   /** Returns the host name of the leader, or null if this member knows none. */
   leader(): string | null;
@@ -53,6 +59,13 @@ export type Replica<State, Command, Result> = {
    */
   subscribe(listener: (status: ReplicaStatus) => unknown): () => void;
   /**
+   * Calls the listener for each command that this member applies from now on: once, in log order, and in a later event.
+   * If the listener returns a promise, its next call waits for that. It gets a notice with `isSnapshot` in place of
+   * commands that a snapshot has replaced, or that exceed its backlog of 100,000 commands or 64 MiB. Errors of the
+   * listener are logged. Returns a function that unsubscribes.
+   */
+  onApplied(listener: (event: AppliedEvent<Command, Result>) => unknown): () => void;
+  /**
    * Returns the members of the group, according to the changes that this member has applied. Directly after a `read`,
    * the list is up to date.
    */
@@ -65,16 +78,22 @@ export type Replica<State, Command, Result> = {
    * changed: "unavailable" means that a retry may succeed, and "refused" that it will not.
    * @throws {RangeError} If the name is invalid.
    */
+  addMember(name: string, options?: CallOptions): Promise<void>;
+  /** `addMember` without options. This signature lets the method be a callback, as for `map`. */
   addMember(name: string): Promise<void>;
   /**
    * Removes a member, which may be down, the leader, or this member itself. Resolves when it is no longer in the
    * group's configuration.
    */
+  removeMember(name: string, options?: CallOptions): Promise<void>;
+  /** `removeMember` without options. This signature lets the method be a callback, as for `map`. */
   removeMember(name: string): Promise<void>;
   /**
    * Replaces a member whose disk is lost or damaged, and whose host is waiting to rejoin. That host erases its folder
    * and joins under a new id. Resolves when it is a voter again.
    */
+  replaceMember(name: string, options?: CallOptions): Promise<void>;
+  /** `replaceMember` without options. This signature lets the method be a callback, as for `map`. */
   replaceMember(name: string): Promise<void>;
   /**
    * Stops this replica. It refuses new calls, and waits up to two election timeouts for pending calls to end and for
@@ -115,8 +134,9 @@ export async function startReplica<State, Command, Result>(
   await withFolders(host, [settings.folder], () => member.start());
   const { calls, machine, group, requests, notices } = member;
   return {
-    submit: (command) => machine.submit(command),
-    read: (query) => calls.read(() => query(machine.state)),
+    submit: (command: Command, given?: CallOptions) => machine.submit(command, optionsOf(given)),
+    read: <T>(query: (state: State) => T, given?: CallOptions) =>
+      calls.read(() => query(machine.state), optionsOf(given)),
     leader: () => member.status().leader,
     transferLeadership: (to) => {
       const seat = machine.roster.seats.find(({ name, isLeaving }) => name === to && !isLeaving);
@@ -129,10 +149,11 @@ export async function startReplica<State, Command, Result>(
     },
     status: () => member.status(),
     subscribe: (listener) => notices.subscribe(listener),
+    onApplied: (listener) => machine.watchers.add({ host, listener, appliedIndex: () => member.status().applied }),
     members: () => group.members(),
-    addMember: (name) => requests.change({ kind: "add", name }),
-    removeMember: (name) => requests.change({ kind: "remove", name }),
-    replaceMember: (name) => requests.change({ kind: "replace", name }),
+    addMember: (name: string, given?: CallOptions) => requests.change({ kind: "add", name }, optionsOf(given)),
+    removeMember: (name: string, given?: CallOptions) => requests.change({ kind: "remove", name }, optionsOf(given)),
+    replaceMember: (name: string, given?: CallOptions) => requests.change({ kind: "replace", name }, optionsOf(given)),
     stop: () => member.stop(),
   };
 }

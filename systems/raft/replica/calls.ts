@@ -5,10 +5,12 @@
  * was sent, so resending within that term is safe. In a later term, the command is sent again only after an entry of a
  * later term has been applied, which proves that the first attempt is lost.
  */
-import type { Host } from "../../../sim/host.ts";
+import type { Host, Timer } from "../../../sim/host.ts";
 import { claimOf, discardPromise } from "../../kit/demands.ts";
+import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import type { RaftNode } from "../node.ts";
 import { commandBytesMax } from "../options.ts";
+import { type CallOptions, checkCallOptions, NO_OPTIONS } from "./call-options.ts";
 import type { Settings } from "./options.ts";
 
 /**
@@ -39,8 +41,8 @@ export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "
 export class ReplicaError extends Error {
   /** The kind of failure, which also determines whether the call may still take effect. */
   readonly code: ReplicaErrorCode;
-  constructor(code: ReplicaErrorCode, message: string) {
-    super(message);
+  constructor(code: ReplicaErrorCode, message: string, options?: { readonly cause?: unknown }) {
+    super(message, options);
     this.name = "ReplicaError";
     this.code = code;
   }
@@ -65,6 +67,9 @@ type Call = {
   readonly data: Uint8Array | null;
   readonly query: (() => unknown) | null;
   readonly deadlineUs: number;
+  /** The timer of a call with its own timeout, or null. Other deadlines are checked once per heartbeat interval. */
+  readonly timer: Timer | null;
+  readonly signal: AbortSignal | undefined;
   readonly resolve: (value: never) => void;
   readonly reject: (error: unknown) => void;
   /** The term in which the current attempt was sent, or 0 if no attempt is outstanding. */
@@ -92,6 +97,7 @@ const CALLS_MAX = 4_096;
 const CALLS_PER_BOOT = 0x1_0000_0000;
 const BOOTS_MAX = 0x1_0000;
 const NO_LEADER = "No leader has answered in time.";
+export const ABORTED = "The call was aborted.";
 const USAGES = Symbol("usages");
 
 export class Calls {
@@ -100,7 +106,13 @@ export class Calls {
   readonly #settings: Settings;
   readonly #member: MemberView;
   readonly #calls: Map<number, Call> = new Map();
+  /**
+   * The number of pending calls for each abort signal. Calls that share a signal share one listener, because Node warns
+   * about a signal with many listeners.
+   */
+  readonly #signals: Map<AbortSignal, number> = new Map();
   #isTicking = false;
+  #hasWarned = false;
 
   constructor(host: Host, settings: Settings, member: MemberView) {
     this.#host = host;
@@ -117,12 +129,12 @@ export class Calls {
    * Submits a command, and resolves with its result. `dataOf` encodes the command, including the call's number, which
    * the state machine later passes to `finish`.
    */
-  submit<T>(dataOf: (number: number) => Uint8Array, timeoutUs: number = this.#settings.timeoutUs): Promise<T> {
-    return this.#begin(dataOf, null, timeoutUs);
+  submit<T>(dataOf: (number: number) => Uint8Array, options: CallOptions = NO_OPTIONS): Promise<T> {
+    return this.#begin(dataOf, null, options);
   }
 
-  read<T>(query: () => T): Promise<T> {
-    return this.#begin(() => null, query, this.#settings.timeoutUs);
+  read<T>(query: () => T, options: CallOptions = NO_OPTIONS): Promise<T> {
+    return this.#begin(() => null, query, options);
   }
 
   /**
@@ -133,6 +145,8 @@ export class Calls {
     const call = this.#calls.get(number);
     if (call === undefined) return;
     this.#calls.delete(number);
+    call.timer?.cancel();
+    if (call.signal !== undefined) this.#countSignal(call.signal, -1);
     try {
       const value = copyOfResult(outcome(), call.query !== null) as never;
       this.#host.timers.after(0, () => call.resolve(value));
@@ -155,19 +169,49 @@ export class Calls {
 
   #giveUp(number: number, call: Call, reason: string): void {
     this.finish(number, () => {
-      if (!isSent(call)) throw new ReplicaError("unavailable", reason);
-      const cause = reason === NO_LEADER ? "" : ` ${reason}`;
-      throw new ReplicaError("indeterminate", `The command may or may not take effect.${cause}`);
+      if (!isSent(call)) throw new ReplicaError("unavailable", reason, causeOf(call.signal));
+      const detail = reason === NO_LEADER ? "" : ` ${reason}`;
+      throw new ReplicaError("indeterminate", `The command may or may not take effect.${detail}`, causeOf(call.signal));
     });
   }
 
-  #begin<T>(dataOf: (number: number) => Uint8Array | null, query: Call["query"], timeoutUs: number): Promise<T> {
+  #countSignal(signal: AbortSignal, change: 1 | -1): void {
+    const count = (this.#signals.get(signal) ?? 0) + change;
+    if (count === 0) {
+      this.#signals.delete(signal);
+      signal.removeEventListener("abort", this.#onAbort);
+    } else {
+      this.#signals.set(signal, count);
+      signal.addEventListener("abort", this.#onAbort);
+    }
+  }
+
+  readonly #onAbort = (): void => {
+    for (const [number, call] of this.#calls) if (call.signal?.aborted) this.#giveUp(number, call, ABORTED);
+  };
+
+  /** Throws RangeError for an invalid option. Logs unknown options, but only for the first call that has any. */
+  #check(options: CallOptions): void {
+    checkCallOptions(options);
+    if (this.#hasWarned) return;
+    const log: Host["log"] = (...line) => {
+      this.#hasWarned = true;
+      this.#host.log(...line);
+    };
+    warnOfUnknown({ log }, "a call of the replica", options, { names: "timeoutUs signal" });
+  }
+
+  #begin<T>(dataOf: (number: number) => Uint8Array | null, query: Call["query"], options: CallOptions): Promise<T> {
     const host = this.#host;
     const { raft } = this.#settings;
     return new Promise((resolve, reject) => {
+      if (options !== NO_OPTIONS) this.#check(options);
+      const { signal, timeoutUs = this.#settings.timeoutUs } = options;
       // Delay the rejection, so that a caller that retries in a loop does not block the host.
-      const refuse = (code: ReplicaErrorCode, message: string): void =>
-        void host.timers.after(raft.heartbeatUs, () => reject(new ReplicaError(code, message)));
+      const refuse = (code: ReplicaErrorCode, message: string): void => {
+        const delayUs = Math.min(raft.heartbeatUs, timeoutUs);
+        host.timers.after(delayUs, () => reject(new ReplicaError(code, message, causeOf(signal))));
+      };
       const { node, problem } = this.#member;
       if (problem !== null) return refuse("unavailable", problem);
       if (this.#calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
@@ -175,9 +219,13 @@ export class Calls {
       const data = dataOf(number);
       if (data !== null && data.length > commandBytesMax(raft))
         return refuse("too-large", `The command has ${data.length} bytes; the limit is ${commandBytesMax(raft)}.`);
+      if (signal?.aborted) return refuse("unavailable", ABORTED);
       const deadlineUs = host.clock.monotonicUs() + timeoutUs;
-      const call = { data, query, deadlineUs, resolve, reject, term: 0, sentUs: 0, pauseUs: 0 };
+      const hasTimeout = options.timeoutUs !== undefined;
+      const timer = hasTimeout ? host.timers.after(timeoutUs, () => this.#giveUp(number, call, NO_LEADER)) : null;
+      const call: Call = { data, query, deadlineUs, timer, signal, resolve, reject, term: 0, sentUs: 0, pauseUs: 0 };
       this.#calls.set(number, call);
+      if (signal !== undefined) this.#countSignal(signal, 1);
       this.#attempt(node!, number, call);
       this.#keepTrying(node!);
     });
@@ -228,6 +276,11 @@ export class Calls {
       this.#keepTrying(node);
     });
   }
+}
+
+/** Returns the options of an error that has the signal's reason as its cause, or undefined unless it is aborted. */
+export function causeOf(signal: AbortSignal | undefined): { readonly cause: unknown } | undefined {
+  return signal?.aborted ? { cause: signal.reason } : undefined;
 }
 
 function isSent({ data, term }: Call): boolean {

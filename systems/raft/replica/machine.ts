@@ -14,10 +14,12 @@ import { decode, encode, struct } from "../../kit/shape.ts";
 import type { Entry, NodeId } from "../message.ts";
 import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
 import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
+import type { CallOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import type { ReplicaOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
+import { Watchers } from "./watchers.ts";
 
 type Definition<State, Command> = Pick<ReplicaOptions<State, Command, unknown>, "initial" | "apply" | "stateCodec">;
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
@@ -32,6 +34,7 @@ export class Machine<State, Command> implements StateMachine {
   roster: Roster = firstRoster([]);
   /** This member's Raft id, which belongs to its disk. It is 0 while the member has none. */
   id: NodeId = 0;
+  readonly watchers: Watchers = new Watchers();
   readonly #definition: Definition<State, Command>;
   readonly #codec: StateCodec<State>;
   readonly #calls: Calls;
@@ -51,22 +54,24 @@ export class Machine<State, Command> implements StateMachine {
       definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
   }
 
-  submit<Result>(command: Command): Promise<Result> {
-    return this.#calls.submit((number) => this.#encoder.encode(toJson({ from: this.id, number, command })));
+  submit<Result>(command: Command, options: CallOptions): Promise<Result> {
+    return this.#calls.submit((number) => this.#encoder.encode(toJson({ from: this.id, number, command })), options);
   }
 
   /**
    * Proposes the next version of the roster. Resolves with true if it took effect, or with false if another change was
    * committed first.
    */
-  submitRoster(roster: Roster, timeoutUs: number): Promise<boolean> {
-    return this.#calls.submit((number) => encode(ROSTER_ENTRY, { from: this.id, number, roster }), timeoutUs);
+  submitRoster(roster: Roster, options: CallOptions): Promise<boolean> {
+    return this.#calls.submit((number) => encode(ROSTER_ENTRY, { from: this.id, number, roster }), options);
   }
 
-  apply({ data }: Entry): number {
+  apply(entry: Entry): number {
+    const { data } = entry;
     if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
     const { from, number, command } = JSON.parse(this.#decoder.decode(data));
     const outcome = this.#execute(command);
+    this.watchers.push(entry, outcome);
     if (from === this.id) this.#calls.finish(number, () => resultOf(outcome));
     return 0;
   }
@@ -112,6 +117,7 @@ export class Machine<State, Command> implements StateMachine {
     }
     this.state = this.#codec.decode(bytes);
     this.#calls.abandonSent();
+    this.watchers.skip();
   }
 
   #encode(state: State): Uint8Array {

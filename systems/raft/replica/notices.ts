@@ -65,10 +65,7 @@ export class Notices {
 
   /** Calls the listeners with their queued notifications. Do not call this from a synchronous handler. */
   deliver(): void {
-    const report = (error: unknown): void => {
-      const text = error instanceof Error ? error.message : "It threw a value that is not an Error.";
-      this.#host.log(`A listener of the replica has failed: ${text}`, undefined, "error");
-    };
+    const report = (error: unknown): void => logListenerError(this.#host, error);
     for (const subscription of [...this.#subscriptions]) {
       const { listener, pending } = subscription;
       for (const status of pending.splice(0)) {
@@ -91,6 +88,11 @@ export class Notices {
       this.deliver();
     });
   }
+}
+
+export function logListenerError(host: Host, error: unknown): void {
+  const text = error instanceof Error ? error.message : "It threw a value that is not an Error.";
+  host.log(`A listener of the replica has failed: ${text}`, undefined, "error");
 }
 
 function isAlike(a: ReplicaStatus, b: ReplicaStatus): boolean {

@@ -3,7 +3,8 @@
  * their status and follows the decision of `decide`, until this member has applied the whole change.
  */
 import type { Host } from "../../../sim/host.ts";
-import { type Calls, type MemberView, ReplicaError } from "./calls.ts";
+import type { CallOptions } from "./call-options.ts";
+import { ABORTED, type Calls, causeOf, type MemberView, ReplicaError } from "./calls.ts";
 import { decide, type Request } from "./decision.ts";
 import type { Machine } from "./machine.ts";
 import { demandName, type Settings } from "./options.ts";
@@ -53,20 +54,20 @@ export class Requests {
   }
 
   /** Adds, removes or replaces a member. Resolves once this member has applied the whole change. */
-  async change(request: Request): Promise<void> {
+  async change(request: Request, options: CallOptions): Promise<void> {
     demandName("name", request.name);
-    const { canChange, timeoutUs } = this.#settings;
-    const deadlineUs = this.#host.clock.monotonicUs() + timeoutUs;
+    const { canChange } = this.#settings;
+    const startUs = this.#host.clock.monotonicUs();
     if (!canChange) {
       await this.#host.timers.sleep(0);
       throw new ReplicaError("refused", "This member was started without the option canChange.");
     }
     // After this linearizable read, the member has applied every change that was decided before the call.
-    await this.#member.calls.read(() => null);
+    await this.#member.calls.read(() => null, options);
     if (this.#surveys.size >= REQUESTS_MAX)
       throw new ReplicaError("unavailable", `${REQUESTS_MAX} changes are waiting at this member.`);
     try {
-      await this.#carryOut(request, deadlineUs);
+      await this.#carryOut(request, startUs, options);
     } catch (error) {
       // A member that removes itself may never apply the change, and learn of its removal only from its peers. That
       // counts as success.
@@ -75,16 +76,18 @@ export class Requests {
     }
   }
 
-  async #carryOut(request: Request, deadlineUs: number): Promise<void> {
+  async #carryOut(request: Request, calledUs: number, options: CallOptions): Promise<void> {
     const { clock, timers } = this.#host;
     const { machine, node, group } = this.#member;
-    const { raft, timeoutUs } = this.#settings;
+    const { raft } = this.#settings;
+    const { signal, timeoutUs = this.#settings.timeoutUs } = options;
+    const deadlineUs = calledUs + timeoutUs;
     const surveyUs = Math.min(raft.electionTimeoutUsMax, timeoutUs / 2);
     let begunAt = 0;
     const failure = (code: "refused" | "unavailable", reason: string): ReplicaError =>
       begunAt === 0
-        ? new ReplicaError(code, `The group has not changed. ${reason}`)
-        : new ReplicaError("indeterminate", `The change has begun, and may still complete. ${reason}`);
+        ? new ReplicaError(code, `The group has not changed. ${reason}`, causeOf(signal))
+        : new ReplicaError("indeterminate", `The change has begun, and may still complete. ${reason}`, causeOf(signal));
     let survey = this.#beginSurvey();
     try {
       for (; ; await timers.sleep(raft.heartbeatUs)) {
@@ -100,11 +103,14 @@ export class Requests {
         if (decision.kind === "refuse") throw failure("refused", decision.reason);
         if (decision.kind === "under-way") begunAt ||= roster.nextId;
         if (this.#member.problem !== null) throw failure("unavailable", this.#member.problem);
+        if (signal?.aborted) throw failure("unavailable", ABORTED);
         const leftUs = deadlineUs - clock.monotonicUs();
         if (leftUs <= 0) throw failure("unavailable", "reason" in decision ? decision.reason : "The time is up.");
         if (decision.kind === "propose") {
-          const isAccepted = await machine.submitRoster(decision.roster, leftUs).catch((error: ReplicaError) => {
-            if (error.code === "indeterminate") throw new ReplicaError(error.code, "The group may or may not change.");
+          const submitted = machine.submitRoster(decision.roster, { signal, timeoutUs: Math.ceil(leftUs) });
+          const isAccepted = await submitted.catch((error: ReplicaError) => {
+            if (error.code === "indeterminate")
+              throw new ReplicaError(error.code, "The group may or may not change.", causeOf(signal));
             throw failure("unavailable", error.message);
           });
           if (isAccepted) begunAt ||= roster.nextId;
