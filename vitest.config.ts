@@ -38,6 +38,7 @@ const isolated = [
   "cli/commands/!(check|corpus|init).test.ts",
   "runtime/{engine/barrier,packages/packages,real/**/*}.test.ts",
   "sim/machine.test.ts",
+  "systems/{kit/host-end,raft/replica/real-host}.test.ts",
   "tests/{engines/invariants,guards/*}.test.ts",
   "tla/runner/*.test.ts",
 ];

@@ -55,9 +55,19 @@ export type Host = {
   readonly net: Net;
   /** Files and directories, which survive a restart. */
   readonly disk: Disk;
+  /**
+   * Reports the end of this boot to a library, which can then settle its own calls. It is absent in simulation, where
+   * no code outlives its boot.
+   */
+  readonly lifetime?: Lifetime;
   /** @deprecated False in repros of 0.6.0 and earlier, and otherwise absent. No program needs to read it. */
   readonly hasFixes07?: false;
 
+  /**
+   * Returns false if this host has no address for the host `name`, and so cannot reach it with this protocol. It is
+   * absent in simulation, where names need no addresses.
+   */
+  hasAddress?(name: string, protocol: "TCP" | "UDP"): boolean;
   /** Starts an async task. A rejection crashes the host, like an uncaught error. */
   spawn(name: string, task: () => Promise<void>): void;
   /**
@@ -109,6 +119,17 @@ export type Host = {
    * run enables about a quarter of the names.
    */
   buggify(name: string): boolean;
+};
+
+/** The end of a boot, as code that outlives the boot sees it. */
+export type Lifetime = {
+  /** True once the boot has ended, for any reason. */
+  readonly hasEnded: boolean;
+  /**
+   * Calls `callback` once the boot has ended and its ports and files are released, or after a short delay if they
+   * already are. The callback must not throw. Returns a function that cancels the call.
+   */
+  afterEnd(callback: () => void): () => void;
 };
 
 /** Publishes observations of one kind, like `node:diagnostics_channel`. */

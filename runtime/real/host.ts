@@ -7,6 +7,7 @@ import { freeBytesOf, realDisk } from "./disk.ts";
 import { keyedNet } from "./keyed/net.ts";
 import { type Ending, Life } from "./life.ts";
 import { keyWarnings } from "./keyed/keys.ts";
+import { realLifetime } from "./lifetime.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
 import { RealNet } from "./net.ts";
@@ -103,13 +104,16 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   if (directory?.isWiped === true) warn(`The files in ${directory.root} are gone, so the host starts empty.`);
   const releaseLock = (): void => directory?.release();
   const timers = realTimers(life, isEmbedded);
+  const { lifetime, onReleased } = realLifetime(life);
   const ended = new Promise<Ending>((resolve) => {
     finish = (ending) => {
       timers.close();
       net.close();
       void closeDisk().then(() => {
         releaseLock();
+        // Resolve `ended` first, so that it wins in a program that races a library's call with it.
         resolve(ending);
+        onReleased();
       });
     };
   });
@@ -128,6 +132,8 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     ),
     disk:
       directory !== null && options.hasFreeBytes === true ? { ...disk, freeBytes: freeBytesOf(directory.root) } : disk,
+    lifetime,
+    hasAddress: (peer) => names.find(peer) !== undefined,
     spawn: (_name, task) => life.call(task),
     onUncaught: (handler) => {
       life.onUncaught = handler;

@@ -7,6 +7,7 @@
  * It publishes the observations "etcd.proposed", "etcd.forwarded" and "etcd.promoted" (checkers/etcd/record.ts).
  */
 import type { Host } from "../../sim/host.ts";
+import { firstIdOfBoot } from "../kit/boot-ids.ts";
 import type { MembershipChange } from "../raft/changes.ts";
 import { type Configuration, isVoter, membersOf, NO_CONFIGURATION } from "../raft/configuration.ts";
 import type { Entry, NodeId } from "../raft/message.ts";
@@ -192,7 +193,7 @@ export class Replica implements Group, StateMachine {
     if (!mayForward || node === null || node.isLeader || node.leader === 0) return this.propose(kind, command);
     return new Promise((resolve, reject) => {
       if (this.#forwarded.size >= this.#options.pendingMax) return reject(new EtcdError("too-many-requests"));
-      const context = this.#host.boot.incarnation * CONTEXTS_MAX + this.#forwards++;
+      const context = firstIdOfBoot(this.#host.boot.incarnation, CONTEXTS_MAX) + this.#forwards++;
       const data = encode("Command", { ...command, origin: { member: node.id, context } });
       const deadlineUs = this.#host.clock.monotonicUs() + this.#options.requestTimeoutUs;
       this.#forwarded.set(context, {

@@ -41,7 +41,8 @@ export function addressText({ host, port }: Address): string {
 
 /**
  * Returns a host whose datagrams share one port, and whose name is its address, such as `10.0.0.1:7100`. Nodes then
- * need no table of names. Its connections, disk and clocks are unchanged.
+ * need no table of names. Its disk and clocks are unchanged. So are its connections, which cannot reach such names: a
+ * Raft replica on this host needs `raft: { transport: "datagrams" }`.
  */
 export function onSinglePort(host: Host, { port, name, cluster }: SinglePortOptions): Host {
   demandLike("options", { port, name, cluster }, { port: 0, name: "", cluster: "" });
@@ -81,7 +82,13 @@ export function onSinglePort(host: Host, { port, name, cluster }: SinglePortOpti
       },
     };
   };
-  return { ...host, name, net: { ...host.net, open } };
+  const hasAddress: Host["hasAddress"] = (peer, protocol) => {
+    const real = readAddress(peer);
+    if (protocol === "UDP") return real !== null && (host.hasAddress?.(real.host, protocol) ?? true);
+    // Connections use the names of the underlying host, which usually has no name that is an address with a port.
+    return host.hasAddress?.(peer, protocol) ?? (real === null || host.name === name);
+  };
+  return { ...host, name, net: { ...host.net, open }, hasAddress };
 }
 
 const ENVELOPE_CODEC: Codec<Envelope> = {

@@ -1,6 +1,7 @@
 /** Repeats a request over datagrams until it is confirmed, or until a deadline. */
 import type { Host } from "../../sim/host.ts";
 import { demand } from "../kit/demands.ts";
+import { untilHostEnds } from "../kit/host-end.ts";
 
 /** The default time limit of `leave` and `withdraw`. */
 export const CONFIRM_US = 5_000_000;
@@ -14,10 +15,15 @@ export function checkLimit(withinUs: number): void {
 
 /**
  * Calls `attempt` immediately, and then after growing pauses, until it returns true or false. Resolves to that result,
- * or to false at the deadline. It polls, because responses arrive in synchronous handlers, which must not settle a
- * promise.
+ * or to false at the deadline or when the host ends. It polls, because responses arrive in synchronous handlers, which
+ * must not settle a promise.
  */
-export async function retryUntilDecided(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
+export function retryUntilDecided(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
+  const call = (): Promise<boolean> => poll(host, withinUs, attempt);
+  return untilHostEnds(host, call, () => false);
+}
+
+async function poll(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
   const startUs = host.clock.monotonicUs();
   for (let pauseUs = PAUSE_US_MIN; ; pauseUs = Math.min(2 * pauseUs, PAUSE_US_MAX)) {
     const result = attempt();

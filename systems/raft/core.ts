@@ -468,7 +468,7 @@ export class RaftCore {
   /**
    * Forwards a command to the leader, if this node follows one. The command enters the log in the current term or
    * never, and at most once, so the call may be repeated within the term. `context` identifies the command, and must
-   * increase with each command, even across restarts.
+   * increase with each command of a boot. Each boot needs its own range of contexts (kit/boot-ids.ts).
    */
   forward(data: Uint8Array, context: number): void {
     if (this.#leader === 0 || this.#leader === this.id) return;

@@ -4,6 +4,7 @@ export { type Replica, startReplica } from "./replica.ts";
 export type { CallOptions } from "./replica/call-options.ts";
 export { ReplicaError, type ReplicaErrorCode } from "./replica/calls.ts";
 export type { ReplicaMember } from "./replica/group.ts";
+export type { MemberHealth, ReplicaHealth } from "./replica/health.ts";
 export type { ReplicaStatus } from "./replica/notices.ts";
 export { type JoinOptions, REPLICA_DEFAULTS, type ReplicaOptions } from "./replica/options.ts";
 export type { AppliedEvent } from "./replica/watchers.ts";

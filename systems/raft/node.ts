@@ -142,6 +142,9 @@ export class RaftNode {
   #isProcessing = false;
   /** True if an event is scheduled to process the outputs of inputs that were made from inside a callback. */
   #isResumeDue = false;
+  /** The id of the most recent leader that this node has known, or 0 before the first. */
+  #lastLeader: NodeId = 0;
+  #leaderChanges = 0;
   #isFlushing = false;
   #isStopped = false;
   #isClosed = false;
@@ -277,6 +280,26 @@ export class RaftNode {
   /** The index of the latest durable snapshot, or 0 if there is none. */
   get snapshotIndex(): number {
     return this.#snapshotIndex;
+  }
+  /** The size of the data of the latest durable snapshot, or 0 if there is none. */
+  get snapshotBytes(): number {
+    return this.#core.snapshot?.data.length ?? 0;
+  }
+  /** The index up to which this node's log is durable. */
+  get durableIndex(): number {
+    return this.#core.durableIndex;
+  }
+  /** How often this node has seen another member become the leader. The first leader counts. */
+  get leaderChanges(): number {
+    return this.#leaderChanges;
+  }
+
+  /** Returns the number of entries in the log, and the total size of their data. It visits every entry. */
+  measureLog(): { readonly logEntries: number; readonly logBytes: number } {
+    const { log } = this.#core;
+    let logBytes = 0;
+    for (let index = log.baseIndex + 1; index <= log.lastIndex; index++) logBytes += log.at(index).data.length;
+    return { logEntries: log.lastIndex - log.baseIndex, logBytes };
   }
 
   /** Schedules a snapshot that includes at least the entries whose `apply` has returned. */
@@ -451,6 +474,10 @@ export class RaftNode {
     for (const mark of core.takeMarks()) this.#host.mark(mark);
     this.#install ??= core.takeInstall();
     this.#followConfiguration();
+    if (core.leader !== 0 && core.leader !== this.#lastLeader) {
+      this.#lastLeader = core.leader;
+      this.#leaderChanges += 1;
+    }
     this.#applier.advance(core, this.#resume, this.#isPaused);
     this.#publishState(change);
     this.#reportedCount = 0;

@@ -5,12 +5,18 @@
 import type { Entry, ForwardMessage, NodeId } from "./message.ts";
 
 /**
- * Number of forwarded commands per follower whose ids are remembered for deduplication. Older ids are all treated as
- * duplicates.
+ * Number of forwarded commands per follower whose ids are remembered for deduplication. An id at or below a
+ * forgotten id of the same block is treated as a duplicate.
  */
 const CONTEXTS_MAX = 4_096;
+/**
+ * Number of consecutive ids that share a floor. One floor for all ids would reject every command of a follower whose
+ * ids are lower after a restart (kit/boot-ids.ts).
+ */
+const BLOCK_SIZE = 0x10_0000;
 
-type Forwarded = { readonly contexts: Set<number>; floor: number };
+/** The recent ids of a follower's commands, and the highest forgotten id of each block. */
+type Forwarded = { readonly contexts: Set<number>; readonly floors: Map<number, number> };
 
 export class Proposals {
   readonly #bytesMax: number;
@@ -39,16 +45,21 @@ export class Proposals {
 
   isTaken({ from, context }: ForwardMessage): boolean {
     const known = this.#forwarded.get(from);
-    return known !== undefined && (context <= known.floor || known.contexts.has(context));
+    return known !== undefined && (context <= floorOf(known, context) || known.contexts.has(context));
   }
 
   take({ from, context }: ForwardMessage): void {
-    const known = this.#forwarded.get(from) ?? { contexts: new Set(), floor: -1 };
+    const known = this.#forwarded.get(from) ?? { contexts: new Set(), floors: new Map() };
     this.#forwarded.set(from, known);
     known.contexts.add(context);
     if (known.contexts.size <= CONTEXTS_MAX) return;
     const [oldest = 0] = known.contexts;
     known.contexts.delete(oldest);
-    known.floor = Math.max(known.floor, oldest);
+    known.floors.set(Math.floor(oldest / BLOCK_SIZE), Math.max(floorOf(known, oldest), oldest));
   }
+}
+
+/** Returns the highest forgotten id in the block of `context`, or -1 if there is none. */
+function floorOf({ floors }: Forwarded, context: number): number {
+  return floors.get(Math.floor(context / BLOCK_SIZE)) ?? -1;
 }

@@ -5,6 +5,7 @@
  * Each attempt has its own id (context). A retried read requests a new index, because the reply to the first attempt
  * may come from a leader that has since been replaced (etcd issue 20418).
  */
+import { firstIdOfBoot } from "../kit/boot-ids.ts";
 import type { RaftOptions } from "./options.ts";
 import type { StepListener } from "./step.ts";
 
@@ -36,7 +37,7 @@ export class Reads {
   constructor(options: RaftOptions, incarnation: number, step: StepListener, used: number = 0) {
     this.#timeoutUs = 2 * options.electionTimeoutUsMax;
     this.#readsMax = options.readsMax;
-    this.#nextContext = incarnation * CONTEXTS_MAX + used;
+    this.#nextContext = firstIdOfBoot(incarnation, CONTEXTS_MAX) + used;
     this.#step = step;
   }
 

@@ -4,10 +4,13 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { demand, withFolders } from "../kit/demands.ts";
+import { untilHostEnds } from "../kit/host-end.ts";
+import { demandTransport } from "./replica/addresses.ts";
 import { type CallOptions, optionsOf } from "./replica/call-options.ts";
 import { copyOfResult, ReplicaError } from "./replica/calls.ts";
 import type { ReplicaMember } from "./replica/group.ts";
-import { Member } from "./replica/member.ts";
+import { healthOf, type ReplicaHealth } from "./replica/health.ts";
+import { HOST_ENDED, Member } from "./replica/member.ts";
 import type { ReplicaStatus } from "./replica/notices.ts";
 import { type JoinOptions, type ReplicaOptions, settingsOf } from "./replica/options.ts";
 import type { AppliedEvent } from "./replica/watchers.ts";
@@ -52,6 +55,11 @@ export type Replica<State, Command, Result> = {
   readLocal<T>(query: (state: State) => T): T;
   /** Returns this member's current role, leader, term and applied index. */
   status(): ReplicaStatus;
+  /**
+   * Returns the commit index, the sizes of the log and the snapshot, and each member's lag and last contact. Changes of
+   * these figures cause no notification. Call it on the leader to get the figures of all members.
+   */
+  health(): ReplicaHealth;
   /**
    * Calls the listener with the current status, and then after each change, always in a later event. Consecutive
    * notifications are merged only if they differ in nothing but `applied`. Errors of the listener are logged. Returns a
@@ -130,17 +138,25 @@ export async function startReplica<State, Command, Result>(
   options: ReplicaOptions<State, Command, Result> | JoinOptions<State, Command, Result>,
 ): Promise<Replica<State, Command, Result>> {
   const settings = settingsOf(host, options);
+  demandTransport(host, settings);
   const member = new Member(host, settings, options);
-  await withFolders(host, [settings.folder], () => member.start());
+  // These wrappers reject a call if the host ends. A write that has begun may still take effect.
+  const reading = <T>(call: () => Promise<T>): Promise<T> => untilHostEnds(host, call, () => throwEnded(false));
+  const writing = <T>(call: () => Promise<T>): Promise<T> => untilHostEnds(host, call, throwEnded);
+  await reading(() => withFolders(host, [settings.folder], () => member.start()));
+  member.watchHost();
   const { calls, machine, group, requests, notices } = member;
+  const change = (kind: "add" | "remove" | "replace") => (name: string, given?: CallOptions) =>
+    writing(() => requests.change({ kind, name }, optionsOf(given)));
   return {
-    submit: (command: Command, given?: CallOptions) => machine.submit(command, optionsOf(given)),
+    submit: (command: Command, given?: CallOptions) => writing(() => machine.submit(command, optionsOf(given))),
     read: <T>(query: (state: State) => T, given?: CallOptions) =>
-      calls.read(() => query(machine.state), optionsOf(given)),
+      reading(() => calls.read(() => query(machine.state), optionsOf(given))),
     leader: () => member.status().leader,
     transferLeadership: (to) => {
       const seat = machine.roster.seats.find(({ name, isLeaving }) => name === to && !isLeaving);
-      return seat !== undefined && (member.node?.transferLeadership(seat.id) ?? false);
+      if (seat === undefined || host.lifetime?.hasEnded === true) return false;
+      return member.node?.transferLeadership(seat.id) ?? false;
     },
     readLocal: (query) => {
       demand(typeof query === "function", "query", "a function", query);
@@ -148,12 +164,24 @@ export async function startReplica<State, Command, Result>(
       return copyOfResult(query(machine.state), true);
     },
     status: () => member.status(),
+    health: () => healthOf(member, host.clock.monotonicUs()),
     subscribe: (listener) => notices.subscribe(listener),
     onApplied: (listener) => machine.watchers.add({ host, listener, appliedIndex: () => member.status().applied }),
     members: () => group.members(),
-    addMember: (name: string, given?: CallOptions) => requests.change({ kind: "add", name }, optionsOf(given)),
-    removeMember: (name: string, given?: CallOptions) => requests.change({ kind: "remove", name }, optionsOf(given)),
-    replaceMember: (name: string, given?: CallOptions) => requests.change({ kind: "replace", name }, optionsOf(given)),
-    stop: () => member.stop(),
+    addMember: change("add"),
+    removeMember: change("remove"),
+    replaceMember: change("replace"),
+    stop: () =>
+      untilHostEnds(
+        host,
+        () => member.stop(),
+        () => undefined,
+      ),
   };
+}
+
+/** Throws the error of a call whose host has ended. */
+function throwEnded(mayTakeEffect: boolean): never {
+  if (mayTakeEffect) throw new ReplicaError("indeterminate", `The call may or may not take effect. ${HOST_ENDED}`);
+  throw new ReplicaError("unavailable", HOST_ENDED);
 }

@@ -37,6 +37,7 @@ import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
 import { BASE_NAMES, type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { refuse } from "../arguments.ts";
+import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 export type KeyedReplicaOptions<S, O> = BaseOptions<S, O>;
@@ -139,9 +140,13 @@ export class KeyedReplica<S, O> {
    * Updates one object. `prepare` receives the object's state, which is empty for a new key, and returns an operation
    * or null. The update is visible immediately. Resolves to its id, which is unique within this object, once it is
    * durable locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError for an
-   * invalid key or operation, and with RangeError for an invalid `copies`.
+   * invalid key or operation, with RangeError for an invalid `copies`, and with Error if the host has ended.
    */
-  async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
+  update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
+    return untilHostEnds(this.#host, () => this.#update(key, prepare, copies), throwHostEnded);
+  }
+
+  async #update(key: string, prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
     if (typeof key !== "string") refuse(key, "a string, as a key must be");
     const { type, describe } = this.#options;

@@ -27,6 +27,7 @@ import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
 import { BASE_NAMES, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
+import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 /** The options that `Replica` and `OpReplica` share. */
@@ -176,9 +177,13 @@ export class Replica<S, O> {
    *
    * @throws {CrdtError} With the code "out-of-range" for an invalid operation. In operations mode, with "missing-dots"
    * if the operation depends on updates that this replica lacks.
-   * @throws {RangeError} If there are fewer peers than `copies`.
+   * @throws {RangeError} If there are fewer peers than `copies`, and with Error if the host has ended.
    */
-  async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
+  update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
+    return untilHostEnds(this.#host, () => this.#update(prepare, copies), throwHostEnded);
+  }
+
+  async #update(prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
     const { type, state, seen, trimmer } = this.#contents;
     if (trimmer?.isCaughtUp === false) await trimmer.whenCaughtUp;

@@ -12,7 +12,6 @@ const CODES = `OK Canceled Unknown InvalidArgument DeadlineExceeded NotFound Alr
 export class Metrics {
   /** The number of unary calls in progress. */
   running: number = 0;
-  leaderChanges: number = 0;
   clientsCutOff: number = 0;
   readonly #calls: Calls[] = [];
 
@@ -45,7 +44,7 @@ export class Metrics {
         node.appliedConfiguration.learners.includes(node.id),
         "1 if this member is a learner.",
       ],
-      ["etcd_server_leader_changes_seen_total", this.leaderChanges, "Changes of the leader seen by this process."],
+      ["etcd_server_leader_changes_seen_total", node.leaderChanges, "Changes of the leader seen by this process."],
       ["etcd_server_proposals_committed_total", node.commit, "The index of the last committed entry."],
       ["etcd_server_proposals_applied_total", node.applied, "The index of the last applied entry."],
       ["etcd_server_quota_backend_bytes", quotaBytes, "The size of the store at which writes are refused."],

@@ -181,7 +181,6 @@ function serveClients(
         services.endLeaderlessStreams();
       if (node.leader === 0 || node.leader === known) continue;
       known = node.leader;
-      metrics.leaderChanges += 1;
       host.log("leader elected", () => ({ leader: node.leader, term: node.term, isSelf: node.isLeader }));
     }
   });

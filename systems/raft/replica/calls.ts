@@ -6,6 +6,7 @@
  * later term has been applied, which proves that the first attempt is lost.
  */
 import type { Host, Timer } from "../../../sim/host.ts";
+import { firstIdOfBoot } from "../../kit/boot-ids.ts";
 import { claimOf, discardPromise } from "../../kit/demands.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import type { RaftNode } from "../node.ts";
@@ -95,7 +96,6 @@ const CALLS_MAX = 4_096;
  * in the 48 bits of a forwarded command's context.
  */
 const CALLS_PER_BOOT = 0x1_0000_0000;
-const BOOTS_MAX = 0x1_0000;
 const NO_LEADER = "No leader has answered in time.";
 export const ABORTED = "The call was aborted.";
 const USAGES = Symbol("usages");
@@ -215,7 +215,7 @@ export class Calls {
       const { node, problem } = this.#member;
       if (problem !== null) return refuse("unavailable", problem);
       if (this.#calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
-      const number = (host.boot.incarnation % BOOTS_MAX) * CALLS_PER_BOOT + this.usage.calls++;
+      const number = firstIdOfBoot(host.boot.incarnation, CALLS_PER_BOOT) + this.usage.calls++;
       const data = dataOf(number);
       if (data !== null && data.length > commandBytesMax(raft))
         return refuse("too-large", `The command has ${data.length} bytes; the limit is ${commandBytesMax(raft)}.`);

@@ -72,8 +72,9 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   if (report === "old") return refuse(`${name} runs an earlier version. ${howToJoin}`);
   // Wait if there is no report yet, or if it has an id that is newer than this member's roster, which may be about to
   // catch up.
+  const silence = `${name} did not respond. ${howToJoin} If it is running, check that it can reach every member by name.`;
   if (report === undefined || (report.id >= roster.nextId && !situation.isSurveyOver))
-    return seat === undefined || isVoting ? wait(`${name} did not respond. ${howToJoin}`) : underWay;
+    return seat === undefined || isVoting ? wait(silence) : underWay;
   if (seat !== undefined && (report.id === 0 ? report.ticket === seat.ticket : report.id === seat.id))
     return isVoting ? refuse(`${name} votes with its present disk, so there is nothing to replace.`) : underWay;
   if (report.id !== 0) return refuse(`${name} has the disk of a removed member, or of another group. ${howToJoin}`);

@@ -4,10 +4,12 @@
  * added or removed. requests.ts handles the changes that its own caller requests.
  */
 import type { Host } from "../../../sim/host.ts";
+import type { LimitedLog } from "../../kit/limited-log.ts";
 import type { MembershipChange } from "../changes.ts";
 import { type Configuration, isVoter } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
 import type { RaftNode } from "../node.ts";
+import { addressProblem } from "./addresses.ts";
 import type { MemberView } from "./calls.ts";
 import type { Machine } from "./machine.ts";
 import type { Settings } from "./options.ts";
@@ -25,6 +27,7 @@ export type ReplicaMember = {
 
 export type GroupMember = MemberView & {
   readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster">;
+  readonly log: LimitedLog;
   readonly requests: Pick<Requests, "onReport" | "onOldMember">;
   /**
    * False until the list of founders is stored in the folder. Without that list, the folder could not be reopened after
@@ -162,6 +165,11 @@ export class Group implements PortOwner {
   onOldMember(id: NodeId): void {
     const name = this.nameOf(id);
     if (name !== undefined) this.#member.requests.onOldMember(name);
+  }
+
+  onNewRoute(name: string): void {
+    const problem = addressProblem(this.#host, this.#settings, name);
+    if (problem !== null) this.#member.log.write("address", "warn", problem);
   }
 
   reportFor(question: { readonly id: NodeId; readonly survey: number }): Report {

@@ -5,6 +5,7 @@
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { releaseFolder } from "../../kit/demands.ts";
 import { type DiskHost, orExit } from "../../kit/files.ts";
+import { LimitedLog } from "../../kit/limited-log.ts";
 import { AbandonedError } from "../boot.ts";
 import { isVoter } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
@@ -12,6 +13,7 @@ import { type RaftNode, reportRefusal, startRaftNode } from "../node.ts";
 import { UntrustedDiskError } from "../recovery.ts";
 import { discardStorage } from "../storage.ts";
 import { Calls } from "./calls.ts";
+import { EventLog } from "./event-log.ts";
 import { type Identity, identify, MismatchError, recordFounders } from "./founders.ts";
 import { Group, type GroupMember } from "./group.ts";
 import { Machine } from "./machine.ts";
@@ -21,6 +23,7 @@ import { type Requester, Requests } from "./requests.ts";
 import { firstRoster } from "./roster.ts";
 
 const STOPPED = "This replica has been stopped.";
+export const HOST_ENDED = "The host of this replica has ended.";
 const REMOVED = "This member has been removed. To add it again, start it with an empty folder and the option join.";
 const HOW_TO_JOIN = "Start it with the option join, and call addMember or replaceMember on a member with canChange.";
 /**
@@ -34,6 +37,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly group: Group;
   readonly requests: Requests;
   readonly notices: Notices;
+  readonly log: LimitedLog;
   node: RaftNode | null = null;
   isRecorded = true;
   readonly #host: Host;
@@ -43,6 +47,9 @@ export class Member<State, Command> implements GroupMember, Requester {
   #absence: { readonly role: "waiting" | "refused"; readonly problem: string };
   /** The background work on the folder that continues after `start`, such as joining a group. Shutdown waits for it. */
   #background: Promise<void> | null = null;
+  #events: EventLog | null = null;
+  /** Cancels the notification of the listeners at the end of the host. Undefined if none is registered. */
+  #cancelFinalNotice: (() => void) | undefined;
   #stopped: Promise<void> | null = null;
   #isClosed = false;
 
@@ -50,6 +57,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#host = host;
     this.#settings = settings;
     this.#absence = { role: "refused", problem: "This member stays out of the cluster. Its disk has failed." };
+    this.log = new LimitedLog(host);
     this.calls = new Calls(host, settings, this);
     this.machine = new Machine(options, this.calls);
     this.group = new Group(host, settings, this);
@@ -65,6 +73,7 @@ export class Member<State, Command> implements GroupMember, Requester {
 
   get problem(): string | null {
     if (this.#stopped !== null) return STOPPED;
+    if (this.#host.lifetime?.hasEnded === true) return HOST_ENDED;
     if (this.node === null) return this.#absence.problem;
     return this.group.isRemoved ? REMOVED : null;
   }
@@ -79,7 +88,7 @@ export class Member<State, Command> implements GroupMember, Requester {
 
   #role(): ReplicaStatus["role"] {
     const { node } = this;
-    if (this.#isClosed) return "stopped";
+    if (this.#stopped !== null || this.#host.lifetime?.hasEnded === true) return "stopped";
     if (node === null) return this.#absence.role;
     if (this.group.isRemoved) return "removed";
     if (node.isLeader) return "leader";
@@ -89,8 +98,19 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly onChange = (): void => {
     if (this.node !== null) this.group.follow(this.node);
     if (this.group.isRemoved) this.calls.abandonAll(REMOVED);
+    this.#events?.update();
     this.notices.update();
   };
+
+  /** Arranges that the listeners are notified if the host ends before this replica has stopped. */
+  watchHost(): void {
+    this.#cancelFinalNotice = this.#host.lifetime?.afterEnd(() => this.#notifyNow());
+  }
+
+  #notifyNow(): void {
+    this.notices.update();
+    this.notices.deliver();
+  }
 
   async start(): Promise<void> {
     const host = this.#host;
@@ -119,6 +139,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.machine.id = id;
     this.machine.roster = firstRoster(founders);
     this.isRecorded = isRecorded;
+    this.#events = null;
     this.node = await startRaftNode(this.#host, {
       id,
       members: founders.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
@@ -132,6 +153,7 @@ export class Member<State, Command> implements GroupMember, Requester {
       onSettled: this.onChange,
       onRefused: (reason) => (canChange ? this.#wait(reason) : this.#stayOut(`${reason} ${HOW_TO_JOIN}`)),
     });
+    if (this.node !== null) this.#events = new EventLog(this.#host, this.#settings, this, this.node);
     this.onChange();
   }
 
@@ -232,8 +254,9 @@ export class Member<State, Command> implements GroupMember, Requester {
     await this.#host.timers.sleep(2 * this.#settings.raft.heartbeatUs);
     this.calls.usage.hasStopped = true;
     releaseFolder(this.#host, this.#settings.folder);
-    this.notices.update();
-    this.notices.deliver();
+    this.log.close();
+    this.#cancelFinalNotice?.();
+    this.#notifyNow();
   }
 
   /**

@@ -3,12 +3,14 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import { demand } from "../../kit/demands.ts";
+import { inLaterEvent } from "../../kit/host-end.ts";
 
 /** A replica's current view of itself and its group. */
 export type ReplicaStatus = {
   /**
    * The member's role. A "learner" has been added, but does not vote yet. In the last four roles, the member serves no
    * calls: a "waiting" member can be added or replaced, and a "refused" member cannot use its disk with these options.
+   * A member is "stopped" from the call of `stop` on, and once its host has ended.
    */
   readonly role: "leader" | "follower" | "learner" | "waiting" | "refused" | "removed" | "stopped";
   /**
@@ -83,7 +85,7 @@ export class Notices {
   #schedule(): void {
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#host.timers.after(0, () => {
+    inLaterEvent(this.#host, () => {
       this.#isDue = false;
       this.deliver();
     });

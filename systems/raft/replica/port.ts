@@ -57,6 +57,8 @@ export type PortOwner = {
   /** Called for each received membership message. Like `onOldMember`, it is called from a synchronous handler. */
   onNote(note: Note): void;
   onOldMember(id: NodeId): void;
+  /** Called before the port first sends or connects to the host `name`. */
+  onNewRoute(name: string): void;
 };
 
 const SENDER = { name: TEXT, id: U16 };
@@ -90,6 +92,8 @@ export class Port {
    */
   readonly #routes: string[] = [];
   readonly #heardUs: Map<NodeId, number> = new Map();
+  /** Like `#heardUs`, but without requests for votes, which a member also sends if it receives nothing. */
+  readonly #contactUs: Map<NodeId, number> = new Map();
   readonly #greetedUs: Map<NodeId, number> = new Map();
   #transport: Transport | null = null;
   #peers: readonly NodeId[] | null = null;
@@ -143,6 +147,11 @@ export class Port {
     return this.#heardUs.has(id);
   }
 
+  /** Returns the time of the last contact with the member `id`, or undefined if there has been none. */
+  lastContactUs(id: NodeId): number | undefined {
+    return this.#contactUs.get(id);
+  }
+
   sendNote(name: string, note: Note): void {
     this.#sendTo(name, { kind: "forward", from: 0, to: 0, term: 0, context: 0, data: encode(NOTE, note) });
   }
@@ -158,7 +167,9 @@ export class Port {
     else if (message.kind === "read-index" && message.context === 0) this.#host.mark("raft.version-probed");
     else if (this.#isFromUnknownMember(message)) this.#host.mark("raft.foreign-message");
     else if (!this.isMuted) {
-      this.#heardUs.set(message.from, this.#host.clock.monotonicUs());
+      const nowUs = this.#host.clock.monotonicUs();
+      this.#heardUs.set(message.from, nowUs);
+      if (message.kind !== "vote" && message.kind !== "pre-vote") this.#contactUs.set(message.from, nowUs);
       onMessage(message);
     }
   }
@@ -209,7 +220,9 @@ export class Port {
 
   #routeTo(name: string): number {
     const route = this.#routes.indexOf(name);
-    return route >= 0 ? route : this.#routes.push(name) - 1;
+    if (route >= 0) return route;
+    this.#owner.onNewRoute(name);
+    return this.#routes.push(name) - 1;
   }
 
   #isRecent(timeUs: number | undefined): boolean {

@@ -3,9 +3,10 @@
  * their status and follows the decision of `decide`, until this member has applied the whole change.
  */
 import type { Host } from "../../../sim/host.ts";
+import { addressProblem } from "./addresses.ts";
 import type { CallOptions } from "./call-options.ts";
 import { ABORTED, type Calls, causeOf, type MemberView, ReplicaError } from "./calls.ts";
-import { decide, type Request } from "./decision.ts";
+import { type Decision, decide, type Request } from "./decision.ts";
 import type { Machine } from "./machine.ts";
 import { demandName, type Settings } from "./options.ts";
 import type { Port, Report } from "./port.ts";
@@ -105,7 +106,7 @@ export class Requests {
         if (this.#member.problem !== null) throw failure("unavailable", this.#member.problem);
         if (signal?.aborted) throw failure("unavailable", ABORTED);
         const leftUs = deadlineUs - clock.monotonicUs();
-        if (leftUs <= 0) throw failure("unavailable", "reason" in decision ? decision.reason : "The time is up.");
+        if (leftUs <= 0) throw failure("unavailable", this.#reasonForTimeout(request, decision));
         if (decision.kind === "propose") {
           const submitted = machine.submitRoster(decision.roster, { signal, timeoutUs: Math.ceil(leftUs) });
           const isAccepted = await submitted.catch((error: ReplicaError) => {
@@ -123,6 +124,16 @@ export class Requests {
     } finally {
       this.#surveys.delete(survey);
     }
+  }
+
+  /** Returns the reason why a call has timed out. A missing address explains why a host has not responded. */
+  #reasonForTimeout({ kind, name }: Request, decision: Decision): string {
+    const problemOf = (host: string): string | null => addressProblem(this.#host, this.#settings, host);
+    const ownProblem = kind === "remove" ? null : problemOf(name);
+    if (ownProblem !== null) return ownProblem;
+    const others = this.#member.machine.roster.seats.filter((seat) => !seat.isLeaving && seat.name !== name);
+    const reason = "reason" in decision ? decision.reason : "The time is up.";
+    return [reason, ...others.flatMap((seat) => problemOf(seat.name) ?? [])].join(" ");
   }
 
   #beginSurvey(): Survey {

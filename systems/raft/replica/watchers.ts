@@ -4,6 +4,7 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import { demand } from "../../kit/demands.ts";
+import { inLaterEvent } from "../../kit/host-end.ts";
 import type { Entry } from "../message.ts";
 import { copyOfResult } from "./calls.ts";
 import { logListenerError } from "./notices.ts";
@@ -85,7 +86,7 @@ class Watcher {
   #schedule(): void {
     if (this.#isDelivering) return;
     this.#isDelivering = true;
-    this.#init.host.timers.after(0, () => this.#deliver());
+    inLaterEvent(this.#init.host, () => this.#deliver());
   }
 
   async #deliver(): Promise<void> {

@@ -1,0 +1,150 @@
+/** The health figures and the log lines of a replica, and replicas on unusual hosts. */
+import { expect, test } from "vitest";
+import type { Host } from "../../../sim/host.ts";
+import { onSinglePort } from "../../kit/single-port.ts";
+import { type ReplicaHealth, startReplica } from "../index.ts";
+import { COUNTER, type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
+
+/** Returns options that start the replica on a changed host. */
+function onHost(change: (host: Host) => Partial<Host>): Options {
+  return { start: (host, options) => startReplica({ ...host, ...change(host) }, options) };
+}
+
+function logging(lines: string[]): Options {
+  return onHost(({ name }) => ({ log: (message, _, level) => void lines.push(`${name} ${level} ${message}`) }));
+}
+
+function healthAt(hosts: Hosts, name: string): Promise<ReplicaHealth> {
+  return hosts.on(name, (counter) => counter.health()) as Promise<ReplicaHealth>;
+}
+
+function followers(hosts: Hosts): string[] {
+  return THREE.filter((name) => name !== hosts.leader());
+}
+
+test("the leader sees a member fall behind and catch up, and the figures cause no notification", () =>
+  withHosts({ members: THREE }, async (hosts) => {
+    await hosts.start(THREE, {}, true);
+    const leader = hosts.leader();
+    const [down, other] = followers(hosts) as [string, string];
+    const before = await healthAt(hosts, leader);
+    hosts.control.kill(down);
+    for (let i = 0; i < 5; i++) await hosts.add(leader, 1);
+    let notices = 0;
+    await hosts.on(leader, (counter) => void counter.subscribe(() => notices++));
+    await hosts.wait(3);
+    const after = await healthAt(hosts, leader);
+    const figuresOf = ({ members }: ReplicaHealth, name: string) => members.find((member) => member.name === name)!;
+    expect([after.commit - before.commit, after.logEntries - before.logEntries, notices]).toEqual([5, 5, 1]);
+    expect(after.logBytes - before.logBytes).toBeGreaterThan(5 * '{"command":1}'.length);
+    expect([leader, down, other].map((name) => figuresOf(after, name).lag)).toEqual([0, 5, 0]);
+    expect(figuresOf(after, down).silentUs).toBeGreaterThan(3_000_000);
+    expect(figuresOf(after, other).silentUs).toBeLessThan(100_000);
+    expect(figuresOf(await healthAt(hosts, other), leader)).toMatchObject({ lag: null, silentUs: expect.any(Number) });
+    await hosts.start([down], {});
+    expect(figuresOf(await healthAt(hosts, leader), down).lag).toBe(0);
+    await hosts.on(leader, (counter) => counter.transferLeadership(other));
+    await hosts.wait(1);
+    expect((await healthAt(hosts, leader)).leaderChanges).toBe(before.leaderChanges + 1);
+  }));
+
+test.each([true, false])("with CheckQuorum %s, a long outage is logged once, and so is its end", (hasCheckQuorum) => {
+  const lines: string[] = [];
+  return withHosts({ members: THREE, raft: { hasCheckQuorum }, ...logging(lines) }, async (hosts) => {
+    await hosts.start(THREE, {}, true);
+    const leader = hosts.leader();
+    const [first, second] = followers(hosts) as [string, string];
+    const take = (): string[] => lines.splice(0).filter((line) => line.startsWith(leader));
+    await hosts.wait(10);
+    expect(take()).toEqual([expect.stringContaining(`info ${leader} was elected leader in term`)]);
+    hosts.control.kill(first);
+    await hosts.wait(10);
+    expect(take()).toEqual([expect.stringContaining(`warn ${first} has not responded for 1.`)]);
+    hosts.control.kill(second);
+    await hosts.wait(60);
+    expect(take().filter((line) => line.includes("quorum"))).toEqual([
+      expect.stringMatching(`warn This member has had no leader with a quorum .* No contact with ${first}, ${second}.`),
+    ]);
+    await hosts.start([first, second], {});
+    const text = take().join("\n");
+    expect(text).toMatch(/info The group has a quorum again after (59|6\d)\.\d s/);
+    expect(text).toMatch(`info ${first} responds again after 7`);
+  });
+});
+
+test("changes and snapshots are logged, at a limited rate", () => {
+  const lines: string[] = [];
+  const raft = { snapshotThresholdEntries: 2, snapshotKeepEntries: 0, hasGrowingSnapshotThreshold: false };
+  return withHosts({ raft, ...logging(lines) }, async (hosts) => {
+    await hosts.start(["n1"], { members: ["n1"], canChange: true }, true);
+    for (let i = 0; i < 40; i++) await hosts.add("n1", 1);
+    await hosts.start(["n2"], { join: ["n1"] });
+    await hosts.on("n1", (counter) => counter.addMember("n2"));
+    await hosts.on("n1", (counter) => counter.removeMember("n2"));
+    await hosts.wait(10);
+    const { snapshotIndex, snapshotBytes } = await healthAt(hosts, "n1");
+    const taken = lines.filter((line) => line.startsWith("n1 info Took"));
+    expect(taken).toHaveLength(11);
+    expect(taken.at(-1)).toMatch(
+      new RegExp(`of ${snapshotBytes} bytes at index ${snapshotIndex}. .\\d+ similar lines`),
+    );
+    expect(lines.filter((line) => line.startsWith("n1 info The group has changed."))).toEqual([
+      "n1 info The group has changed. Voters: n1. Learners: n2.",
+      "n1 info The group has changed. Voters: n1, n2.",
+      "n1 info The group has changed. Voters: n1.",
+    ]);
+    expect(lines.join("\n")).toMatch(/n2 info Installed the leader's snapshot.*n2 warn This member has been removed/s);
+  });
+});
+
+test("a member that is stopping has a role that serves no calls", () =>
+  withHosts({}, async (hosts) => {
+    await hosts.start(THREE, { members: THREE }, true);
+    const status = await hosts.on(hosts.leader(), (counter) => {
+      void counter.stop();
+      return counter.status();
+    });
+    expect(status).toMatchObject({ role: "stopped", leader: null, problem: "This replica has been stopped." });
+  }));
+
+test("a follower reads and writes after any incarnation, even if its ids are lower than before", () =>
+  withHosts({ members: THREE }, async (hosts) => {
+    await hosts.start(THREE, {}, true);
+    const [follower] = followers(hosts) as [string];
+    let total = 0;
+    for (const incarnation of [65_535, 65_536, 2 ** 20, 2 ** 32, 1_800_000_000_000, Number.MAX_SAFE_INTEGER]) {
+      await hosts.start(
+        [follower],
+        onHost(() => ({ boot: { incarnation, isClusterFirst: false } })),
+      );
+      expect(await hosts.add(follower, 1)).toBe(++total);
+      expect(await hosts.on(follower, (counter) => counter.read((state) => state.total))).toBe(total);
+      // Make the leader forget some ids of the first boot, which has the highest ids.
+      for (let i = 0; incarnation === 65_535 && i < 5; i++)
+        await hosts.on(follower, (counter) => Promise.all(Array.from({ length: 1_000 }, () => counter.submit(0))));
+    }
+  }));
+
+test("a missing address is named, whichever side lacks it", () =>
+  withHosts({}, async (hosts) => {
+    const lines: string[] = [];
+    const lacking = onHost(() => ({ hasAddress: () => false, log: (message) => void lines.push(message) }));
+    await hosts.start(["n1"], { members: ["n1"], canChange: true, ...lacking }, true);
+    const error = (await hosts.on("n1", (counter) => counter.addMember("n3"))) as Error;
+    expect(error.message).toMatch(/^The group has not changed. n1 has no address for n3. Give .* setPeer.$/);
+    await hosts.start(["n2"], { join: ["n1"], ...lacking });
+    await hosts.on("n1", (counter) => counter.addMember("n2"));
+    expect(lines.filter((line) => line.startsWith("n2 has no address for n1."))).toHaveLength(1);
+  }));
+
+test("on a host of onSinglePort, connections are refused, and datagrams work", () =>
+  withHosts({}, async (hosts) => {
+    const members = THREE.map((name) => `${name}:7100`);
+    const start: Options["start"] = async (real, options) => {
+      const host = onSinglePort(real, { port: 7100, name: `${real.name}:7100`, cluster: "test" });
+      await expect(startReplica(host, { ...COUNTER, members })).rejects.toThrow(/transport: "datagrams"/);
+      return startReplica(host, options);
+    };
+    await hosts.start(THREE, { members, raft: { transport: "datagrams" }, start }, true);
+    expect(await hosts.add("n2", 4)).toBe(4);
+  }));
