@@ -16,6 +16,7 @@ import {
 import type { Request } from "../../systems/raft/replica/decision.ts";
 import { discardStorage } from "../../systems/raft/storage.ts";
 import { orExit } from "../../systems/kit/files.ts";
+import { Callbacks } from "./replica-callbacks.ts";
 import { type Attempt, type Ledger, ledgerOf } from "./replica-ledger.ts";
 import type { KvContext } from "./settings.ts";
 
@@ -76,6 +77,8 @@ class Operator<State, Command, Result> {
   }
 
   track<T>(call: Promise<T>): Promise<T> {
+    // A callback may have stopped the replica already, and `stop` waits only for the calls that were made before it.
+    if (this.replica.status().role === "stopped") return call;
     const open = this.#open;
     open.add(call);
     return call.finally(() => open.delete(call));
@@ -90,7 +93,9 @@ class Operator<State, Command, Result> {
     const mayKeepList = this.#ledger.isUnderFaults() && this.#random.chance(500_000);
     this.#hasList = founders.includes(host.name) && (!canChange || isFounding || mayKeepList);
     const group = this.#hasList ? { members: founders, canChange } : { join: nodes };
-    const replica = await startReplica(host, { ...this.#options, ...group });
+    const callbacks = new Callbacks<State, Command, Result>(host, this.#ledger, this.#random);
+    const replica = await startReplica(host, callbacks.wrap({ ...this.#options, ...group }));
+    callbacks.attach(replica);
     this.replica = replica;
     this.#open = new Set();
     const notices: ReplicaStatus[][] = [[], []];
